@@ -45,20 +45,8 @@ def doubt_of(
     """The cited lines beside which a sentence in free words has to be read; none where its facts do not stand there."""
     from interlock.agent.citations.stated_facts import facts_stand, lines_behind
 
-    sources = [
-        replace(source, text=whole_text(item)) for source, (_, item) in zip(_all(cited), cited, strict=True)
-    ]
+    sources = [replace(source, text=item.whole) for source, (_, item) in zip(_all(cited), cited, strict=True)]
     return lines_behind(text, sources) if facts_stand(text, sources, english=english, asked=asked) else []
-
-
-def whole_text(item: Evidence) -> str:
-    """All of a result: what did not fit into the evidence stands in its data, as redacted."""
-    if not item.omitted_bytes or item.data is None:
-        return item.text
-    from interlock.tools.registry import all_tools
-
-    tool = all_tools().get(item.tool)
-    return tool.render(item.data) if tool else item.text
 
 
 _LINES_A_CLAIM = 3
@@ -66,12 +54,12 @@ _LINES_A_CLAIM = 3
 
 def with_cited_lines(item: Evidence, claims: Sequence[str]) -> Evidence:
     """Evidence that did not fit, with the lines first that claims rest on: they may stand in what was left out."""
-    claims = [text for text in claims if text not in item.text] if item.omitted_bytes else []
-    if not claims or item.data is None:
+    claims = [text for text in claims if text not in item.text] if item.uncut else []
+    if not claims:
         return item
     from interlock.agent.citations.stated_facts import lines_behind
 
-    source = replace(_all([("", item)])[0], text=whole_text(item), subject=None)
+    source = replace(_all([("", item)])[0], text=item.whole, subject=None)
     behind = dict.fromkeys(line for text in claims for line in lines_behind(text, [source], _LINES_A_CLAIM))
     hidden = [line for line in behind if line not in item.text]
     return replace(item, text="\n".join([*hidden, item.text])) if hidden else item
@@ -137,5 +125,5 @@ def _stands(number: str, blob: str) -> bool:
 
 def _lines(item: Evidence) -> set[str]:
     """Its lines with blanks as one, with and without the place they start with."""
-    flat = [" ".join(line.split()) for line in item.text.split("\n")]
+    flat = [" ".join(line.split()) for line in item.whole.split("\n")]
     return {*flat, *(line.partition(" ")[2] for line in flat if item.kind in ("document", "log"))}

@@ -182,7 +182,7 @@ class _Turn:
 
         feed, first = Feed[str](), ""
         inquiry = self._inquiry(feed.emit, Spend(runtime.limits))
-        for read in feed.follow(lambda: first_look(inquiry)):
+        for read in feed.follow(lambda: first_look(inquiry, clean)):
             if isinstance(read, Done):
                 first = read.result
             else:

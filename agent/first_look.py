@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import secrets
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
 from interlock.agent.builtin.facts.calls import Fact
@@ -27,9 +27,9 @@ _TELLING = frozenset({"Cause", "Symptoms", "Timeline", "What changed", "Runbook"
 """Sections of a reply that say what is wrong."""
 
 
-def first_look(inquiry: Inquiry) -> str:
-    """The lines that a model begins with."""
-    lines = _FirstLines()
+def first_look(inquiry: Inquiry, clean: Callable[[str], str]) -> str:
+    """The lines that a model begins with; `clean` is the redactor."""
+    lines = _FirstLines(clean)
     earlier = inquiry.earlier if inquiry.follows else None
     # What `it` means the model knows better; it is given again what the question before rested on.
     reply = respond(replace(inquiry, text=earlier.text, earlier=None) if earlier else inquiry)
@@ -55,13 +55,15 @@ def first_look(inquiry: Inquiry) -> str:
 class _FirstLines:
     """Lines with the evidence that holds them, none of them twice."""
 
-    def __init__(self) -> None:
+    def __init__(self, clean: Callable[[str], str]) -> None:
+        self._clean = clean
         self._told: set[str] = set()
 
     def of(self, facts: Iterable[Fact]) -> Iterator[str]:
         """The facts that were not told yet."""
         for fact in facts:
-            text = " ".join(fact.text.split()).removeprefix("- ")
+            # A fact may be put together from the fields of a result, and show a secret only then.
+            text = " ".join(self._clean(fact.text).split()).removeprefix("- ")
             if text not in self._told:
                 self._told.add(text)
                 yield f"- {shortened(text, MOST_LETTERS)} [{', '.join(fact.evidence)}]"

@@ -93,6 +93,13 @@ class Evidence:
     omitted_bytes: int = 0
     handle: str | None = None
     limits: tuple[str, ...] = ()
+    uncut: Annotated[str, Field(exclude=True)] = field(default="", repr=False, compare=False)
+    """The redacted text before it was cut, while its question lasts; the store keeps it behind the handle."""
+
+    @property
+    def whole(self) -> str:
+        """The text with what was left out, where that is at hand."""
+        return self.uncut or self.text
 
 
 def new_evidence_id() -> EvidenceId:

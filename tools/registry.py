@@ -231,6 +231,7 @@ class ToolRunner:
             omitted_lines=fitted.omitted_lines,
             omitted_bytes=fitted.omitted_bytes,
             limits=tuple(self._clean(limit) for limit in result.limits),
+            uncut=cleaned.text if fitted.omitted_bytes else "",
         )
         evidence, kept = self._put(tool, evidence, cleaned.text, cut=bool(fitted.omitted_bytes))
         evidence = (

@@ -1,0 +1,82 @@
+"""A secret that shows only when the fields of a result are put together: no line that is taken from the result has it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from pydantic import JsonValue
+
+from interlock.agent.builtin.facts.calls import QuestionCalls
+from interlock.agent.builtin.question.inquiry import Inquiry
+from interlock.agent.builtin.question.names import NameDirectory
+from interlock.agent.cited import check_cited, doubt_of, with_cited_lines
+from interlock.agent.evidence_list import EvidenceList
+from interlock.agent.first_look import first_look
+from interlock.agent.runtime import Runtime
+from interlock.agent.spend import Spend
+from interlock.core.evidence import Evidence
+from interlock.evals.runner import ASKER, opened
+from interlock.tools.kubernetes.search import ClusterSearchArgs, KubernetesSearch
+from interlock.tools.tool import Context, Result
+
+SECRET = "Zx9QhT7vLmPq2RsW"
+CLAIM = "The ledger is reached with a password."
+
+
+def row(holder: str, text: str) -> JsonValue:
+    return {"about": "setting", "holder": holder, "workload": "", "at": None, "text": text, "score": 1.0}
+
+
+class Apart(KubernetesSearch):
+    """A search whose name and value stand in two fields, in the middle of more than fits."""
+
+    def run(self, args: ClusterSearchArgs, context: Context) -> Result:
+        plain = [row(f"ConfigMap shop/c{number}", f"COLOUR = green number {number}") for number in range(900)]
+        apart = [row("ledger password", SECRET)]
+        texts = [*apart, *plain] if args.words else [*plain[:400], *apart, *plain[400:]]
+        return Result(kind="report", subject="", data={"about": "", "count": len(texts), "texts": texts})
+
+
+@pytest.fixture
+def runtime(tmp_path: Path, repo_root: Path) -> Iterator[Runtime]:
+    with opened(tmp_path, repo_root / "replay" / "incidents" / "demo") as made:
+        yield made
+
+
+@pytest.fixture
+def cut(runtime: Runtime) -> Evidence:
+    item = runtime.calls(ASKER, "c", more={Apart.name: Apart()}).call(Apart.name, {})
+    assert SECRET in str(item.data) and "ledger" not in item.text
+    return item
+
+
+def test_the_lines_of_a_second_reading_are_redacted_as_text(cut: Evidence) -> None:
+    lines = "\n".join(doubt_of(CLAIM, [("E1", cut)]))
+    assert "ledger password" in lines and SECRET not in lines
+
+
+def test_cited_lines_that_were_left_out_are_redacted_as_text(cut: Evidence) -> None:
+    shown = with_cited_lines(cut, [CLAIM]).text
+    assert "ledger password" in shown and SECRET not in shown
+
+
+def test_a_line_that_was_left_out_still_holds_its_claim(cut: Evidence) -> None:
+    line = "ConfigMap shop/c400: COLOUR = green number 400"
+    assert line not in cut.text and check_cited(line, [("E1", cut)])
+
+
+def test_what_was_left_out_is_stored_once(runtime: Runtime, cut: Evidence) -> None:
+    assert runtime.evidence.get(cut.id, ASKER).uncut == ""
+    assert runtime.evidence.page(str(cut.handle), ASKER, limit=10**6)[0] == cut.whole
+
+
+def test_a_first_look_is_redacted_as_text(runtime: Runtime) -> None:
+    runner = runtime.calls(ASKER, "c", more={Apart.name: Apart()})
+    calls = QuestionCalls(
+        runner.call, EvidenceList(), Spend(runtime.limits), lambda _: None, runner.clock.now()
+    )
+    inquiry = Inquiry("what is the password set to?", calls, NameDirectory(calls))
+    look = first_look(inquiry, runtime.redactor.clean_text)
+    assert "ledger password" in look and SECRET not in look
