@@ -8,6 +8,9 @@ PIP := $(BIN)/pip --disable-pip-version-check
 # Editable without build isolation: the build back end is in the lock, so nothing unlocked is fetched.
 EDITABLE := $(PIP) install -q --no-compile --no-deps --no-build-isolation -e .
 WORKERS ?= 2
+# Packages are installed without bytecode and compiled at their first use. Many container images forbid keeping it, and
+# every start would then take twice as long.
+unexport PYTHONDONTWRITEBYTECODE
 
 .PHONY: help demo test check lint types layers unit format docs lock kube-apiserver system-packages clean \
   bench-size bench-startup bench-retrieval bench-redaction bench-audit bench-cluster bench-diagnose bench-index bench-growth bench-policy bench-mcp bench-approvals bench-terraform prove-index prove-team-index prove-actions prove-approvals prove-approval-crashes prove-mcp prove-mcp-guards prove-terraform-guards prove-terraform-network prove-mutation prove-serve prove-alerts prove-ready coverage-approvals conformance prove-code prove-drift prove-token-rotation abstention embedder first-messages bench-serve bench-paint bench-patterns pictures incidents intent questions

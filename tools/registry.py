@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import pkgutil
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from functools import cache, lru_cache
@@ -45,30 +45,48 @@ NOT_ON_RECORD = "not on record: our own database could not be written"
 @cache
 def all_tools() -> dict[str, Tool[Any]]:
     """Every tool by name. A tool is a module of a room that defines `TOOL`; what lies deeper is loaded where it is used."""
-    import interlock.tools as house
-
-    found: dict[str, Tool[Any]] = {}
-    for room in pkgutil.iter_modules(house.__path__):
-        if not room.ispkg or room.name == _WITHOUT_TOOLS:
-            continue
-        name = f"{house.__name__}.{room.name}"
-        for module in pkgutil.iter_modules(import_module(name).__path__, f"{name}."):
-            tool = None if module.ispkg else getattr(import_module(module.name), "TOOL", None)
-            if isinstance(tool, Tool):
-                found[tool.name] = tool
-    return dict(sorted(found.items()))
+    return dict(sorted((tool.name, tool) for tool in _defined_in(_modules())))
 
 
+@lru_cache(maxsize=256)
 def find(name: str) -> Tool[Any]:
-    """The tool of that name.
+    """The tool of that name. Modules that are named like it are loaded first, and no others once it is found.
 
     Raises:
         UnknownName: with the nearest names.
     """
-    try:
-        return all_tools()[name]
-    except KeyError:
-        raise UnknownName("tool", name, all_tools()) from None
+    words = set(name.split("_"))
+
+    def likeness(module: str) -> tuple[int, bool]:
+        room, own = module.split(".")[-2:]
+        return 2 * len(words & set(own.split("_"))) + (room in words), own == "tool"
+
+    likely = sorted(_modules(), key=likeness, reverse=True)
+    tool = next((tool for tool in _defined_in(likely) if tool.name == name), None)
+    if tool is None:
+        raise UnknownName("tool", name, all_tools())
+    return tool
+
+
+@cache
+def _modules() -> tuple[str, ...]:
+    """The modules that may define a tool; none of them is loaded."""
+    import interlock.tools as house
+
+    return tuple(
+        f"{house.__name__}.{room.name}.{module.name}"
+        for folder in house.__path__
+        for room in pkgutil.iter_modules([folder])
+        if room.ispkg and room.name != _WITHOUT_TOOLS
+        for module in pkgutil.iter_modules([f"{folder}/{room.name}"])
+        if not module.ispkg
+    )
+
+
+def _defined_in(modules: Iterable[str]) -> Iterator[Tool[Any]]:
+    for module in modules:
+        if isinstance(tool := getattr(import_module(module), "TOOL", None), Tool):
+            yield tool
 
 
 @lru_cache(maxsize=1_000)

@@ -1,6 +1,7 @@
 """What starting costs: `interlock --help`, and `ask` on the demo in a new process, beside `python -c pass`.
 
-Medians of five after one warm-up, so the page cache is warm. CPU and peak memory come from wait4(2), not from us.
+Medians of five after one warm-up, so the page cache is warm and bytecode is written. CPU and peak memory come from
+wait4(2), not from us.
 """
 
 from __future__ import annotations
@@ -30,6 +31,12 @@ UNUSED = (
     "alembic",
     "uvicorn",
     "python_terraform",
+    "langchain_core",
+    "onnxruntime",
+    "rich",
+    "interlock.tools.terraform.review",
+    "interlock.tools.metrics.questions",
+    "interlock.tools.knowledge.drift",
 )
 
 
@@ -66,9 +73,10 @@ def imported(environment: dict[str, str], arguments: list[str]) -> list[str]:
     """Which of the heavy packages that `arguments` do not need were loaded all the same."""
     program = (
         "import sys, io, contextlib\n"
-        "from interlock.surfaces.cli.main import run\n"
+        "from interlock.surfaces.cli.main import main\n"
         "with contextlib.redirect_stdout(io.StringIO()), contextlib.redirect_stderr(io.StringIO()):\n"
-        f"    run({arguments!r})\n"
+        "    with contextlib.suppress(SystemExit):\n"
+        f"        main({arguments!r})\n"
         f"sys.stdout.write(','.join(m for m in {UNUSED!r} if m in sys.modules))\n"
     )
     reading, writing = os.pipe()
@@ -90,7 +98,7 @@ def main() -> None:
     question = ["ask", "--replay", str(DEMO), "--json", "why does checkout-api fail?"]
     with tempfile.TemporaryDirectory() as folder:
         environment = {
-            **os.environ,
+            **{name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"},
             "INTERLOCK_STATE_DIR": f"{folder}/state",
             "INTERLOCK_CACHE_DIR": f"{folder}/cache",
         }

@@ -5,6 +5,7 @@ Exit codes: 0 done, 1 error, 2 bad usage, 3 refused by policy, 4 backend unreach
 
 from __future__ import annotations
 
+import gc
 import io
 import os
 import sys
@@ -18,6 +19,8 @@ from interlock.core.extras import missing_extra
 
 GROUP = "interlock.commands"
 INTERRUPTED = 130
+_OBJECTS_BETWEEN_COLLECTIONS = 50_000
+"""With Python's 700 a tenth of a start goes into looking for garbage among modules, which leave none."""
 
 
 class Commands(click.Group):
@@ -68,7 +71,12 @@ def cli() -> None:
 
 def main(arguments: list[str] | None = None) -> None:
     """Run the command line and exit."""
-    sys.exit(run(arguments))
+    gc.set_threshold(_OBJECTS_BETWEEN_COLLECTIONS)
+    # httpx loads its own command line, with rich and pygments, unless that import fails.
+    sys.modules.setdefault("httpx._main", None)  # type: ignore[arg-type]
+    code = run(arguments)
+    gc.freeze()  # else Python looks at every object of every module several times more on its way out
+    sys.exit(code)
 
 
 def run(arguments: list[str] | None = None) -> int:
