@@ -290,12 +290,16 @@ def _ranked(wanted: Sequence[Sequence[str]], texts: Sequence[Text]) -> list[tupl
 
 
 def _in_turn(texts: Sequence[Text]) -> Iterator[Text]:
-    """One text of each workload after the other, so that a limit leaves something of each."""
-    by_holder: dict[str, list[Text]] = {}
+    """One text of each workload after the other, and of each sort, so that a limit leaves something of each."""
+    by_holder: dict[str, dict[str, list[Text]]] = {}
     for text in texts:
-        by_holder.setdefault(text.workload or text.holder, []).append(text)
-    for row in zip_longest(*by_holder.values()):
-        yield from filter(None, row)
+        by_holder.setdefault(text.workload or text.holder, {}).setdefault(text.about, []).append(text)
+    return _alternating([list(_alternating(sorts.values())) for sorts in by_holder.values()])
+
+
+def _alternating(rows: Iterable[Sequence[Text]]) -> Iterator[Text]:
+    for column in zip_longest(*rows):
+        yield from filter(None, column)
 
 
 def _data(text: Text, score: float) -> JsonValue:
@@ -306,6 +310,7 @@ def _data(text: Text, score: float) -> JsonValue:
         "at": format_time(text.at) if text.at else None,
         "text": text.text,
         "score": round(score, 2),
+        **({"times": text.times, "first": format_time(text.first)} if text.times > 1 and text.first else {}),
     }
 
 

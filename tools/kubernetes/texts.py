@@ -19,6 +19,8 @@ from interlock.tools.kubernetes.podlogs import PodLogLine
 
 About = Literal["setting", "label", "annotation", "event", "log", "image"]
 _VARIES = re.compile(r"[0-9a-f]{8,}|\d+")
+_REQUEST = re.compile(r'"([A-Z]{3,7} [^\s"]{1,300}) HTTP/[\d.]{1,3}" (\d{3}) ')
+"""Of an access log, whose lines differ in the browser that asked."""
 _OURS = re.compile(
     r"(?:kubectl\.)?kubernetes\.io/(?:last-applied|pod-template|revision)|deployment\.kubernetes\.io"
 )
@@ -28,13 +30,18 @@ MOST_VALUE_LINES = 60
 
 @dataclass(frozen=True)
 class Text:
-    """One statement. `holder` is the object that it is about, `workload` the workload behind it or ''."""
+    """One statement. `holder` is the object that it is about, `workload` the workload behind it or ''.
+
+    A log line stands for `times` lines like it among those that were read, the oldest of them written at `first`.
+    """
 
     about: About
     holder: str
     text: str
     workload: str = ""
     at: datetime | None = None
+    times: int = 1
+    first: datetime | None = None
 
     def __str__(self) -> str:
         when = f" at {format_time(self.at)}" if self.at else ""
@@ -105,13 +112,21 @@ def event_of(event: KubeEvent, workload: str) -> Text:
 
 def logged(pod: KubeObject, workload: str, lines: list[PodLogLine]) -> Iterator[Text]:
     """The distinct lines of a log, newest first."""
-    shapes: set[str] = set()
+    alike: dict[str, list[PodLogLine]] = {}
     for line in reversed(lines):
-        words = _flat(line.text)
-        shape = _VARIES.sub("#", words)
-        if words and shape not in shapes:
-            shapes.add(shape)
-            yield Text("log", str(pod), f"logged “{words}”", workload, line.at)
+        if words := _flat(line.text):
+            alike.setdefault(_shape(words), []).append(line)
+    for same in alike.values():
+        newest = same[0]
+        yield Text(
+            "log", str(pod), f"logged “{_flat(newest.text)}”", workload, newest.at, len(same), same[-1].at
+        )
+
+
+def _shape(words: str) -> str:
+    """What lines have in common that say the same; of a request its method, path and status."""
+    request = _REQUEST.search(words)
+    return f"{_VARIES.sub('#', request[1])} {request[2]}" if request else _VARIES.sub("#", words)
 
 
 def configs_named(template: JsonView) -> Iterator[str]:
