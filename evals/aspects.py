@@ -1,6 +1,6 @@
 """Learns which aspect a question asks about, and measures it on questions kept apart.
 
-    python -m interlock.evals.aspects            cross-validated, one set of questions at a time
+    python -m interlock.evals.aspects            cross-validated, a fifth of the sets of questions at a time
     python -m interlock.evals.aspects --write    writes what the product loads
 
 `evals/asked/aspects.tsv` has the questions that people typed, `phrases.tsv` more wordings; names stand as `it`. All
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from interlock.index.embedding import Vectors
 
 ASKED = Path(__file__).parent / "asked"
-SHRINK, STEPS, RATE = 1e-4, 400, 0.05
+SHRINK, STEPS, RATE, FOLDS = 1e-4, 400, 0.05, 5
 
 
 @dataclass(frozen=True)
@@ -39,7 +39,7 @@ class Phrase:
     @property
     def set(self) -> str:
         """The set of sixty that it belongs to."""
-        return self.asked[:1]
+        return self.asked.partition("-")[0].rstrip("0123456789")
 
 
 def phrases() -> list[Phrase]:
@@ -81,14 +81,15 @@ def main(write: bool) -> None:
     wanted = np.eye(len(names), dtype=np.float32)[[names.index(p.aspect) for p in known]]
     sets = np.array([phrase.set for phrase in known])
     first, second = 0, 0
-    for held_out in sorted({phrase.set for phrase in known} - {""}):
-        apart = sets == held_out
+    named = sorted({phrase.set for phrase in known} - {""})
+    for fold in range(FOLDS):
+        apart = np.isin(sets, named[fold::FOLDS])
         order = (rows[apart] @ fitted(rows[~apart], wanted[~apart])).argsort(axis=1)
         truth = wanted[apart].argmax(axis=1)
         first += int((order[:, -1] == truth).sum())
         second += int((order[:, -2] == truth).sum())
     count = int((sets != "").sum())
-    click.echo(f"{count} questions, each set of sixty kept apart in turn, {len(names)} aspects")
+    click.echo(f"{count} questions, a fifth of the sets kept apart in turn, {len(names)} aspects")
     click.echo(f"right: {first / count:.3f}; among the first two: {(first + second) / count:.3f}")
     if write:
         half = fitted(rows, wanted).astype(np.float16)
