@@ -22,6 +22,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks import application_errors
 from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.findings.producers import OLD
+from interlock.tools.diagnose.findings.usual import is_stray
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
@@ -90,6 +91,7 @@ def _of_every_pod(scene: DiagnosisContext) -> Iterator[Group]:
                 and first - history.begin >= _QUIET_HOURS
                 and PATTERN.search(saying.last.text)
                 and not saying.bad
+                and not is_stray(saying.last.text)
                 and not application_errors.is_known(saying.last.text)
             ):
                 yield Group(history.workload, saying.template, saying.lines)

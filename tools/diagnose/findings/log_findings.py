@@ -10,7 +10,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Match, Pattern, linear
 from interlock.tools.diagnose.findings.activity import RECENT, counts, fresh, is_superseded, ran
 from interlock.tools.diagnose.findings.first_sign import first_sign
-from interlock.tools.diagnose.findings.usual import is_usual
+from interlock.tools.diagnose.findings.usual import is_stray, is_usual
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import peer
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
@@ -58,11 +58,11 @@ def groups(
     pattern: Pattern,
     key: Callable[[WorkloadLogLine, Match], str | None] = lambda *_: "",
 ) -> list[Group]:
-    """Matching lines by workload and key. A line whose key is None does not count, nor does a usual error."""
+    """Matching lines by workload and key. A line whose key is None does not count, nor does a usual error or a stray request."""
     found: dict[tuple[ObjectRef, str], list[WorkloadLogLine]] = {}
     for workload, line, match in scene.matching(pattern):
         said = key(line, match)
-        if said is not None and not is_usual(scene, workload, line):
+        if said is not None and not is_usual(scene, workload, line) and not is_stray(line.text):
             found.setdefault((workload, said), []).append(line)
     return [Group(workload, said, tuple(lines)) for (workload, said), lines in found.items()]
 
@@ -115,9 +115,7 @@ def _sentence(said: str, pattern: Pattern) -> str:
 
 
 _WORKED = linear(r"(?:\s|status(?:_?code)?[\"']?[=:]\s?)[23]\d\d\b")
-_PROBED = linear(
-    r"kube-probe|/(?:healthz?|readyz?|livez?|metrics|ping|status)\b|prometheus", ignore_case=True
-)
+PROBED = linear(r"kube-probe|/(?:healthz?|readyz?|livez?|metrics|ping|status)\b|prometheus", ignore_case=True)
 _LEAST_WORK = 20
 
 
@@ -133,7 +131,7 @@ def _rare(scene: DiagnosisContext, group: Group) -> bool:
         return False
     failed = sum(fresh(scene, line.at, RECENT) for line in group.lines)
     worked = sum(
-        (line.calm or bool(_WORKED.search(line.text))) and not _PROBED.search(line.text)
+        (line.calm or bool(_WORKED.search(line.text))) and not PROBED.search(line.text)
         for workload, line in scene.spoken
         if workload == group.workload and not line.warns and fresh(scene, line.at, RECENT)
     )

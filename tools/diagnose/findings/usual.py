@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.patterns import linear, whole_words
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import LogHistory, Saying
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
@@ -14,6 +15,18 @@ _SOON, _LONG = timedelta(minutes=1), timedelta(minutes=5)
 """Pods are replaced within minutes."""
 _WORKS = 10
 _LATELY = timedelta(days=2)
+_STRAY = linear(
+    r"(?:\b(?:GET|POST|HEAD)\]?|Not Found:|\b(?:path|url|uri)\"?[=:]) ?\"?/(?:favicon\.ico|apple-touch-icon|robots\.txt|sitemap\.xml"
+    r"|ads\.txt|\.well-known/security\.txt|\.env\b|\.git/|\.aws/|wp-(?:login|admin|content|includes)|xmlrpc\.php|phpmyadmin|cgi-bin/"
+    r"|vendor/phpunit|boaform/)",
+    ignore_case=True,
+)
+_NOT_THERE = whole_words(r"404|not ?found\w*|no route (?:matches|found)|no such file")
+
+
+def is_stray(text: str) -> bool:
+    """Whether a line says that a path is not there which browsers and scanners ask of every site."""
+    return bool(_STRAY.search(text) and _NOT_THERE.search(text))
 
 
 def is_usual(scene: DiagnosisContext, workload: ObjectRef, line: WorkloadLogLine) -> bool:

@@ -18,18 +18,18 @@ from interlock.tools.tool import ToolCall
 LONGEST = 4_000
 """Characters of a line that are looked at. Patterns run on every line, and a program can write one of megabytes."""
 _TIME = linear(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?")
-# Words, logfmt, klog, nginx and syslog brackets, JSON with words (Bunyan and pino: with 50 and 60), and crash output.
+# Words, logfmt, klog, Serilog, nginx and syslog brackets, JSON with words (Bunyan and pino: with 50 and 60), and crash output.
 _ERROR = linear(
     r"\b(ERROR|FATAL|CRITICAL|SEVERE|PANIC)\b|level=\"?(error|fatal|crit)|\[(error|crit|alert|emerg)\]"
     r"|\"(?:level|severity|levelname|log\.level|lvl)\":\s?(?:\"(?i:err|fatal|crit|emerg|alert|panic)|[56]0\b)"
-    r"|^(E|F)\d{4} |\b[A-Z]\w*(Error|Exception)\b|^panic:|Traceback \(most recent|\bError: |\berror:",
+    r"|^(E|F)\d{4} |\b[A-Z]\w*(Error|Exception)\b|^panic:|Traceback \(most recent|\bError: |\berror:|\d (?:ERR|FTL)\]",
 )
 _WARN = linear(
-    r"\b(WARN|WARNING)\b|level=\"?warn|^W\d{4} |\"(?:level|severity|levelname)\":\s?(?:\"warn|40\b)",
+    r"\b(WARN|WARNING)\b|\d WRN\]|level=\"?warn|^W\d{4} |\"(?:level|severity|levelname)\":\s?(?:\"warn|40\b)",
     ignore_case=True,
 )
 _CALM = linear(
-    r"\b(INFO|DEBUG|TRACE|NOTICE)\b|\bLOG:  |level=\"?(info|debug|trace)|\[(info|debug|notice)\]|^[ID]\d{4} |^(info|debug): "
+    r"\b(INFO|DEBUG|TRACE|NOTICE)\b|\d (?:INF|DBG)\]|\bLOG:  |level=\"?(info|debug|trace)|\[(info|debug|notice)\]|^[ID]\d{4} |^(info|debug): "
     r"|\"(?:level|severity|levelname|log\.level|lvl)\":\s?(?:\"(?i:info|debug|trace|notice)|[123]0\b)"
 )
 _BAD_STATUS = frozenset({"error", "err", "critical", "fatal", "emergency", "alert", "severe"})
