@@ -32,12 +32,12 @@ from interlock.tools.diagnose.checks import (
     queue_full,
     volume_readonly,
 )
+from interlock.tools.diagnose.findings.error_words import exception_words, next_line, with_reason
 from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
-from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.model import Brief, Finding, Statement
 from interlock.tools.diagnose.report.phrases import clause, quoted, whose
-from interlock.tools.logs.message import message, reason
 
 _CRASH = linear(
     r"\bpanic: .+|\b(?:[a-z_]+\.)*[A-Z]\w*(?:Error|Exception)\b(?::? .*)?|\bpanicked at .+|\bSIGSEGV\b|segmentation fault|stack overflow|assertion failed"
@@ -90,17 +90,12 @@ def _error_key(line: WorkloadLogLine, match: Match) -> str | None:
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Exceptions by workload, and error lines as a symptom."""
     for group in groups(scene, _CRASH, _crash_key):
-        text = f"{group.subject} fails in its own code: {quoted(clause(group.sample.body, _CRASH, 20))}"
-        said = _CRASH.search(group.sample.body)
-        yield logged(
-            scene,
-            "application_errors",
-            "code_defect",
-            group,
-            text,
-            _CRASH,
-            facts={"said": said[0] if said else ""},
-        )
+        body = group.sample.body
+        text = f"{group.subject} fails in its own code: {quoted(clause(body, _CRASH, 20))}"
+        exception = _CRASH.search(body)
+        facts = {"said": exception_words(body, exception) if exception else ""}
+        finding = logged(scene, "application_errors", "code_defect", group, text, _CRASH, facts=facts)
+        yield _continued(scene, group, finding)
     for group in groups(scene, _ANY, _error_key):
         if len(group.lines) >= _ENOUGH or _only(scene, group):
             line = group.sample
@@ -108,7 +103,18 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
             made = logged(
                 scene, "application_errors", "unknown", group, text, linear(re.escape(line.body[:40]))
             )
-            yield replace(made, part="effect", severity="warning", details=()).with_facts(said=line.body)
+            made = replace(made, part="effect", severity="warning", details=()).with_facts(said=line.body)
+            yield _continued(scene, group, made)
+
+
+def _continued(scene: DiagnosisContext, group: Group, finding: Finding) -> Finding:
+    """The finding with the next line, where that gives the reason."""
+    after = next_line(scene, group.sample)
+    if after is None:
+        return finding
+    why = after.body.strip()
+    shown = Statement(f"{after.speaker} logged {quoted(why, 160)}", (after.shown_by(why[:40]),))
+    return finding.with_details(shown).with_facts(said=f"{finding.facts['said'].rstrip(': ')}: {why}")
 
 
 def _only(scene: DiagnosisContext, group: Group) -> bool:
@@ -124,10 +130,8 @@ def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
     said = finding.facts.get("said", "")
     if finding.part == "effect":
-        why = reason(said)
-        words = f"{message(said)}: {why}" if why and why not in message(said) else message(said)
-        return Brief(f"logs {quoted(words, 130)}", "read its log")
-    return Brief(f"fails in its own code: {quoted(said, 100)}", "fix the error in the code")
+        return Brief(f"logs {quoted(with_reason(said), 130)}", "read its log")
+    return Brief(f"fails in its own code: {quoted(said, 130)}", "fix the error in the code")
 
 
 CHECK = Check(find, clear, brief)
