@@ -15,9 +15,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.patterns import Match, linear, whole_words
+from interlock.core.patterns import Match, Pattern, linear, whole_words
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.checks import dns_failure, pool_exhausted
+from interlock.tools.diagnose.checks import credit_used_up, dns_failure, pool_exhausted, quota_used_up
 from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import Peer, is_internal, named_hosts, peer, peer_in
@@ -35,6 +35,7 @@ PATTERN = whole_words(
     r"|\b\w*(?:Timeout|Communications|Connect|Connection)Exception\b|\b\w*TimeoutError\b|\bConnection\w*Error\b|\b(?:Read|Connect)Timeout\b"
     r"|Communications link failure|Failed connecting to|connection to .{0,120}could not be established"
     r"|timed out \(configured timeouts|No replica set members|not present in metadata after \d+ ?ms|429 Too Many Requests|can't connect|failed to open TCP connection|\bOpenTimeout\b|request time(?:d )?-?out"
+    r"|error sending request for url \S{1,300} (?:[\w ()]{1,40}: )?operation timed out|Client\.Timeout exceeded while awaiting headers"
     r"|(?:answered|status(?: code)?:?|returned|HTTP|error:?) 50[234]\b|\bRateLimit\w*(?:Error|Exception)|\bThrottl\w{2,20}(?:Exception|Error)\b"
     r"|\brate (?:limit )?(?:exceeded|reached)|\bResource_?Exhausted\b|(?:status(?: code)?|HTTP|HTTP/\d(?:\.\d)?)[:= ]{1,2}429\b",
 )
@@ -49,6 +50,7 @@ _TIMED_OUT = linear(r"timed? ?-?out|TIMEDOUT|timeout|deadline exceeded", ignore_
 _LIMITED = linear(r"\b429\b|rate|throttl|exhausted", ignore_case=True)
 _CLIENTS = linear(r"\bfor (?:client|user|tenant|ip)\b|\bof (?:the )?client\b", ignore_case=True)
 """A program that limits its own clients does its work."""
+_SAY_MORE: tuple[Pattern, ...] = (pool_exhausted.PATTERN, credit_used_up.REFUSAL, quota_used_up.REFUSAL)
 
 
 @dataclass(frozen=True)
@@ -61,7 +63,7 @@ class TimeOut:
 
 
 def _key(line: WorkloadLogLine, match: Match) -> str | None:
-    if pool_exhausted.PATTERN.search(line.text):
+    if any(other.search(line.text) for other in _SAY_MORE):
         return None
     if (
         dns_failure.PATTERN.search(line.text)
@@ -102,7 +104,8 @@ def _how(text: str) -> str:
     """What went wrong: the last word of a chain of wrapped errors is the one closest to the socket."""
     found = [match[0] for match in PATTERN.finditer(text)]
     telling = [word for word in found if not _VAGUE.search(word)]
-    return (telling or found or [""])[-1]
+    how = (telling or found or [""])[-1]
+    return how.rpartition(": ")[2] if how.startswith("error sending request") else how
 
 
 def _finding(scene: DiagnosisContext, group: Group) -> Finding:

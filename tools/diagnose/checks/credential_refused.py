@@ -15,6 +15,7 @@ from collections.abc import Iterator
 
 from interlock.core.patterns import Match, linear
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.checks import address_not_allowed, client_secret_refused, credit_used_up
 from interlock.tools.diagnose.findings.log_findings import groups, logged
 from interlock.tools.diagnose.findings.renewed import read_anew, with_newer_secret
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -69,6 +70,11 @@ _RENEWED = linear(r"renew(?:ed|ing|s)\b|will renew|refresh(?:ed|ing)|rotat", ign
 
 def _key(line: WorkloadLogLine, _match: Match) -> str | None:
     if _RENEWED.search(line.text) or not (line.warns or _FAILS.search(line.text)):
+        return None
+    if any(
+        other.REFUSAL.search(line.text)
+        for other in (address_not_allowed, client_secret_refused, credit_used_up)
+    ):
         return None
     if server := _SERVER.search(line.text):
         return server[1]

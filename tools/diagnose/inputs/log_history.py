@@ -25,6 +25,7 @@ _LONG = timedelta(hours=6)
 LASTING = linear(
     r"(?i)expired certificate|certificate (?:[\w=.:-]{1,60} |\([^)]{1,80}\) )?(?:has |is )?expired|CERT_HAS_EXPIRED"
     r"|no space left on device|read-only file ?system"
+    r"|insufficient_(?:credit|quota)|balance (?:\S+ ){0,3}too low|daily_?(?:quota|limit)_?exceeded|AADSTS7000222"
 )
 """What no time heals: however long it lasts, it fails until somebody acts."""
 _GREW, _SAME = 2.0, 0.15

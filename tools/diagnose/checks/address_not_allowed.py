@@ -1,0 +1,30 @@
+"""Providers that refuse a workload because its calls come from an address that is not on their allow list.
+
+Detects: answers in logs that refuse the source address. It changes with a new node or NAT gateway.
+Source: Azure SQL error 40615, "Client with IP address ... is not allowed to access the server"; RFC 9110, 403 Forbidden.
+Severity: critical
+Fix: have the address added to the list, or send the calls from a listed address.
+Example: POST https://api.bank.test/v1/orders: 403 Forbidden: IP address 198.51.100.87 is not on the allow list
+Elsewhere: k8sgpt log.go (any line with error or failure words).
+"""
+
+from __future__ import annotations
+
+from interlock.core.patterns import linear, whole_words
+from interlock.tools.diagnose.findings.refusal_check import Refusal, refusal_check
+
+_LIST = r"(?:allow|white|access)[ _-]?list(?:ed)?"
+REFUSAL = Refusal(
+    words=whole_words(
+        rf"(?:IP|source address|client address|IP address)(?: \S+)? (?:is )?not (?:allowed|permitted|authori[sz]ed|(?:(?:on|in) (?:\w+ ){{0,2}})?{_LIST})"
+        rf"|(?:source_)?(?:ip|address)_not_(?:allowed|{_LIST})|(?-i:SOURCE_(?:ADDRESS|IP))|may (?:only )?connect (?:only )?from \d+"
+    ),
+    topic=linear(r"\b\d{1,3}(?:\.\d{1,3}){3}\b|\bIP\b"),
+    unique=whole_words(r"is not allowed to access the server"),
+)
+CHECK = refusal_check(
+    "address_not_allowed",
+    REFUSAL,
+    "calls from an address that {provider} does not allow",
+    "have {provider} allow the address, or run it where calls leave from an allowed one",
+)

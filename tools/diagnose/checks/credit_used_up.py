@@ -1,0 +1,33 @@
+"""Providers that refuse every call because the prepaid credit of the account is used up.
+
+Detects: 402 answers and words for an empty balance in logs, with the provider. A declined card does not count, nor does a
+402 that the workload answers itself.
+Source: RFC 9110, 402 Payment Required; OpenAI error `insufficient_quota`; Anthropic, "Your credit balance is too low".
+Severity: critical
+Fix: top up the account, then send again what was refused.
+Example: POST https://api.sms.test/v1/messages: 402 Payment Required {"code":"insufficient_credit"}
+Elsewhere: k8sgpt log.go (any line with error or failure words).
+"""
+
+from __future__ import annotations
+
+from interlock.core.patterns import linear, whole_words
+from interlock.tools.diagnose.findings.refusal_check import Refusal, refusal_check
+
+REFUSAL = Refusal(
+    words=whole_words(
+        r"402 (?:Client Error: )?Payment Required|insufficient[_ ](?:credits?|balance|quota)|out of credits?"
+        r"|(?:credit|account|prepaid) balance (?:\S+ ){0,3}too low|billing_hard_limit_reached|maximum credits exceeded"
+        r"|exceeded your current quota, please check your plan and billing"
+    ),
+    topic=whole_words(r"balance|credits?|top up|billing|funds"),
+    unique=whole_words(r"insufficient_quota|your credit balance is too low|billing_hard_limit_reached"),
+    # A payment provider answers 402 for the card of a customer. Google words a rate limit as OpenAI words an empty account.
+    unless=linear(r"(?i)\bcard(?:\b|_|error)|declin|\bdebit|\bIBAN\b|RESOURCE_?EXHAUSTED"),
+)
+CHECK = refusal_check(
+    "credit_used_up",
+    REFUSAL,
+    "is refused by {provider} for lack of credit",
+    "top up the account at {provider}, then send again what was refused",
+)

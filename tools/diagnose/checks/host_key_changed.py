@@ -1,0 +1,26 @@
+"""SSH and SFTP servers that show another host key than the one that a workload knows.
+
+Detects: the messages of SSH clients about a changed key in logs, with the server.
+Source: OpenSSH, "REMOTE HOST IDENTIFICATION HAS CHANGED"; Paramiko `BadHostKeyException`; Go `knownhosts: key mismatch`.
+Severity: critical
+Fix: have the owner of the server confirm the new fingerprint, then put the key in known_hosts.
+Example: Host key for sftp.bank.test has changed and you have requested strict checking.
+Elsewhere: k8sgpt log.go (any line with error or failure words).
+"""
+
+from __future__ import annotations
+
+from interlock.core.patterns import whole_words
+from interlock.tools.diagnose.findings.refusal_check import Refusal, refusal_check
+
+_CHANGED = whole_words(
+    r"REMOTE HOST IDENTIFICATION HAS CHANGED|host key for (?:server )?\S+ (?:has changed|does not match)"
+    r"|knownhosts: key mismatch|HostKey has been changed|host key mismatch"
+)
+REFUSAL = Refusal(words=_CHANGED, topic=_CHANGED, unique=_CHANGED)
+CHECK = refusal_check(
+    "host_key_changed",
+    REFUSAL,
+    "does not trust the new SSH host key of {provider}",
+    "have {provider} confirm the new fingerprint, then put the key in known_hosts",
+)
