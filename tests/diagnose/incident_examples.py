@@ -256,6 +256,32 @@ def usual(lines: int) -> Dump:
     )
 
 
+def cut_off(*later: str) -> Dump:
+    """A consumer whose channel was closed an hour ago, and what it logged since."""
+    d = two_nodes().well(APP, NS, H, "aaaaa")
+    d.deployment(APP, NS, 1, 1)
+    closed = 'WARNING Received remote Channel.Close (406): "PRECONDITION_FAILED - delivery acknowledgement on channel 1 timed out"'
+    return d.log(NS, POD, (60, closed), *((30 - place, line) for place, line in enumerate(later)))
+
+
+def edited(*running: float, key: str = "") -> Dump:
+    """A ConfigMap whose key FEE was edited an hour ago, and for how many minutes the containers run that read it."""
+    source: dict[str, Any] = {"envFrom": [{"configMapRef": {"name": "prices"}}]}
+    if key:
+        source = {"env": [{"name": key, "valueFrom": {"configMapKeyRef": {"name": "prices", "key": key}}}]}
+    d = two_nodes()
+    d.deployment(APP, NS, len(running), **source)
+    for letter, minutes in zip("ab", running, strict=False):
+        d.well(APP, NS, H, letter * 5, running=minutes, spec=source)
+    writes = [
+        {"manager": manager, "operation": "Update", "apiVersion": "v1", "time": ago(age),
+         "fieldsType": "FieldsV1", "fieldsV1": {"f:data": {f"f:{name}": {}}}}
+        for manager, age, name in (("helm", 9000, "TAX"), ("kubectl-edit", 60, "FEE"))
+    ]  # fmt: skip
+    d.add("ConfigMap", "configmaps", "prices", NS, {"data": {"FEE": "45", "TAX": "19"}}, managedFields=writes)
+    return d
+
+
 def healthy() -> Dump:
     """One of everything that the checks look at, and all of it well."""
     d = hours(work, lambda m: f'"GET /cart/{m} HTTP/1.1" 200 500')
@@ -283,6 +309,7 @@ def healthy() -> Dump:
 
 
 ASKED = {
+    "config_not_read": {"kind": "deployment", "name": APP},
     "service_outside": {"kind": "service", "name": "old-db"},
     "usual_errors": {"kind": "deployment", "name": APP},
 }
@@ -297,10 +324,12 @@ def asked(check: str, d: Dump) -> dict[str, str]:
 def statements(check: str, told: Told, workload: str = "") -> str:
     """What a check says is wrong now, with any workload or with the one named.
 
-    The usual errors are no trouble: they stand among what was ruled out.
+    The usual errors are no trouble: they stand among what was ruled out. A note stands in the report alone.
     """
     if check == "usual_errors":
         return " ".join(said for said in told.verdict["ruled_out"] if ALL_THE_TIME in said)
+    if check == "config_not_read":
+        return " ".join(said for said in told.data["report"] if said.startswith(f"checked {check}: a note"))
     found = [f for f in told.data["findings"] if f["check"] == check and f["state"] == "active"]
     return " ".join(
         said for each in found if each["workload"].endswith(workload) for said in each["statements"]
@@ -342,6 +371,8 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "broker_blocked": (said(ALARM.format("set")), lambda: served(ALARM.format("set"), ALARM.format("cleared")), ("mq-0",)),
     "cache_full": (said("ERROR cart not kept: OOM command not allowed when used memory > 'maxmemory'."), said("WARN used memory 40 MB of maxmemory"), ("it has reached its memory limit",)),
     "certificate_expired": (said("ERROR https://auth.store.svc:8443: x509: certificate has expired or is not yet valid"), said("INFO certificate of auth.store.svc expires in 60 days"), ("auth.store.svc:8443", "expired")),
+    "channel_closed": (lambda: cut_off("INFO GET /healthz 200"), lambda: cut_off("INFO lesson 17: done"), ("acknowledgement on channel 1 timed out",)),
+    "config_not_read": (lambda: edited(600, 600), lambda: edited(600, 10), ("ConfigMap prices", "older than the edit")),
     "connection_failure": (said("Error: connect ECONNREFUSED payments-gw.partner.svc.cluster.local:8443"), said("INFO connected to payments-gw.partner.svc.cluster.local:8443"), ("payments-gw.partner.svc.cluster.local:8443",)),
     "consumer_stalled": (lambda: consumed(0, 90), lambda: consumed(1, 90), ("offset 88211", "lag grew from 10 to 280")),
     "container_cannot_start": (recorded("command_not_found"), lambda: starting(waiting("ContainerCreating"), age=0.2), ("/app/srv",)),

@@ -15,6 +15,7 @@ from interlock.tools.diagnose.checks import (
     broker_blocked,
     cache_full,
     certificate_expired,
+    channel_closed,
     connection_failure,
     consumer_stalled,
     container_cannot_start,
@@ -54,6 +55,7 @@ from interlock.tools.diagnose.checks import (
     queue_without_consumer,
     quota_exceeded,
     recent_rollout,
+    replica_broken,
     rollout_stuck,
     runs_as_root,
     server_errors,
@@ -68,10 +70,15 @@ from interlock.tools.diagnose.checks import (
     volume_readonly,
     webhook_service,
 )
+from interlock.tools.diagnose.findings import refusal_check
 from interlock.tools.diagnose.inputs import log_history
 
 DENIED, MISSING, _, LIMITED, UNREACHABLE = (pattern for _, _, pattern in image_pull._WHY)
 CASES = [
+    (channel_closed.PATTERN, "Channel closed by server: 406", "channel closed by serverless runtime"),
+    (replica_broken.PATTERN, "Got fatal error 1236 from source", "Got fatal error 12360 from source"),
+    (connection_failure.PATTERN, "error sending request for url (http://a.b/c): operation timed out", "the lock operation timed out"),
+    (refusal_check._SERVED, '"POST /send HTTP/1.1" 402 17', "POST https://api.sms.test/send 402"),
     (admission_denied._DENIED, "the server denied the request", "the server denied the requester"),
     (api_forbidden.PATTERN, 'User "system:serviceaccount:shop:api" cannot list resource "pods"', 'User "ana" cannot listen to resource "pods"'),
     (consumer_stalled._WAITING, "lag=90", "lagoon=90"),

@@ -165,14 +165,14 @@ def beside(scene: DiagnosisContext, diagnosed: Diagnosed) -> tuple[Finding, ...]
 
 
 def _believed(scene: DiagnosisContext, finding: Finding) -> Finding:
-    """A single log line beside a workload in good health is context, not a fault."""
+    """A single log line beside a workload in good health is context, not a fault, unless what it tells of lasts."""
     if finding.check not in LOGGED or finding.state != "active":
         return finding
     alert = scene.scope.alert
     felt = alert is not None and alert.firing and alert.concern != "state" and concerns(scene, finding)
     firing = any(m.state == "firing" and m.concerns(finding.workload) for m in scene.monitors or ())
     sick = not complete(scene, finding.workload) or any(not p.ready for p in scene.pods_of(finding.workload))
-    many = int(finding.facts.get("lines", "1")) >= 3
+    many = int(finding.facts.get("lines", "1")) >= 3 or bool(finding.facts.get("lasts"))
     return finding if felt or firing or sick or many else replace(finding, part="context", severity="info")
 
 
