@@ -1,12 +1,14 @@
 """Search over chunks: by the words of the section, the page, its names and its front matter, and by meaning.
 
-Hits are pages, best first, each pointing at its best section. A page that is asked for by its exact name comes
-first; copies of a page are one hit. A hit is weak when its score is small for what the question asks: no good page
+Hits are pages, best first, each pointing at its best section. A page that the question, or the rule of its alert,
+links to comes first, then one that is asked for by its exact name; copies of a page are one hit.
+A hit is weak when its score is small for what the question asks: no good page
 was found. Meaning counts for chunks that have a vector, and only while the embedder answers.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 from heapq import nsmallest
@@ -33,6 +35,7 @@ from interlock.index.ranking.segment import Place, Segment
 
 if TYPE_CHECKING:
     from interlock.index.embedding import Embedder, Vectors
+    from interlock.index.links.following import Followed
     from interlock.index.ranking.bm25 import Ints, Mask, Scores
     from interlock.index.ranking.dense import Dense
     from interlock.index.ranking.fusion import Fused
@@ -43,6 +46,9 @@ _PROMISING = 64  # pages that are looked at closely: phrases, and exact nearness
 _LONG = 3  # parts; a shorter name, as PostgreSQL, may be a product's, which many pages hold
 _FEW = 10  # pages that may hold a short name for it to be the name of one
 _READ = 128  # of their sections, how many are read for phrases
+_MAY_LINK = re.compile(
+    r"://|book\w{0,4}\W{0,3}[:=]|\.(?:md|markdown|a(?:scii)?doc|htm|pdf|rst|txt)", re.IGNORECASE
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +61,10 @@ class Copy:
 
 @dataclass(frozen=True, slots=True)
 class Hit:
-    """A page that answers, by the lines of its best section."""
+    """A page that answers, by the lines of its best section.
+
+    Where the anchor of a link chose the section, `anchored_to` is its last line, subsections included.
+    """
 
     path: str
     start_line: int
@@ -68,14 +77,16 @@ class Hit:
     weak: bool
     meta: Meta
     copies: tuple[Copy, ...] = ()
+    anchored_to: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class SearchResults:
-    """The hits of a search, and what it had to do without."""
+    """The hits of a search, and what it had to do without. `link_missed`: no hit is the runbook that was linked to."""
 
     hits: tuple[Hit, ...]
     limits: tuple[str, ...] = ()
+    link_missed: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -163,20 +174,27 @@ class Index:
             k: At most this many hits.
             kind: Only pages of this kind.
             folders: Only pages of these folders; of all when None.
-            last: Folders whose good pages come after the good pages of all others.
+            last: Folders whose good pages come after the good pages of all others. No link leads into them.
         """
         query = query[:_MAX_QUERY]
+        followed = None if kind == "iac" else self._followed(query, folders, last)
+        query, linked = (followed.query, followed.pages) if followed else (query, {})
+        unfollowed = followed.unfollowed if followed else ()
         vector, limits = self._embedded(query)
         evidence = self.evidence(query, vector)
         fused = fusion.fused(evidence)
         allowed = self._allowed(fused, kind, folders)
-        named = {number for number in self._named(query) if allowed[number]}
-        scores = fusion.lifted(fused.pages, named)
+        allowed[list(linked)] = True
+        named = {number for number in (*self._named(query), *linked) if allowed[number]}
+        scores = fusion.lifted(
+            fusion.lifted(fused.pages, named), linked if followed and followed.is_sure else ()
+        )
         groups = [
             group for mask in self._in_turn(allowed, last) for group in self._groups(scores, mask, max(k, 0))
         ]
-        hits = [self._hit(group, fused, evidence, named) for group in groups]
-        return SearchResults(tuple(sorted(hits, key=lambda hit: hit.weak)[: max(k, 0)]), limits)
+        hits = [self._hit(group, fused, evidence, named, linked.get(group[0], ())) for group in groups]
+        best = tuple(sorted(hits, key=lambda hit: hit.weak)[: max(k, 0)])
+        return SearchResults(best, (*unfollowed, *limits), bool(unfollowed) and not linked)
 
     def evidence(self, query: str, vector: Vectors | None = None) -> RankingFeatures:
         """What speaks for each page.
@@ -238,6 +256,25 @@ class Index:
         except InterlockError as error:
             return None, (f"searched by words alone: {error.message}",)
 
+    def _followed(
+        self, query: str, folders: Collection[str] | None, last: Collection[str]
+    ) -> Followed | None:
+        """Where links lead; None, and nothing is loaded, where neither the question nor a rule can hold one."""
+        segments = self._fields.segments
+        if not _MAY_LINK.search(query) and not any(each.rule_files for each in segments):
+            return None
+        from interlock.index.links.following import Links
+
+        shown = self._alive & ~self._within(last)
+        return Links(
+            segments, self.pages, shown if folders is None else shown & self._within(folders)
+        ).follow(query)
+
+    def _within(self, folders: Collection[str]) -> Mask:
+        import numpy as np
+
+        return np.concatenate([each.within(folders) for each in self._fields.segments])
+
     def _named(self, query: str) -> set[int]:
         """The pages that a question names outright, whatever surrounds the name."""
         names = terms.names(query)
@@ -254,22 +291,18 @@ class Index:
 
     def _allowed(self, fused: Fused, kind: Kind | None, folders: Collection[str] | None) -> Mask:
         """Which pages match and may be shown."""
-        import numpy as np
-
         allowed = self._alive & (fused.pages > 0)
         if kind is not None:
             allowed &= self._code if kind == "iac" else ~self._code
         if folders is not None:
-            allowed &= np.concatenate([each.within(folders) for each in self._fields.segments])
+            allowed &= self._within(folders)
         return allowed
 
     def _in_turn(self, allowed: Mask, last: Collection[str]) -> tuple[Mask, ...]:
         """The allowed pages, those of the folders that come last apart."""
-        import numpy as np
-
         if not last:
             return (allowed,)
-        late = np.concatenate([each.within(last) for each in self._fields.segments])
+        late = self._within(last)
         return allowed & ~late, allowed & late
 
     def _groups(self, scores: Scores, allowed: Mask, k: int) -> list[list[int]]:
@@ -296,10 +329,15 @@ class Index:
         return start, start + len(self.pages[number].chunks)
 
     def _hit(
-        self, group: Sequence[int], fused: Fused, evidence: RankingFeatures, named: Collection[int]
+        self,
+        group: Sequence[int],
+        fused: Fused,
+        evidence: RankingFeatures,
+        named: Collection[int],
+        anchored: Sequence[Chunk],
     ) -> Hit:
         number, *others = group
-        chunk = self._best(number, fused.sections)
+        chunk = anchored[0] if anchored else self._best(number, fused.sections)
         score = float(fused.pages[number])
         return Hit(
             chunk.path,
@@ -313,6 +351,7 @@ class Index:
             fusion.is_weak(score, evidence) and number not in named,
             chunk.meta,
             tuple(Copy(*self._place(other)[:2]) for other in others),
+            anchored[-1].end_line if anchored else 0,
         )
 
     def _best(self, number: int, sections: Scores) -> Chunk:

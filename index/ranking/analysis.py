@@ -6,6 +6,7 @@ resources is forty things.
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -17,6 +18,8 @@ from interlock.index.splitting.passage import above
 
 Counts = Mapping[str, int]
 Counted = tuple[Chunk, Counts]
+_RULE_FILES = (".yaml", ".yml", ".rules", ".tpl", ".tmpl", ".gotmpl", ".j2")
+_LINK_KEY = re.compile(r"(?:[rR]un|[pP]lay)book(?:_url)?[\"']?:")
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +44,20 @@ def pages(counted: Iterable[Counted]) -> list[IndexedPage]:
         block = chunk.title if chunk.kind == "iac" else ""
         groups.setdefault((chunk.meta.folder, chunk.path, block), []).append((chunk, counts))
     return [IndexedPage(tuple(c for c, _ in group), tuple(n for _, n in group)) for group in groups.values()]
+
+
+def rule_files(indexed: Sequence[IndexedPage]) -> list[list[int]]:
+    """The files that may hold an alert rule with a link to its runbook, each as the numbers of its pages."""
+    files: dict[tuple[str, str], list[int]] = {}
+    for number, page in enumerate(indexed):
+        first = page.chunks[0]
+        if first.path.endswith(_RULE_FILES):
+            files.setdefault((first.meta.folder, first.path), []).append(number)
+    return [
+        numbers
+        for numbers in files.values()
+        if any("book" in c.text and _LINK_KEY.search(c.text) for n in numbers for c in indexed[n].chunks)
+    ]
 
 
 def name(page: IndexedPage) -> Counts:

@@ -76,7 +76,9 @@ def lifted(pages: Scores, named: Collection[int]) -> Scores:
     if not named:
         return pages
     scores = pages.copy()
-    scores[np.fromiter(named, np.int64, len(named))] += pages.max()
+    scores[np.fromiter(named, np.int64, len(named))] += (
+        pages.max() + 1
+    )  # a page that is linked to may share no word
     return scores
 
 

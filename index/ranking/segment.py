@@ -6,9 +6,9 @@ Guarantee: several segments score exactly as one over the same live pages would.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, TypeVar, cast
 
 from interlock.index.ranking import analysis, bm25
 from interlock.index.ranking.analysis import Counted, IndexedPage
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 FIELDS = ("section", "page", "name", "front")
 _ALIKE = 4
+_T = TypeVar("_T")
 Place = tuple[str, str]
 """Folder and path of a file."""
 
@@ -42,12 +43,21 @@ class Segment:
     """Each folder once; `lies` tells in which a page is."""
     lies: Ints
     vectors: Vectors | None
+    rule_files: Sequence[Sequence[int]]
+    """The pages of each file that may link alerts to their runbooks."""
     alive: Mask | None = None
     """By page; None when all are."""
+    _derived: dict[type, object] = field(default_factory=dict, compare=False, repr=False)
 
     def __len__(self) -> int:
         """How many chunks are alive."""
         return len(self.owner) if self.alive is None else int(self.alive[self.owner].sum())
+
+    def derived(self, kind: type[_T], make: Callable[[], _T]) -> _T:
+        """A table over all pages, dead ones too, that few questions need: made for the first, kept for the others."""
+        if kind not in self._derived:
+            self._derived[kind] = make()
+        return cast("_T", self._derived[kind])
 
     def mask(self, field: str) -> Mask | None:
         """Which documents of a field are alive; None when all are."""
@@ -136,7 +146,8 @@ def build(counted: Sequence[Counted], vectors: Vectors | None) -> Segment:
     folders = {folder: n for n, folder in enumerate(dict.fromkeys(place(page)[0] for page in pages))}
     lies = np.fromiter((folders[place(page)[0]] for page in pages), np.int64, len(pages))
     rows = _aligned(pages, counted, vectors)
-    return Segment(pages, first, owner, fields, names, _exact(names), code, list(folders), lies, rows)
+    rules = analysis.rule_files(pages)
+    return Segment(pages, first, owner, fields, names, _exact(names), code, list(folders), lies, rows, rules)
 
 
 def _exact(names: Sequence[frozenset[str]]) -> dict[str, list[int]]:

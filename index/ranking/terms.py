@@ -41,6 +41,11 @@ def asked(text: str) -> list[str]:
     return [term for term in words if term not in _STOP] or words
 
 
+def tokens(text: str) -> list[str]:
+    """The words of a text as they are written, identifiers whole."""
+    return _WORD.findall(text)
+
+
 def words(text: str) -> list[str]:
     """The parts of a text in order, lower case and unstemmed."""
     return [part.lower() for cut in _CUTS.split(text) if cut for part in _HUMP.split(cut)]
