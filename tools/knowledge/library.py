@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from interlock.index.git import Remote as GitRemote
     from interlock.index.library import IndexOptions, Remotes, Source
     from interlock.index.library import Library as Opened
-    from interlock.index.search import Hit
+    from interlock.index.search import Hit, SearchResults
     from interlock.index.store.shared_place import SharedIndexes
 
 __all__ = ["NOT_SEARCHED", "KnowledgeBase", "KnowledgeOptions", "KnowledgeSource", "Page", "shipped_folder"]
@@ -196,6 +196,11 @@ class KnowledgeBase:
 
     def find(self, query: str, k: int = 10, kind: Kind | None = None) -> tuple[list[Hit], tuple[str, ...]]:
         """The best pages, and what the search could not do as it should."""
+        results = self.results(query, k, kind)
+        return list(results.hits), results.limits
+
+    def results(self, query: str, k: int = 10, kind: Kind | None = None) -> SearchResults:
+        """The same, and whether a link to a runbook led to no page."""
         by_meaning = self._may_embed()
         sources, shown = self._own, [str(folder.path) for folder in self.folders]
         with self._held.lock:
@@ -206,7 +211,7 @@ class KnowledgeBase:
         results = index.find(query, k, kind, [*shown, *shipped], last=shipped)
         why = f"searched by words alone: the policy keeps this question from {self.means.provider}"
         said = [*([] if by_meaning else [why]), *opened.limits, *results.limits, *self._unseen()]
-        return list(results.hits), tuple(dict.fromkeys(said))
+        return replace(results, limits=tuple(dict.fromkeys(said)))
 
     @property
     def notes(self) -> tuple[FileWarning, ...]:

@@ -57,17 +57,19 @@ def found_pages(
             "the search query is empty", hint="search for an alert's name or for words of a symptom"
         )
     library = library_of(context)
-    hits, limits = library.find(query, limit if first is None else limit * WIDER, kind)
+    results = library.results(query, limit if first is None else limit * WIDER, kind)
+    hits = list(results.hits)
     if first is not None:
         hits = sorted(hits, key=lambda hit: not first(hit))[:limit]
     pieces: list[JsonValue] = [piece_of(hit) for hit in hits]
     places = tuple(_place(piece) for piece in map(_node, pieces))
+    data: dict[str, JsonValue] = {"about": f"{what} for {query}", "pieces": pieces}
     return Result(
         kind="document",
         subject="",
-        data={"about": f"{what} for {query}", "pieces": pieces},
+        data={**data, "link_missed": True} if results.link_missed else data,
         locators=places or (QueryLocator(system="knowledge", query=f"{what}: {query}"),),
-        limits=(*_limits(hits, what), *limits, *noted(library)),
+        limits=(*_limits(hits, what), *results.limits, *noted(library)),
         summary=f"{len(hits)} {what}",
     )
 
@@ -85,6 +87,7 @@ def piece_of(hit: Hit) -> dict[str, JsonValue]:
         "score": hit.score,
         "weak": hit.weak,
         "text": "\n".join(lines),
+        **({"anchored_to": hit.anchored_to} if hit.anchored_to else {}),
     }
 
 

@@ -11,10 +11,13 @@ from interlock.agent.builtin.facts.claimed_trouble import ClaimedTrouble
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.reply import Section
 from interlock.agent.citations.sentences import quoted_line
+from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence import FileLocator
 
 RUNBOOKS, READ, CODE = "runbook_search", "runbook_read", "iac_search"
 PAGE_LINES, MOST_STEPS, MOST_CODE = 200, 8, 8
+LOOK_ALIKE = "A similar page, not the linked runbook"
+_FENCES = ("```", "~~~")
 DO_WORDS = frozenset(
     {"mitigation", "mitigate", "remediation", "resolution", "resolve", "solution", "steps", "fix", "recovery"}
 )
@@ -22,19 +25,45 @@ DO_WORDS = frozenset(
 
 
 def runbook_steps(inquiry: Inquiry, trouble: ClaimedTrouble | None = None, query: str = "") -> Section:
-    """The steps of the page that fits best."""
+    """The steps of the page that fits best; of its section, where the alert's link names one."""
     wanted = query or (f"{trouble.what} {trouble.subject.kind}" if trouble else inquiry.text)
+    if query in ("", inquiry.text):
+        wanted = _with_link(inquiry, wanted)
     found = inquiry.calls.read(RUNBOOKS, query=wanted, limit=3)
     place = best_place(found)
     if place is None:
         return Section("Runbook", ())
-    page = inquiry.calls.read(READ, path=place.path, start_line=1, end_line=PAGE_LINES)
-    todo = steps(page.lines)
-    title = [line for line in page.lines if content(line).startswith("# ")][:1] if todo else []
-    lines = [*title, *todo]
+    anchored_to = next((piece.number("anchored_to") for piece in found.data.nodes("pieces")), None)
+    start = place.start_line if anchored_to else 1
+    end = min(anchored_to or PAGE_LINES, start + PAGE_LINES - 1)
+    page = inquiry.calls.read(READ, path=place.path, start_line=start, end_line=end)
+    # A path opens in the first source that has it, and that may be another one.
+    is_same = (read := best_place(page)) is not None and read.root == place.root
+    lines = _to_do(page.lines, is_section=bool(anchored_to)) if is_same else []
     source = page if lines else found
     lines = lines or [line for line in found.lines if line.startswith(f"{place.path}:") and content(line)]
-    return Section("Runbook", tuple(source.fact(quoted_line(line)) for line in lines[:MOST_STEPS]))
+    title = LOOK_ALIKE if found.data.flag("link_missed") else "Runbook"
+    return Section(title, tuple(source.fact(quoted_line(line)) for line in lines[:MOST_STEPS]))
+
+
+def _with_link(inquiry: Inquiry, query: str) -> str:
+    """A question that comes with an alert asks for the page that the alert links to."""
+    if inquiry.alert is None:
+        return query
+    from interlock.index.links.address import link_of
+
+    link = link_of(JsonView(dict(inquiry.alert)).strings("annotations"))
+    return f"runbook_url: {link} {query}" if link else query
+
+
+def _to_do(lines: Sequence[str], *, is_section: bool) -> list[str]:
+    """The title and the steps of a page. Of a section, all of it where no heading says what to do."""
+    todo = steps(lines)
+    if is_section:
+        todo = todo or [line for line in lines if content(line) and not content(line).startswith(_FENCES)]
+        return list(dict.fromkeys([*lines[:1], *todo]))
+    title = [line for line in lines if content(line).startswith("# ")][:1] if todo else []
+    return [*title, *todo]
 
 
 def code_block(inquiry: Inquiry, query: str) -> Section:
@@ -66,10 +95,10 @@ def steps(lines: Sequence[str]) -> list[str]:
     inside = fenced = False
     for line in lines:
         text = content(line)
-        fenced ^= text.startswith(("```", "~~~"))
+        fenced ^= text.startswith(_FENCES)
         if text.startswith("#") and not fenced:
             inside = bool(DO_WORDS & set(re.findall(r"[a-z]+", text.lower())))
-        if inside and text and not text.startswith(("```", "~~~")):
+        if inside and text and not text.startswith(_FENCES):
             chosen.append(line)
     return chosen
 

@@ -6,6 +6,7 @@ from pydantic import JsonValue
 
 from interlock.tools.diagnose.engine import Diagnosed
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.scope import AlertIn
 
 _WORDS = {
     "oom_killed": "OOMKilled memory limit exit code 137",
@@ -35,7 +36,7 @@ _FIELDS = {
 
 def suggestions(scene: DiagnosisContext, diagnosed: Diagnosed) -> dict[str, JsonValue]:
     """Queries for runbooks and infrastructure code; empty where there is nothing to look up."""
-    alert = scene.scope.alert.name if scene.scope.alert else ""
+    alert = _alert_words(scene.scope.alert) if scene.scope.alert else ""
     if not diagnosed.chains:
         return {"runbook_query": alert, "iac_query": ""}
     root = diagnosed.chains[0].root
@@ -44,3 +45,14 @@ def suggestions(scene: DiagnosisContext, diagnosed: Diagnosed) -> dict[str, Json
     change = diagnosed.chains[0].changes[0].facts.get("fields", "") if diagnosed.chains[0].changes else ""
     field = change.split(" ")[0].replace("spec.containers", "") if change else field
     return {"runbook_query": f"{alert} {words}".strip(), "iac_query": f"{root.workload.name} {field}".strip()}
+
+
+def _alert_words(alert: AlertIn) -> str:
+    """Its name, and the link to its runbook. A group goes by the name of one alert, and so by the link of that one."""
+    for one in (*alert.each, *alert.others):
+        if one.name == alert.name and any("book" in key.lower() for key in one.annotations):
+            from interlock.index.links.address import link_of
+
+            if link := link_of(one.annotations):
+                return f"{alert.name} runbook_url: {link}"
+    return alert.name
