@@ -18,10 +18,10 @@ from pathlib import Path
 
 import click
 
-from interlock.evals.bench.folds import ALERT, UNNAMED, Fold, folds
+from interlock.evals.bench.folds import ALERT, UNNAMED, Fold, folds, with_rules
 from interlock.evals.bench.ranking import FORMS as APART
 from interlock.evals.bench.report import Figure, report
-from interlock.index.chunks import Chunk
+from interlock.index.chunks import Chunk, Kind
 from interlock.index.ranking import analysis, fusion
 from interlock.index.search import Index
 from interlock.index.sources import load_folder
@@ -31,6 +31,10 @@ WEIGHTS = (0.0, 0.25, 0.5, 0.75, 1.0)
 OURS = "interlock"
 TARGETS = {"annotation": 0.88, "name": 0.98, ALERT: 0.98}
 PEER = "BM25 of sections and titles"
+CIRCULAR = (
+    "the labels come from the links of these same rules, so this row measures that links are followed, "
+    "not ranking; it chooses no weight and counts for no target"
+)
 _TITLE = 0.5  # the best of the weights that were tried for the peer
 Method = str | float
 First = Mapping[str, float]
@@ -46,6 +50,7 @@ class Crossed:
     by_weight: Mapping[float, First]
     ours: First
     counts: Mapping[str, int]
+    has_rules: bool = False
 
 
 def crossed(corpora: Sequence[Fold], others: Sequence[Chunk]) -> list[Crossed]:
@@ -61,7 +66,7 @@ def crossed(corpora: Sequence[Fold], others: Sequence[Chunk]) -> list[Crossed]:
 
 def chosen(rows: Sequence[Crossed], without: str) -> float:
     """The weight that is best on all corpora but one; the smallest of equals."""
-    others = [row for row in rows if row.fold != without] or rows
+    others = [row for row in rows if row.fold != without and not row.has_rules] or rows
     return max(WEIGHTS, key=lambda w: (statistics.mean(row.by_weight[w]["annotation"] for row in others), -w))
 
 
@@ -69,11 +74,16 @@ def rendered(rows: Sequence[Crossed]) -> str:
     """A line a corpus; the weight beside a score was chosen on the other corpora."""
     lines = [f"| corpus | {PEER} | chosen elsewhere | interlock |", "|---|---|---|---|"]
     for row in rows:
+        if row.has_rules:
+            lines.append(f"| {row.fold} (links, not ranking) | - | - | {_said(row.ours)} |")
+            continue
         weight = chosen(rows, row.fold)
         crossing = f"{_said(row.by_weight[weight])} ({weight:g})"
         lines.append(f"| {row.fold} | {_said(row.peer)} | {crossing} | {_said(row.ours)} |")
     counts = [
         f"{row.fold}: {row.counts[ALERT]} alerts are named on their page, {row.counts[UNNAMED]} are not"
+        if not row.has_rules
+        else f"{row.fold}: {CIRCULAR}"
         for row in rows
     ]
     said = "recall@1 by text / by name / as alerts arrive, named on their page / the same, not named there"
@@ -84,20 +94,25 @@ def _measured(fold: Fold, index: Index) -> Crossed:
     folder = fold.chunks[0].meta.folder
     pages = [page.chunks[0] for page in index.pages]
     paths = [page.path if page.meta.folder == folder else "" for page in pages]
+    kind: Kind | None = "runbook" if fold.has_rules else None  # as runbook_search asks: a rule is no page
     right: dict[tuple[str, Method], list[bool]] = defaultdict(list)
     with click.progressbar(fold.queries, label=fold.name) as queries:
         for query in queries:
-            for method, path in _firsts(index, paths, folder, query.text):
+            for method, path in _firsts(index, paths, folder, query.text, kind):
                 right[query.form, method].append(path in query.gold)
 
     def of(method: Method) -> First:
         return {form: statistics.mean(right[form, method]) for form in FORMS if right[form, method]}
 
     counts = {form: len(right[form, OURS]) for form in FORMS}
-    return Crossed(fold.name, of(PEER), {weight: of(weight) for weight in WEIGHTS}, of(OURS), counts)
+    return Crossed(
+        fold.name, of(PEER), {weight: of(weight) for weight in WEIGHTS}, of(OURS), counts, fold.has_rules
+    )
 
 
-def _firsts(index: Index, paths: Sequence[str], folder: str, query: str) -> Iterator[tuple[Method, str]]:
+def _firsts(
+    index: Index, paths: Sequence[str], folder: str, query: str, kind: Kind | None
+) -> Iterator[tuple[Method, str]]:
     """The first page by each method; '' for one of the other documentation."""
     import numpy as np
 
@@ -106,7 +121,7 @@ def _firsts(index: Index, paths: Sequence[str], folder: str, query: str) -> Iter
     yield PEER, paths[int(np.argmax(sections + _TITLE * evidence.names))]
     for weight in WEIGHTS:
         yield weight, paths[int(np.argmax(fusion.fused(evidence, phrase=weight).pages))]
-    for hit in index.search(query, k=1):
+    for hit in index.search(query, k=1, kind=kind):
         yield OURS, hit.path if hit.meta.folder == folder else ""
 
 
@@ -127,7 +142,7 @@ def figures(rows: Sequence[Crossed], where: str) -> list[Figure]:
         )
         for row in rows
         for form, least in TARGETS.items()
-        if form in row.ours
+        if form in row.ours and not row.has_rules
     ]
 
 
@@ -139,6 +154,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--distractors", type=Path, help="folder of other documentation to search among")
     given = parser.parse_args(arguments)
     corpora = folds(given.data, given.gitlab)
+    corpora += [with_rules(fold, given.gitlab) for fold in corpora if fold.name == "gitlab"]
     measured = figures_of(corpora, [], "")
     if given.distractors:
         measured += figures_of(corpora, load_folder(given.distractors, clean=str).chunks, ", haystack")

@@ -13,7 +13,7 @@ import json
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 
 import yaml
@@ -33,16 +33,27 @@ _ODD = re.compile(r"[^a-z0-9]+")
 
 @dataclass(frozen=True)
 class Fold:
-    """The questions about one project's pages; `chunks` may hold other projects' too."""
+    """The questions about one project's pages; `chunks` may hold other projects' too.
+
+    Where `has_rules`, the chunks hold the rules that the labels were taken from: such a fold says nothing about ranking.
+    """
 
     name: str
     chunks: Sequence[Chunk]
     queries: Sequence[Query]
+    has_rules: bool = False
 
 
 def folds(data: Path, gitlab: Path | None) -> list[Fold]:
     """Every corpus there is; GitLab's needs a checkout of its runbooks."""
     return [*_public(data), *([_gitlab(gitlab)] if gitlab else []), _own()]
+
+
+def with_rules(fold: Fold, checkout: Path) -> Fold:
+    """GitLab's corpus with all of its rule files among the knowledge, those made by a template too."""
+    folders = [checkout / name for name in ("rules", "thanos-rules") if (checkout / name).is_dir()]
+    rules = [chunk for folder in folders for chunk in load_folder(folder, clean=str).chunks]
+    return replace(fold, name=f"{fold.name} with its rules", chunks=[*fold.chunks, *rules], has_rules=True)
 
 
 def _public(data: Path) -> list[Fold]:
