@@ -11,7 +11,6 @@ from interlock.agent.builtin.facts.claimed_trouble import ClaimedTrouble
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.reply import Section
 from interlock.agent.citations.sentences import quoted_line
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence import FileLocator
 
 RUNBOOKS, READ, CODE = "runbook_search", "runbook_read", "iac_search"
@@ -27,8 +26,6 @@ DO_WORDS = frozenset(
 def runbook_steps(inquiry: Inquiry, trouble: ClaimedTrouble | None = None, query: str = "") -> Section:
     """The steps of the page that fits best; of its section, where the alert's link names one."""
     wanted = query or (f"{trouble.what} {trouble.subject.kind}" if trouble else inquiry.text)
-    if query in ("", inquiry.text):
-        wanted = _with_link(inquiry, wanted)
     found = inquiry.calls.read(RUNBOOKS, query=wanted, limit=3)
     place = best_place(found)
     if place is None:
@@ -44,16 +41,6 @@ def runbook_steps(inquiry: Inquiry, trouble: ClaimedTrouble | None = None, query
     lines = lines or [line for line in found.lines if line.startswith(f"{place.path}:") and content(line)]
     title = LOOK_ALIKE if found.data.flag("link_missed") else "Runbook"
     return Section(title, tuple(source.fact(quoted_line(line)) for line in lines[:MOST_STEPS]))
-
-
-def _with_link(inquiry: Inquiry, query: str) -> str:
-    """A question that comes with an alert asks for the page that the alert links to."""
-    if inquiry.alert is None:
-        return query
-    from interlock.index.links.address import link_of
-
-    link = link_of(JsonView(dict(inquiry.alert)).strings("annotations"))
-    return f"runbook_url: {link} {query}" if link else query
 
 
 def _to_do(lines: Sequence[str], *, is_section: bool) -> list[str]:
