@@ -118,4 +118,4 @@ def _forms(word: str) -> Iterator[str]:
 def _joined(word: str) -> Iterator[str]:
     """Each path part that is cut further, and the whole, as one."""
     pieces = [piece for piece in (*_PATHLIKE.split(word), word) if _is_cut(piece)]
-    yield from dict.fromkeys(form for piece in pieces if len(form := glued(piece)) <= MAX_TERM)
+    yield from dict.fromkeys(form for piece in pieces if 0 < len(form := glued(piece)) <= MAX_TERM)

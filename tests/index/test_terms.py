@@ -85,3 +85,7 @@ def test_no_letter_or_digit_is_lost(text: str) -> None:
 
 def test_a_very_long_run_keeps_its_beginning() -> None:
     assert terms("x" * 1_000_000) == ["x" * MAX_TERM]
+
+
+def test_a_path_part_without_letters_is_no_term() -> None:
+    assert terms("0A/_") == ["0", "a", "0a"]
