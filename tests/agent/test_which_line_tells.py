@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import json
+import random
+
 import pytest
 
 from interlock.agent.builtin.facts.loglines import badness
+from interlock.tools.logs.message import details, message
 
 
 @pytest.mark.parametrize(
@@ -21,3 +25,33 @@ from interlock.agent.builtin.facts.loglines import badness
 )
 def test_how_bad_a_line_is(line: str, bad: int) -> None:
     assert badness(line) == bad
+
+
+@pytest.mark.parametrize(
+    "prefix",
+    [
+        "[08:49:04 ERR] ",
+        "[2026-05-07 06:02:11,204: ERROR/ForkPoolWorker-3] ",
+        "2026-02-13 15:39:58.212 UTC [45586] ERROR: ",
+        "1:M 13 Feb 2026 15:32:23.426 # ",
+        "E0213 15:39:58.212345       1 sync.go:91] ",
+    ],
+)
+def test_a_message_is_told_without_its_time_and_level(prefix: str) -> None:
+    assert message(f"{prefix}disk is full") == "disk is full"
+
+
+def test_the_fields_of_a_json_line_are_told_reason_first_also_where_it_was_cut() -> None:
+    line = '{"level":50,"time":17709,"pid":1,"to":"pier 4","status":402,"error":"no credit","msg":"not sent","body":"lo'
+    assert details(line) == [("error", "no credit"), ("to", "pier 4"), ("status", "402")]
+    assert badness(line.replace("error", "why")) == 2
+    assert details('not json "a":"b"') == []
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_every_field_that_is_told_stands_in_its_line(seed: int) -> None:
+    chance = random.Random(seed)
+    held = {f"k{n}": "".join(chance.choices('ab "\\{},:é1', k=chance.randrange(12))) for n in range(8)}
+    whole = json.dumps({"msg": "hello", **held}, ensure_ascii=False)
+    line = whole[: chance.randrange(20, len(whole) + 1)]
+    assert all(json.loads(f'"{value}"') == held[key] for key, value in details(line))

@@ -19,7 +19,7 @@ ANSWERS = [
     ("quarrymind", ["is it ok to restart slate-runner quickly"], "would hang"),
     ("pfandhain", ["did interest run last night?", "can i run it again to be sure"], "never run it twice"),
     ("campsol", ["why can't people upload pictures to guests-web?"], "refuses it with 413"),
-    ("hivemoor", ["is shop-orders ok?"], 'logs "order failed: tax table 2026b has no rate for CH"'),
+    ("hivemoor", ["is shop-orders ok?"], 'logs "order failed: 500 tax table 2026b has no rate for CH"'),
     ("oakprompt", ["calender agent keeps crashing, why"], "which is its setting MAX_STEPS"),
     (
         "vexlantern",

@@ -97,3 +97,28 @@ def test_notes_are_what_people_wrote_on_any_object(
     assert found.text == "NetworkPolicy shop/closed: annotation why = finding 7 of the audit. Dario"
     found = calls(cluster=served(shop.replay())).call("kubernetes_search", {"words": ["audit"]})
     assert "NetworkPolicy shop/closed" in found.text
+
+
+def test_requests_that_differ_in_the_browser_are_one_statement_with_their_count(
+    shop: Tree, served: Serve, calls: MakeCalls
+) -> None:
+    line = '2026-03-02T11:5{}:00Z 10.0.0.1 - - "GET /cart HTTP/1.1" {} 17 "-" "{}"\n'
+    lines = [(1, 200, "Firefox"), (2, 500, "Firefox"), (3, 200, "Safari")]
+    shop.log("shop", "till-5d9-x", "api.log", "".join(line.format(*each) for each in lines).encode())
+    texts = calls(cluster=served(shop.replay())).call("kubernetes_search", {"words": ["cart"]}).data["texts"]
+    assert [(text.get("times"), text.get("first")) for text in texts] == [
+        (2, "2026-03-02T11:51:00Z"),
+        (None, None),
+    ]
+
+
+def test_a_limit_leaves_something_of_each_sort(
+    shop: Tree, served: Serve, calls: MakeCalls, make_object: Make
+) -> None:
+    shop.objects(
+        "shop", "configmaps", make_object("ConfigMap", "fees", data={f"K{n}": "1" for n in range(50)})
+    )
+    assert (
+        "rates are stale"
+        in calls(cluster=served(shop.replay())).call("kubernetes_search", {"limit": 12}).text
+    )

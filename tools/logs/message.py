@@ -8,16 +8,26 @@ import re
 from interlock.core.patterns import linear
 
 _PREFIX = re.compile(
-    r"^(?:[A-Z], \[[^\]]*\]\s+[A-Z]+ -- [^:]*:|\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?\]?|\[?\d\d:\d\d:\d\d(?:[.,]\d+)?\]?|"
+    r"^(?:\[(?:\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d[^\]]{0,50}\]|UTC \[\d{1,9}\]|\d{1,7}:[MCSX] \d\d \w{3} \d{4} [\d:.]{8,12} [*#.-]|"
+    r"[IWEF]\d{4} [\d:.]{8,15} {1,7}\d{1,7} \S{1,80}\]|"
+    r"[A-Z], \[[^\]]*\]\s+[A-Z]+ -- [^:]*:|\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?\]?|\[?\d\d:\d\d:\d\d(?:[.,]\d+)?\]?|"
     r"\[?(?:DEBUG|INFO|NOTICE|WARN(?:ING)?|ERROR|FATAL|CRITICAL|TRACE)\b\]?:?|(?:ts|time|level|lvl|severity|timestamp)=\S+|\d+ ---|\[[\w .-]*\]|[|:-])\s*",
     re.IGNORECASE,
 )
+"""Times and levels, also as Serilog, Celery, gunicorn, PostgreSQL, Redis, klog and Ruby write them."""
 _CUT = re.compile(r'"(?:msg|message)": ?"((?:[^"\\]|\\.)+)')
 """The message of a JSON line that was cut short."""
 _NUMBER = linear(r"\b([A-Za-z][A-Za-z_.]{0,40})=(\d{1,15}(?:\.\d{1,9})?)(?:[\s,;\])}]|$)")
 _FIELD = re.compile(r'(?:^|\s)(?:msg|message)="((?:[^"\\]|\\.)+)"')
 _LOGGER = re.compile(r"^(?:\[[^\]]{1,60}\]\s+)?[\w$/-]*[\w$/\[\]]\.[\w$./\[\]-]+\s*(?: : | - |\] )")
 """`c.shop.orders.PdfWriter : `, `importer.run - `, `upload.cc:91] `."""
+_SCALAR = linear(r'"([\w.@-]{1,40})": ?(?:"((?:[^"\\]|\\.){0,200})"|(-?\d[\d.]{0,20}|true|false)[,}])')
+_OF_LOGGING = linear(
+    r"^(?:@?t(?:s|ime|imestamp)?|@l|asctime|(?:log[._]?)?level(?:name)?|lvl|severity|pid|host(?:name)?|logger(?:_?name)?|caller|"
+    r"thread(?:_?name)?|module|target|service|stack(?:trace)?|v|(?:trace|span|req(?:uest)?)[._]?id)$",
+    ignore_case=True,
+)
+"""Fields that every line has."""
 _MEASURES = 8
 _TIMES = frozenset(["ts", "time", "timestamp", "t", "pid", "line", "status", "thread"])
 _MESSAGE = ("msg", "message", "event", "text", "log")
@@ -39,6 +49,11 @@ def words(line: str) -> str:
     return field[1] if field else _LOGGER.sub("", said, 1)
 
 
+def plainly(line: str) -> str:
+    """The message without the logger before it; a logfmt line keeps its fields."""
+    return _LOGGER.sub("", message(line), 1)
+
+
 def reason(line: str) -> str:
     """What a JSON line gives as the reason beside its message; '' without one."""
     try:
@@ -48,6 +63,19 @@ def reason(line: str) -> str:
     if not isinstance(held, dict) or not any(isinstance(held.get(key), str) for key in _MESSAGE):
         return ""
     return next((str(held[key]) for key in _REASON if isinstance(held.get(key), str)), "")
+
+
+def details(line: str) -> list[tuple[str, str]]:
+    """The fields that a JSON line has beside its message, reasons first; of a line that was cut, those that are whole."""
+    if not line.lstrip().startswith("{"):
+        return []
+    said = message(line)
+    pairs = [(match[1], match[2] or match[3] or "") for match in _SCALAR.finditer(line)]
+    own = (pair for pair in pairs if not _OF_LOGGING.search(pair[0]))
+    telling = [
+        (key, value) for key, value in own if value and not said.startswith(value.partition("\\")[0] or value)
+    ]
+    return sorted(telling, key=lambda pair: pair[0].lower() not in (*_REASON, *_MESSAGE, "code"))
 
 
 def one_line(text: str) -> str:

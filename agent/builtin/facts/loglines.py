@@ -7,10 +7,14 @@ from collections.abc import Sequence
 
 from interlock.tools.logs.message import message
 
-_FATAL = re.compile(r"\b(?:error|fatal|panic|critical|exception|err)\b|Error\b|Exception\b", re.IGNORECASE)
+_FATAL = re.compile(
+    r'\b(?:error|fatal|panic|critical|exception|err)\b|Error\b|Exception\b|"level": ?[56]0\b', re.IGNORECASE
+)
+"""pino and bunyan write levels as numbers: 40 warns, 50 is an error, 60 is fatal."""
 _BAD = re.compile(
     r"\b(?:warn\w*|fail\w*|refused|denied|unable|cannot|can't|could not|killed|timed? ?out|missing|not found|not set|abort\w*|invalid|"
-    r"unauthori[sz]ed|forbidden|expired|unreachable|rejected|giving up|out of memory|no space)\b",
+    r"unauthori[sz]ed|forbidden|expired|unreachable|rejected|giving up|out of memory|no space|wrn)\b"
+    r'|"level": ?40\b',
     re.IGNORECASE,
 )
 _FRAME = re.compile(r"^\s*(?:at |File \"|Traceback|\.\.\. \d+ more|Caused by: $|goroutine \d)")
