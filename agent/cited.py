@@ -29,7 +29,7 @@ def check_cited(text: str, cited: Sequence[tuple[str, Evidence]]) -> bool:
     line = unquoted(text)
     if line and any(line in _lines(item) for _, item in cited):
         return True
-    if any(_logged(text, item) for _, item in cited):
+    if any(_logged(text, item) or _is_a_record(text, item) for _, item in cited):
         return True
     inferred = [item for _, item in cited if item.kind == "report" and text in _lines(item)]
     if inferred:
@@ -83,6 +83,13 @@ def _about(item: Evidence) -> str | None:
     since = item.args.get("since_minutes")
     places += [f"of the last {since} minutes"] if since and item.kind == "log" else []
     return " ".join([*places, item.subject]).strip() or None
+
+
+def _is_a_record(text: str, item: Evidence) -> bool:
+    """Whether it is a whole row of a table, or a whole field behind the name of its object."""
+    if item.kind == "object" and item.subject and text.startswith(f"{item.subject}: "):
+        return " ".join(text.removeprefix(f"{item.subject}: ").split()) in _lines(item)
+    return item.kind == "table" and " ".join(text.split()) in _lines(item)
 
 
 def _logged(text: str, item: Evidence) -> bool:

@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextvars import copy_context
 from dataclasses import dataclass
 from datetime import datetime
+from functools import cache
 from queue import SimpleQueue
 from typing import Generic, TypeVar
 
@@ -37,6 +38,7 @@ _SAID_TIME = re.compile(r"\d\d:\d\d UTC(?: on \d{1,2} [A-Z][a-z]{2})?")
 _SAID_AGO = re.compile(r"\d+ (?:seconds?|minutes?|hours?|days?) ago")
 _MORE = re.compile(r"and \d+ more")
 _QUOTED = re.compile(r"“([^”]+)”")
+_PLAINLY_QUOTED = re.compile(r'"([^"]{12,})"')
 _VALUE = re.compile(
     r"(?<![\w.-])(?:\d+(?:\.\d+)*(?:[A-Za-z%]{0,3}\b)?|[\w.:/-]*[-_/.:][\w.:/-]*\w|[a-z]+\d+|[A-Z]{2,}[A-Z_]*)(?![\w-])"
 )
@@ -193,14 +195,16 @@ def grounded(text: str, sources: Iterable[str], now: datetime, spoken: Iterable[
     """Whether every value of `text` stands in the sources; what it quotes may stand in `spoken`, a text apart."""
     blob = " ".join(" ".join(source.split()) for source in sources)
     low = blob.lower().replace('\\"', '"')  # as a log in JSON writes quotation marks
-    quotations = [" ".join(said.rstrip("…").split()).lower() for said in _QUOTED.findall(text)]
-    missing = [said for said in quotations if said not in low]
-    if missing:
-        apart = [" ".join(words.split()).lower() for words in spoken]
-        if not all(any(said in words for words in apart) for said in missing):
-            return False
+    apart = cache(lambda: [" ".join(words.split()).lower() for words in spoken])
+
+    def stands(quotation: str) -> bool:
+        said = " ".join(quotation.rstrip("…").split()).lower()
+        return said in low or any(said in words for words in apart())
+
+    if not all(map(stands, _QUOTED.findall(text))):
+        return False
     # What a quotation says of times and numbers is its speaker's.
-    own = _QUOTED.sub(" ", text)
+    own = _PLAINLY_QUOTED.sub(lambda match: " " if stands(match[1]) else match[0], _QUOTED.sub(" ", text))
     times = [at for said in set(_TIME.findall(blob)) if (at := moment(said))]
     if not _timely(own, times, now):
         return False
