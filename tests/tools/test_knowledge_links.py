@@ -14,7 +14,7 @@ PAGE = "# Tills\n\n## Mitigation\nCall the shop.\n\n## Night shift\nWake the kee
 NOTION = "1f3c9a7be2d04c58a6b19e07d4c2f8a3"
 
 
-def triaged(tmp_path: Path, *alerts: dict[str, str]) -> str:
+def triaged(tmp_path: Path, *alerts: dict[str, str], namespace: str = "checkout") -> str:
     """All that is said of a group of alerts with these annotations."""
     files = {
         "first/tills.md": "# Another\n\n## Mitigation\nWalk away.\n",
@@ -26,7 +26,7 @@ def triaged(tmp_path: Path, *alerts: dict[str, str]) -> str:
     for name, text in files.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text)
-    labels = {"alertname": "TillsSlow", "namespace": "checkout"}
+    labels = {"alertname": "TillsSlow", "namespace": namespace}
     group = [{"status": "firing", "labels": labels, "annotations": annotations} for annotations in alerts]
     (tmp_path / "alert.json").write_text(json.dumps({"alerts": group}))
     knowledge = ["--knowledge", str(tmp_path / "first"), "--knowledge", str(tmp_path / "shop")]
@@ -69,3 +69,8 @@ def test_a_look_alike_is_not_passed_off_as_the_linked_page(tmp_path: Path) -> No
     assert "is not indexed" in said
     assert "A similar page, not the linked runbook" in said
     assert "hunter2" not in said
+
+
+def test_the_linked_page_is_shown_where_no_trouble_is_found(tmp_path: Path) -> None:
+    said = triaged(tmp_path, {"runbook": "a/till-care.md"}, namespace="kube-system")
+    assert "Cause:" not in said and "Call the shop" in said
