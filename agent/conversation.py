@@ -28,6 +28,7 @@ from interlock.agent.origins import OriginTracker
 from interlock.agent.question import Question, opening, taken_in
 from interlock.agent.spend import Spend
 from interlock.core.clock import format_time
+from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import StoreFailed
 from interlock.core.events import AnswerEvent, Event, ProposalEvent, StatusEvent
 from interlock.core.evidence import Evidence
@@ -162,11 +163,11 @@ class _Turn:
         self.evidence.add(item)
 
     def _verdict(self, said: CheckedReply) -> DiagnosisOut | None:
-        """The diagnosis that the first claim rests on, else the last: others were made to look around."""
+        """The diagnosis that the first claim rests on, else the last of what the answer is about: others looked around."""
         diagnoses = {display: item for display, item in self.evidence.items() if item.tool == DIAGNOSIS}
         first = said.claims[0].evidence if said.claims else ()
         cited = [diagnoses[display] for display in first if display in diagnoses]
-        chosen = cited or list(diagnoses.values())[-1:]
+        chosen = cited or [item for item in diagnoses.values() if _is_about(item, said.about)][-1:]
         return verdict_of(chosen[0], self.evidence) if chosen else None
 
     def _by_models(self, happened: Sequence[ProposalEvent]) -> Iterator[Event | CheckedReply]:
@@ -334,6 +335,17 @@ def rungs(runtime: Runtime) -> list[FallbackModel]:
         FallbackModel(name, lambda name=name: open_model(name, limits, environment), limits.prices.get(name))  # type: ignore[misc]
         for name in names
     ]
+
+
+def _is_about(diagnosis: Evidence, about: Sequence[str]) -> bool:
+    """Whether a diagnosis has a scope of its own, or else concludes something of what an answer is about."""
+    if diagnosis.args.keys() - {"cluster"} or not about:
+        return True
+    verdict = JsonView(diagnosis.data if isinstance(diagnosis.data, dict) else {}).node("verdict")
+    first = verdict.nodes("brief_facts")[:1]
+    return all(
+        each.text("subject", "name") in {name.split("/")[-1].split()[-1] for name in about} for each in first
+    )
 
 
 def _since(happened: Sequence[ProposalEvent]) -> str:
