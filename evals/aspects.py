@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 
 ASKED = Path(__file__).parent / "asked"
 SHRINK, STEPS, RATE, FOLDS = 1e-4, 400, 0.05, 5
+WORDING = 3
+"""How many typed questions a wording counts as: lists and rare aspects stand almost only there."""
 
 
 @dataclass(frozen=True)
@@ -53,14 +55,16 @@ def phrases() -> list[Phrase]:
 
 
 def fitted(rows: Vectors, wanted: Vectors) -> Vectors:
-    """Weights of a multinomial regression, by Adam from zero: the same rows give the same weights."""
+    """Weights of a multinomial regression, by Adam from zero: the same rows give the same weights.
+
+    A row counts as many times as its line of `wanted` adds up to.
+    """
+    counts = wanted.sum(axis=1, keepdims=True)
     weights = np.zeros((rows.shape[1], wanted.shape[1]), np.float64)
     mean, square = np.zeros_like(weights), np.zeros_like(weights)
     for step in range(1, STEPS + 1):
-        slope = (
-            rows.T @ (probabilities((rows @ weights).astype(np.float32)) - wanted) / len(rows)
-            + SHRINK * weights
-        )
+        shares = probabilities(rows @ weights.astype(np.float32))
+        slope = rows.T @ (counts * shares - wanted) / counts.sum() + SHRINK * weights
         mean = 0.9 * mean + 0.1 * slope
         square = 0.999 * square + 0.001 * slope * slope
         weights -= RATE * (mean / (1 - 0.9**step)) / (np.sqrt(square / (1 - 0.999**step)) + 1e-8)
@@ -80,6 +84,7 @@ def main(write: bool) -> None:
     rows = features([p.text for p in known], vectors, [p.follows for p in known], names)
     wanted = np.eye(len(names), dtype=np.float32)[[names.index(p.aspect) for p in known]]
     sets = np.array([phrase.set for phrase in known])
+    wanted[sets == ""] *= WORDING
     first, second = 0, 0
     named = sorted({phrase.set for phrase in known} - {""})
     for fold in range(FOLDS):

@@ -71,6 +71,11 @@ BY_MEANING = {
         ("how many people got rejected at the gates today", "42 times, from 14:05 UTC to 17:24 UTC"),
     ],
     "telecom": [("safe to delete the old sim activator pods?", "Better not: new pods of sim-activator do not get ready now")],
+    "captionelk": [
+        ("ARENA HD IS ON AIR WITHOUT SUBTITLES and the customer is screaming. why", "speech-engine"),
+        ("-can i just uncordon it or is somebody still working on that machine", "Yes, it can be resumed: elk-gpu-2"),
+    ],
+    "gnomeparade": [("did we back up players-db last night? how big", "players-db-backup ran at 03:00 UTC")],
     "bakery": [("how many labels are stuck", "1274 labels waiting")],
     "pharmacy": [("why did someone scale rx-verify down to 0 this morning", "Nobody did: rx-verify runs, 3 of 3 pods ready")],
 }  # fmt: skip

@@ -7,6 +7,7 @@ import re
 from interlock.agent.builtin.aspect import Aspect, cues, lines
 from interlock.agent.builtin.aspects import changed
 from interlock.agent.builtin.facts.edits import Edit, edit_right_before, edits
+from interlock.agent.builtin.facts.jobs import last_run
 from interlock.agent.builtin.facts.scaled import last_scaled
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.question.names import HOLDERS
@@ -22,6 +23,8 @@ _PODS = r"replicas?|pods?|instances?|copies|scaled"
 def reply(inquiry: Inquiry) -> BuiltinReply:
     """The value before the last change, as far as the cluster keeps it."""
     item = inquiry.subject
+    if item and item.kind == "CronJob" and inquiry.has("(?:day|night|run) before"):
+        return last_run(inquiry, item)
     scaling = inquiry.earlier is not None and "scal" in inquiry.earlier.text.lower()
     if item and (inquiry.has(_PODS) or (scaling and inquiry.has("how many"))):
         return _pods(inquiry, item)

@@ -47,11 +47,12 @@ def _parts(item: ObjectRef) -> set[str]:
 def job_of(inquiry: Inquiry) -> ObjectRef | None:
     """The job that the question names, or that its words speak of."""
     copies = [o for o in inquiry.names.objects if o.kind == "CronJob" and _COPIES.search(o.name)]
-    if inquiry.has("backed up"):
-        return next(iter(copies), None)
+    of_it = [job for job in copies if any(job.name.startswith(o.name) for o in inquiry.named)]
+    if inquiry.has("back(?:ed)? (?:it )?up"):
+        return next(iter(of_it or copies), None)
     sure = any(o.kind in ("CronJob", "Job") for o in inquiry.named)
-    if inquiry.has("(?:backup|dump|snapshot)s?") and len(copies) == 1 and not sure:
-        return copies[0]
+    if inquiry.has("(?:backup|dump|snapshot|copy|copia)s?") and len(of_it or copies) == 1 and not sure:
+        return (of_it or copies)[0]
     if not any(m.sure for m in inquiry.mentions) and not inquiry.follows and (told := _by_deed(inquiry)):
         return told
     named = next((o for o in inquiry.subjects if o.kind in ("CronJob", "Job")), None)
@@ -92,6 +93,6 @@ ASPECT = Aspect(
     ),
     reply=reply,
     certain=re.compile(
-        r"\bbacked up\b|^(?:did|has|was|were) .*\b(?:backups?|dumps?|snapshots?)\b.*\b(?:work\w*|run|ran|ok|fine|succeed\w*|finish\w*|go through|done)\b"
+        r"\bbacked up\b|^did \w+ back (?:it )?up\b|^(?:did|has|was|were) .*\b(?:backups?|dumps?|snapshots?)\b.*\b(?:work\w*|run|ran|ok|fine|succeed\w*|finish\w*|go through|done)\b"
     ),
 )

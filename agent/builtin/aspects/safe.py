@@ -12,6 +12,7 @@ from interlock.agent.builtin.aspects.release import VERSION
 from interlock.agent.builtin.facts.beginnings import quota_behind
 from interlock.agent.builtin.facts.changed_settings import changed_setting
 from interlock.agent.builtin.facts.claimed_trouble import ClaimedTrouble
+from interlock.agent.builtin.facts.closed_nodes import closed_node
 from interlock.agent.builtin.facts.diagnosis import diagnose
 from interlock.agent.builtin.facts.disruption import blocked, kept_at_least
 from interlock.agent.builtin.facts.hopes import of_a_rollback, of_fewer_pods
@@ -90,6 +91,7 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     if action in ("delete", "empty") and inquiry.has(_OTHER_KINDS):
         return _of_another_kind(inquiry)
     node = next((o for o in inquiry.subjects if o.kind == "Node"), None)
+    node = node or (closed_node(inquiry) if inquiry.has("uncordon") else None)
     current = situation(inquiry)
     if node and inquiry.has(_RESUME) and (again := resumed(inquiry, node)):
         return again

@@ -32,6 +32,7 @@ JOINED: Mapping[str, str] = {
     r"(?:persistent[ -])?volume[ -]claims?": "pvcs",
     r"persistent[ -]volumes?": "pvs",
     r"horizontal pod autoscalers?|auto[ -]?scalers?": "hpas",
+    r"hang(?:s|ing)? in pending": "stuck in pending",
     r"crash[ -]?loop(?:ing|s|ed)?(?:[ -]?back[ -]?off)?": "crashloopbackoff",
     r"image[ -]?pull[ -]?back[ -]?off|err[ -]?image[ -]?pull": "imagepullbackoff",
     r"out[ -]of[ -]memory|oom[ -]?killed|oomed|ooms?\b": "oomkilled",

@@ -15,10 +15,18 @@ from interlock.core.clusters.objects import ObjectRef
 _CLOSED = re.compile(r"while ([\w.-]+)\b.* (?:is|are) cordoned")
 
 
+def closed_node(inquiry: Inquiry) -> ObjectRef | None:
+    """The node that was taken out, where that is what the trouble of the subject waits for; else what any trouble does."""
+    active = diagnose(inquiry).active
+    own = [trouble for trouble in active if trouble.subject in inquiry.subjects]
+    named = (_CLOSED.search(t.what) for t in (active if inquiry.has("uncordon") else own))
+    return next((ObjectRef("Node", "", match[1]) for match in named if match), None)
+
+
 def note_on_node(inquiry: Inquiry) -> ReplySentence | None:
-    """What people wrote on the node that was taken out, where that is what the trouble waits for."""
-    about = inquiry.subjects
-    named = (_CLOSED.search(t.what) for t in diagnose(inquiry).active if t.subject in about)
-    node = next((match[1] for match in named if match), "")
-    wrote = note(WorkloadFacts(inquiry, ObjectRef("Node", "", node))) if node else None
-    return replace(wrote, text=wrote.text.replace("A note on it", f"A note on {node}", 1)) if wrote else None
+    """What people wrote on that node."""
+    node = closed_node(inquiry)
+    wrote = note(WorkloadFacts(inquiry, node)) if node else None
+    if node is None or wrote is None:
+        return None
+    return replace(wrote, text=wrote.text.replace("A note on it", f"A note on {node.name}", 1))

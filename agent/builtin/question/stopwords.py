@@ -22,6 +22,7 @@ ASKED = _words("""
     folks for force found friday fridays from full gerade get gets getting give given go goes going gone gonna
     good got gpu gpus green guys haben had handle happen happened happening happens hard has hasnt hat have he
     health healthy heck hello help here hey hi high history home host hosts hour hours how hurts i id idea if im
+    debug diagnose investigate triage troubleshoot
     image images important in incident info information inside instead into investigate is isnt issue issues ist
     it its itself ive just keep keeps kill killed know known large las last late lately later latest least left
     les less let lets like limit limits line lines list listed live load local log logged logging logs lol long

@@ -66,6 +66,8 @@ which pods are pending{space} :: beside nodes
     pods that no node was found for
     which pods have not been scheduled yet
     pods in pending state
+    anything pending
+    names of the pending pods
     list pods still waiting for a node
 which pods are evicted{space}
     what got evicted
