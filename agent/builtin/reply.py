@@ -43,12 +43,16 @@ class Section:
 
 @dataclass(frozen=True)
 class BuiltinReply:
-    """What the built-in model answers. `about` names the objects, for the next question of the conversation."""
+    """What the built-in model answers. `about` names the objects, for the next question of the conversation.
+
+    An `exact` reply is a list or a value as the cluster has it, to which nothing is to be added.
+    """
 
     brief: tuple[ReplySentence, ...] = ()
     sections: tuple[Section, ...] = ()
     limits: tuple[str, ...] = ()
     about: tuple[str, ...] = ()
+    exact: bool = False
 
     def leading(self, *sentences: ReplySentence | None) -> BuiltinReply:
         """The same with these sentences first."""

@@ -9,6 +9,7 @@ from dataclasses import replace
 from interlock.agent.builtin.aspect import SURE, Aspect, all_aspects, ranked
 from interlock.agent.builtin.aspect_scores import scores
 from interlock.agent.builtin.aspects.setting import by_key
+from interlock.agent.builtin.clues.second_look import second_look
 from interlock.agent.builtin.exact.answer import answered, statements
 from interlock.agent.builtin.exact.comparisons import with_number
 from interlock.agent.builtin.exact.lexicon import KINDS, PROBES, RESOURCES, joined
@@ -169,7 +170,10 @@ def respond(inquiry: Inquiry) -> BuiltinReply:
     exact = with_number(inquiry.text) or plan(inquiry.text)
     if exact and code and clusterless([inquiry.calls.make(exact.use).error]):
         return all_aspects()["code"].reply(inquiry)
-    return (_by_its_fields(inquiry, exact) if exact else None) or _modest(inquiry, _by_aspect(inquiry))
+    if exact and (reply := _by_its_fields(inquiry, exact)):
+        return reply
+    asked = _without_its_story(inquiry)
+    return _modest(inquiry, second_look(asked, _by_aspect(asked)))
 
 
 def _modest(inquiry: Inquiry, reply: BuiltinReply) -> BuiltinReply:
@@ -201,7 +205,8 @@ def _without_reading(text: str) -> Aspect | None:
     return aspects[0][1] if is_sure else None
 
 
-def _by_aspect(inquiry: Inquiry) -> BuiltinReply:
+def _without_its_story(inquiry: Inquiry) -> Inquiry:
+    """A question about everything, without the words that introduce it."""
     vague = not any(m.sure and not _is_place(inquiry, m) for m in inquiry.mentions)
     general = _OF_EVERYTHING.search(inquiry.text) if vague else None
     if not inquiry.mentions and not inquiry.follows and _TO_DO.search(inquiry.text):
@@ -209,6 +214,10 @@ def _by_aspect(inquiry: Inquiry) -> BuiltinReply:
     before = inquiry.text[: general.start()] if general else ""
     if general and not COMPLAINS.search(before) and not _ASKS.match(before):
         inquiry = replace(inquiry, text=_OUR_SIDE.sub("", general[1]))
+    return inquiry
+
+
+def _by_aspect(inquiry: Inquiry) -> BuiltinReply:
     unknown = inquiry.names.unknown(inquiry.text, inquiry.mentions)
     # Of an id such as RF-0417 the number tells it apart.
     told_by = re.findall(r"\d{3,}", unknown[0])[:1] or unknown[:1] if unknown else []
@@ -367,6 +376,8 @@ def _offered(inquiry: Inquiry, name: str = "") -> BuiltinReply:
 def _holds_all(inquiry: Inquiry, reading: str) -> bool:
     """Whether a reading speaks of everything that the question names. With a number it may mean another thing: `>= 1` is no `top 1`."""
     typed = [inquiry.text[m.start : m.end].lower() for m in inquiry.mentions]
+    if not typed and not inquiry.topic:  # `what do we run as StatefulSet here?`
+        return reading.endswith(" are there?") and not COMPLAINS.search(inquiry.text)
     return bool(typed) and all(name in reading for name in typed) and not re.search(r"\b\d+\b", inquiry.plain)
 
 

@@ -262,7 +262,7 @@ def _what(
     at = f" at {when(revision.at, now)}" if revision.at else ""
     if not changes:
         said = f"{item.name} was last rolled out{at}, as revision {revision.number}."
-        return [ReplySentence(said, revision.facts), *_who(inquiry, item, revision)]
+        return [ReplySentence(said, revision.facts), *who_rolled_out(inquiry, item, revision)]
     facts = revision.facts
     fields = [change for change in changes if change.path != "change-cause"]
     if inquiry.has(_BEFORE) and not inquiry.has(_WHO) and fields:
@@ -276,10 +276,10 @@ def _what(
     first = ReplySentence(
         f"Revision {revision.number} of {place(item)} {in_words(fields or changes)}{at}.", facts
     )
-    return [first, *_who(inquiry, item, revision)]
+    return [first, *who_rolled_out(inquiry, item, revision)]
 
 
-def _who(inquiry: Inquiry, item: ObjectRef, revision: ShownRevision) -> list[ReplySentence]:
+def who_rolled_out(inquiry: Inquiry, item: ObjectRef, revision: ShownRevision) -> list[ReplySentence]:
     """Who did it, as far as the cluster knows."""
     said = person(WorkloadFacts(inquiry, item), inquiry.words)
     if said:

@@ -56,7 +56,7 @@ def _reply(facts: list[Fact]) -> BuiltinReply:
         said.append(
             ReplySentence(f"{shortened(names, 390 - len(said[0].text))}{more}.", tuple(rest[:_LISTED]))
         )
-    return BuiltinReply(brief=tuple(said), sections=(Section("In full", tuple(facts[:MOST])),))
+    return BuiltinReply(brief=tuple(said), sections=(Section("In full", tuple(facts[:MOST])),), exact=True)
 
 
 def _guessed(plan: Plan) -> bool:

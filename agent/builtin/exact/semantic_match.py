@@ -73,16 +73,20 @@ class Meaning:
         self._known: OrderedDict[str, Vectors] = OrderedDict()
 
     def likeness(self, question: str, texts: Sequence[str]) -> list[float]:
-        """How like the question each text is. Vectors of texts are remembered: clusters say much the same twice."""
+        """How like the question each text is."""
+        return [float(like) for like in self.vectors(texts) @ self.vector(question)] if texts else []
+
+    def vectors(self, texts: Sequence[str]) -> Vectors:
+        """A row for each of some texts. They are remembered: clusters say much the same twice."""
         import numpy as np
 
-        fresh = [text for text in dict.fromkeys(texts) if text not in self._known]
-        if fresh:
-            self._known |= zip(fresh, self._embedder.embed(fresh), strict=True)
-        vectors = np.stack([self._known[text] for text in texts]) if texts else np.empty((0, 0))
+        known = {text: vector for text in texts if (vector := self._known.get(text)) is not None}
+        if fresh := [text for text in dict.fromkeys(texts) if text not in known]:
+            known |= zip(fresh, self._embedder.embed(fresh), strict=True)
+            self._known |= known
         while len(self._known) > REMEMBERED:
             self._known.popitem(last=False)
-        return [float(like) for like in vectors @ self.vector(question)] if texts else []
+        return np.stack([known[text] for text in texts])
 
     def vector(self, text: str) -> Vectors:
         """The vector of a question, which is compared with many things in turn."""

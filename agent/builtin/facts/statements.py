@@ -10,7 +10,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from interlock.agent.builtin.facts.calls import Fact
+from pydantic import JsonValue
+
+from interlock.agent.builtin.facts.calls import CompletedCall, Fact
 from interlock.agent.builtin.facts.loglines import badness
 from interlock.agent.builtin.question.inquiry import Inquiry, words_of
 from interlock.agent.builtin.question.language import in_english
@@ -27,6 +29,8 @@ COMPARED = 60
 """Statements whose meaning is compared; each costs some milliseconds."""
 EVERY = 240
 """Statements of a cluster whose meaning is compared, some of each workload."""
+MOST, _MOST_WORDS = 400, 40
+"""Statements and words that one search takes."""
 LIKE = 0.42
 """How like a question a statement has to be to answer it: below it, what is nearest is about something else."""
 ANSWERS = 0.5
@@ -102,6 +106,9 @@ class TopicStatement:
     at: datetime | None
     score: float
     fact: Fact
+    times: int = 1
+    first: datetime | None = None
+    """Of a log line how many like it were read, and the time of the oldest."""
 
     @property
     def value(self) -> str:
@@ -120,18 +127,35 @@ def said_of(
     """The statements that speak of these words; of a named workload everything, when no words are given."""
     if not words and not name:
         return []
-    wanted = [_ALIKE.get(word.lower()) or _ALIKE.get(word.lower().rstrip("s"), word) for word in words]
-    found = inquiry.calls.read(
-        SEARCH, words=list(wanted), namespace=namespace, name=name, limit=200 if name else 80
+    search = inquiry.calls.read(
+        SEARCH, words=[*map(synonyms, words)], namespace=namespace, name=name, limit=200 if name else 80
     )
-    statements = [_statement(node, found.fact(_line(node))) for node in found.data.nodes("texts")]
-    return _by_meaning(inquiry, statements)[:most]
+    return _by_meaning(inquiry, _read(search))[:most]
 
 
 def all_said(inquiry: Inquiry, item: ObjectRef) -> list[TopicStatement]:
     """Everything that the settings, notes, events and logs of a workload say."""
-    found = inquiry.calls.read(SEARCH, words=[], namespace=item.namespace, name=item.name, limit=200)
-    return [_statement(node, found.fact(_line(node))) for node in found.data.nodes("texts")]
+    return _read(inquiry.calls.read(SEARCH, words=[], namespace=item.namespace, name=item.name, limit=200))
+
+
+def everything_said(inquiry: Inquiry) -> list[TopicStatement]:
+    """What the whole cluster says; of a large one something of each workload, what holds the words, and all of the subject."""
+    some = _read(inquiry.calls.read(SEARCH, words=[], limit=MOST))
+    if len(some) < MOST:
+        return some
+    words: list[JsonValue] = [*map(synonyms, inquiry.words[:_MOST_WORDS])]
+    worded = _read(inquiry.calls.read(SEARCH, words=words, limit=80)) if words else []
+    own = all_said(inquiry, inquiry.workload) if inquiry.workload else []
+    return list({said.fact.text: said for said in (*own, *worded, *some)}.values())
+
+
+def synonyms(word: str) -> str:
+    """A word with those that mean the same here, separated by `|`."""
+    return _ALIKE.get(word.lower()) or _ALIKE.get(word.lower().rstrip("s"), word)
+
+
+def _read(search: CompletedCall) -> list[TopicStatement]:
+    return [_statement(node, search.fact(_line(node))) for node in search.data.nodes("texts")]
 
 
 def nearest(inquiry: Inquiry, item: ObjectRef | None = None, most: int = 12) -> list[TopicStatement]:
@@ -182,7 +206,7 @@ def _plainly(statement: TopicStatement, counted: bool = False) -> str:
 
 
 def quoted(
-    statement: TopicStatement, now: datetime, *, who: bool = True, numbers: bool = False
+    statement: TopicStatement, now: datetime, *, who: bool = True, numbers: bool = False, most: int = _QUOTED
 ) -> ReplySentence:
     """A statement as a sentence: `worker logged at 07:40 UTC: “...”`, `api has FREE_SHIPPING_FROM_EUR = 59`.
 
@@ -195,27 +219,27 @@ def quoted(
         when = f" at {clock(statement.at, now)}" if statement.at else ""
         head = f"{name} logged{when}" if who else f"Its log says{when}"
         aside = f" ({beside})" if beside and not re.search(r"\d", words) else ""
-        return ReplySentence(f"{head}: “{shortened(words, _QUOTED)}”{aside}", (statement.fact,))
+        return ReplySentence(f"{head}: “{shortened(words, most)}”{aside}", (statement.fact,))
     if statement.about == "setting" and statement.key:
         holder = statement.holder if statement.holder.startswith("ConfigMap") else name
         return ReplySentence(
-            f"{statement.key} is {shortened(statement.value, _QUOTED)} ({holder}).", (statement.fact,)
+            f"{statement.key} is {shortened(statement.value, most)} ({holder}).", (statement.fact,)
         )
     if "change-cause = " in statement.text:
         return ReplySentence(
-            f"The last change of {name}: “{shortened(statement.value, _QUOTED)}”", (statement.fact,)
+            f"The last change of {name}: “{shortened(statement.value, most)}”", (statement.fact,)
         )
     if statement.about == "annotation" and " = " in statement.text:
         return ReplySentence(
-            f"A note on {_place_of(statement, name)} says: “{shortened(statement.value, _QUOTED)}”",
+            f"A note on {_place_of(statement, name)} says: “{shortened(statement.value, most)}”",
             (statement.fact,),
         )
     if statement.about == "event":
         when = f" at {clock(statement.at, now)}" if statement.at else ""
         return ReplySentence(
-            f"{statement.holder}{when}: {shortened(statement.text, _QUOTED)}.", (statement.fact,)
+            f"{statement.holder}{when}: {shortened(statement.text, most)}.", (statement.fact,)
         )
-    return ReplySentence(f"{name}: {shortened(statement.text, _QUOTED)}.", (statement.fact,))
+    return ReplySentence(f"{name}: {shortened(statement.text, most)}.", (statement.fact,))
 
 
 def _place_of(statement: TopicStatement, name: str) -> str:
@@ -244,6 +268,8 @@ def _statement(node: JsonView, fact: Fact) -> TopicStatement:
         moment(node.text("at")),
         float(node.text("score") or 0),
         fact,
+        node.number("times") or 1,
+        moment(node.text("first")),
     )
 
 

@@ -18,16 +18,20 @@ def unread(inquiry: Inquiry) -> tuple[ReplySentence, ...]:
     """The newest edit of a ConfigMap that is younger than the pods which take it as variables, and what to do."""
     changes = inquiry.calls.read(RECENT, minutes=_DAYS, what=["edit"])
     edits = (edit_in(inquiry, changes, line) for line in changes.lines)
-    for edit in edits:
-        item = _older(inquiry, edit) if edit and edit.held.named.kind == "ConfigMap" else None
-        if edit and item:
-            changed = edit.sentences(inquiry.calls.now)[0]
-            said = f"{changed.text.rstrip('.')}, and {item.name} reads it only when it starts: its pods are older."
-            return (
-                ReplySentence(said, (*changed.facts, *WorkloadFacts(inquiry, item).readiness())),
-                ReplySentence(f"Next: restart {item.name}."),
-            )
-    return ()
+    return next((said for edit in edits if edit and (said := not_read(inquiry, edit))), ())
+
+
+def not_read(inquiry: Inquiry, edit: Edit) -> tuple[ReplySentence, ...]:
+    """That an edit is younger than the pods which take it as variables, and what to do; nothing where it is not."""
+    item = _older(inquiry, edit) if edit.held.named.kind == "ConfigMap" else None
+    if item is None:
+        return ()
+    changed = edit.sentences(inquiry.calls.now)[0]
+    said = f"{changed.text.rstrip('.')}, and {item.name} reads it only when it starts: its pods are older."
+    return (
+        ReplySentence(said, (*changed.facts, *WorkloadFacts(inquiry, item).readiness())),
+        ReplySentence(f"Next: restart {item.name}."),
+    )
 
 
 def _older(inquiry: Inquiry, edit: Edit) -> ObjectRef | None:

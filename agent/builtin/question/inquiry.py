@@ -151,9 +151,17 @@ class Inquiry:
     meaning: Meaning | None = None
     tools: frozenset[str] = field(default_factory=frozenset)
     workspaces: Mapping[str, str] = field(default_factory=dict)
+    meant: ObjectRef | None = None
+    """What the question is about, where that is known better than its words tell."""
 
     @cached_property
     def mentions(self) -> list[NameMention]:
+        """What the question names; what is meant counts as named in full, at its end."""
+        end = len(self.text)
+        return [NameMention((self.meant,), end, end, 1.0)] if self.meant else self._typed
+
+    @cached_property
+    def _typed(self) -> list[NameMention]:
         """What the question names, in its own words or, where these name nothing, in English ones."""
         mentions = [m for m in self.names.mentions(self.text) if not self._is_no_thing(m)]
         english = in_english(self.text) if not any(mention.sure for mention in mentions) else self.text
@@ -167,7 +175,7 @@ class Inquiry:
     def plain(self) -> str:
         """The question in lower-case English with `it` in the place of each name."""
         masked, end = [], 0
-        mentions = self.mentions
+        mentions = self._typed
         for mention in mentions:
             masked += [self.text[end : mention.start], " Xqx "]
             end = mention.end
@@ -203,6 +211,8 @@ class Inquiry:
     @cached_property
     def named(self) -> tuple[ObjectRef, ...]:
         """The workloads and other objects that the question names, the likeliest of each mention."""
+        if self.meant:
+            return (self.meant,)
         found = []
         for mention in self.mentions:
             items = [o for o in mention.objects if o.kind != "Namespace"]
@@ -296,6 +306,12 @@ class Inquiry:
     def subject(self) -> ObjectRef | None:
         """The first of them."""
         return self.subjects[0] if self.subjects else None
+
+    @property
+    def surely_named(self) -> ObjectRef | None:
+        """The first subject, where the question has the whole name of something that is no namespace."""
+        sure = any(mention.sure and mention.objects[0].kind != "Namespace" for mention in self.mentions)
+        return self.subject if sure else None
 
     @property
     def workload(self) -> ObjectRef | None:
