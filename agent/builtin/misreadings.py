@@ -17,7 +17,7 @@ _SHARED_OUT = re.compile(r"\b(?:per|by|(?:for|in) each)\s+(?:ns|namespaces?|node
 TROUBLED = re.compile(r"\bwhat(?:'?s| is)? (?:up |wrong |the matter |going on )?with\b", re.IGNORECASE)
 _WHY = re.compile(r"\bwhy\b")
 LIVE = re.compile(
-    r"\b(?:is|did|has|was)\b.*\b\d+\.\d[\w.]*\b.*\b(?:live|out|up|through|released|deployed)\b|\b\d+\.\d[\w.]*\b.*\bdid (?:it|that|this)\b|\b(?:and|n) (?:what|who|why)\b",
+    r"\b(?:is|did|has|was)\b.*\b\d+\.\d[\w.]*\b.*\b(?:live|out|up|through|released|deployed)\b|\b\d+\.\d[\w.]*\b.*\bdid (?:it|that|this)\b|\b(?:and|n) (?:what|who|why|which version)\b",
     re.IGNORECASE,
 )
 """Whether a version serves, or two questions: a list of objects answers neither."""

@@ -10,6 +10,7 @@ from interlock.agent.builtin.aspect import SURE, Aspect, all_aspects, ranked
 from interlock.agent.builtin.aspect_scores import scores
 from interlock.agent.builtin.aspects.setting import by_key
 from interlock.agent.builtin.clues.second_look import second_look
+from interlock.agent.builtin.exact.all_ready import whether_all_are_ready
 from interlock.agent.builtin.exact.answer import answered, statements
 from interlock.agent.builtin.exact.comparisons import with_number
 from interlock.agent.builtin.exact.lexicon import KINDS, PROBES, RESOURCES, joined
@@ -167,6 +168,8 @@ def respond(inquiry: Inquiry) -> BuiltinReply:
         return all_aspects()["code"].reply(inquiry)
     if code and not (code.live and not clusterless([c.error for c in inquiry.calls.failed()])):
         return all_aspects()["code"].reply(inquiry)
+    if reply := whether_all_are_ready(inquiry):
+        return reply
     exact = with_number(inquiry.text) or plan(inquiry.text)
     if exact and code and clusterless([inquiry.calls.make(exact.use).error]):
         return all_aspects()["code"].reply(inquiry)

@@ -7,6 +7,8 @@ from collections.abc import Callable
 import pytest
 from fakes.small_cluster import SmallCluster
 
+from interlock.agent.builtin.question.inquiry import words_of
+
 Brief = Callable[..., str]
 
 
@@ -25,3 +27,8 @@ def test_a_missing_letter(question: str, held: str, brief: Brief) -> None:
     old = {"image": "registry.test/tide-table:0.9"}
     cluster.workload("tide-table", "harbour", 2, before=old)
     assert held in brief(cluster, question)
+
+
+@pytest.mark.parametrize("word", ["broker", "wheat", "cash", "sale", "case", "exit", "spend"])
+def test_a_word_of_its_own_is_no_slip(word: str) -> None:
+    assert words_of(f"the {word} list") == (word, "list")

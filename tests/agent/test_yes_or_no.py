@@ -76,3 +76,14 @@ def test_the_version_of_a_model_is_not_that_of_its_server(brief: Brief) -> None:
     cluster.workload("hull-scanner", "lab", 1, container=settings)
     assert "MODEL_VERSION is 41" in brief(cluster, "which hull model version is live?")
     assert "24.09" in brief(cluster, "which version of hull-scanner runs?")
+
+
+@pytest.mark.parametrize("question", ["are all nodes healthy", "all nodes ok?", "is every node ready?"])
+@pytest.mark.parametrize(("ready", "begins"), [("True", "Yes: "), ("Unknown", "No: ")])
+def test_whether_all_nodes_are_well_names_the_one_that_is_not(
+    question: str, ready: str, begins: str, brief: Brief
+) -> None:
+    cluster = SmallCluster()
+    cluster.node("node-a").node("node-b", ready)
+    said = brief(cluster, question)
+    assert said.startswith(begins) and "node-a" not in said and ("node-b" in said) == (ready != "True")

@@ -75,6 +75,14 @@ ANSWERS = [
     ),
     ("imkerpost", ["what is wrong?"], "sends all requests to honey-catalogue-test"),
     ("crustfalcon", ["who set GEO_CACHE_HOURS to 0 and why"], "Nele Fischer"),
+    ("cantinelo", ["is it safe to force delete rabbitmq-0"], "Only once Node olla-3 is certainly off"),
+    (
+        "umzugsdachs",
+        ["did the website release go thru this morning", "top cpu pods?"],
+        "Most cpu is used by photo-estimator",
+    ),
+    ("umzugsdachs", ["did the website release go thru this morning"], "Yes: website 2026.45.0 is out"),
+    ("cantinelo", ["are all nodes healthy", "what was running on it"], "rabbitmq"),
     ("hufkoppel", ["lesson-reminder came at 6 instead of 7 o'clock, why?"], "is read in UTC"),
 ]
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 from interlock.agent.builtin.aspect import Aspect, cues, lines
 from interlock.agent.builtin.aspects import changed
@@ -17,6 +18,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.wording import counted, when
 from interlock.tools.kubernetes.relevance import stem, stems
 
+_UNKNOWN = "The cluster keeps no earlier value."
 _PODS = r"replicas?|pods?|instances?|copies|scaled"
 
 
@@ -31,7 +33,9 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     edit = _edit(inquiry, item)
     step = edit.step if edit else None
     if edit is None or step is None:
-        return changed.reply(inquiry)
+        change = changed.reply(inquiry)
+        bare = len(change.brief) == 1 and " changed at " in change.brief[0].text
+        return replace(change, brief=(*change.brief, ReplySentence(_UNKNOWN))) if bare else change
     said = f"{step.key} was {step.old} until {when(edit.at, inquiry.calls.now)}; now it is {step.new} ({edit.place})."
     return BuiltinReply(
         brief=(ReplySentence(said, (edit.fact, step.fact)),),

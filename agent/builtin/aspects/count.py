@@ -141,5 +141,7 @@ ASPECT = Aspect(
         """
     ),
     reply=reply,
-    certain=re.compile(r"\bhow many it (?:are|do|is|does|have|run|exist)\b"),
+    certain=re.compile(
+        r"\bhow many it (?:are|do|is|does|have|run|exist)\b|^(?:and )?what (?:all )?was (?:running|scheduled) on it\W*$"
+    ),
 )

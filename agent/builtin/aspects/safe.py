@@ -59,6 +59,7 @@ _FOR_HELP = r"should|to (?:fix|solve|repair|cure|stop|get)|helps?|fix(?:es)?|sol
 _PUT_BACK = (
     r"(?:put|set|change|switch|turn|roll)(?:ing)? (?:\w+ )?back|undo|revert|rollback|how it was|what it was"
 )
+_LOST_NODE = re.compile(r"does not go away: (Node \S+), which is NotReady")
 _RESUME = r"(?:turn|switch|put|bring)(?: [\w-]+){0,3} (?:back )?on|(?:put|bring|take|let) (?:it|that|them) back(?: in)?|uncordon|resume|enable|unsuspend|reactivate"
 _ROLL_OUT = r"roll(?:ing)? (?:\w+ )?out|(?:re-?)?releas(?:e|ing)|(?:re-?)?deploy(?:ing)?|ship(?:ping)?|try"
 _RAISE = r"raise|increase|grow|extend|more"
@@ -347,6 +348,10 @@ def _in_trouble(
         if trouble.ready
         else ""
     )
+    if action == "delete" and (lost := _LOST_NODE.search(trouble.what)):
+        # Kubernetes docs, "Force Delete StatefulSet Pods": the name is freed while the old pod may still run.
+        first = f"Only once {lost[1]} is certainly off: else the old pod may still run beside the new one and write to its volume."
+        return [ReplySentence(first, trouble.facts), condition(trouble)]
     if action == "roll back" and trouble.change:
         first = f"It should help: {item.name} {trouble.what} since revision {trouble.revision} {change_in_words(trouble.change)}."
         hurry = [ReplySentence(f"There is no hurry:{serving}", trouble.facts)] if serving else []

@@ -195,5 +195,6 @@ ASPECT = Aspect(
     reply=reply,
     certain=re.compile(
         r"^(?!.*\bwhy\b).*\bdisk (?:ok|okay|fine|full|space)\b|\bhow (?:close|near)\b.*\b(?:limits?|max\w*)\b|\b\d+ ?% (?:of )?(?:its |the )?(?:memory|mem|cpu|ram|disk)\b|\b(?:memory|mem|ram) leak\b|\b(?:uses?|using|eats?|eating|takes?|needs?) (?:up )?(?:the )?most\b"
+        r"|^(?:top|highest) (?:\d+ )?(?:cpu|mem|memory|ram)\b(?!.*\b(?:request|limit))|^how (?:big|large) is .*\b(?:volume|disk)\W*$"
     ),
 )

@@ -103,9 +103,13 @@ def _doubted(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking, aspect: str
     doubt = replace(first, text=f"{DOUBT}{continued(first.text)}")
     if aspect in _OF_A_VALUE and share < _PLAINLY:
         return replace(reply, brief=(doubt,))
-    felt = aspect in ("cause", "") and len(inquiry.topic) > 1
+    felt = aspect in ("cause", "over", "") and len(inquiry.topic) > 1
     loose = felt and share < _DOUBTFUL and not ranked.touches(troubled[0])
-    return replace(reply, brief=(doubt, *rest)) if loose else reply
+    return (
+        replace(reply, brief=(doubt, *(s for s in rest if not s.text.startswith("Next:"))))
+        if loose
+        else reply
+    )
 
 
 def _is_astray(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking) -> bool:

@@ -151,6 +151,8 @@ def everything_said(inquiry: Inquiry) -> list[TopicStatement]:
 
 def synonyms(word: str) -> str:
     """A word with those that mean the same here, separated by `|`."""
+    if word.count("-") == 1 and word.replace("-", "").isalpha():
+        return f"{word}|{word.replace('-', '')}"  # top-up, topup
     return _ALIKE.get(word.lower()) or _ALIKE.get(word.lower().rstrip("s"), word)
 
 

@@ -21,7 +21,7 @@ from interlock.agent.builtin.question.names import (
     parse_ref,
 )
 from interlock.agent.builtin.question.people import are_people
-from interlock.agent.builtin.question.stopwords import ASKED, FUNCTION_WORDS, KIND_WORDS
+from interlock.agent.builtin.question.stopwords import ASKED, FUNCTION_WORDS, KIND_WORDS, NO_SLIPS
 from interlock.core.clusters.objects import ObjectRef
 
 if TYPE_CHECKING:
@@ -128,6 +128,7 @@ _SETTING_WORDS = [
     "yesterday",
 ]
 _QUESTION_WORDS = sorted(word for word in {*ASKED, *KIND_WORDS, *_SETTING_WORDS} if len(word) > 3)
+_NO_SLIPS = ASKED | FUNCTION_WORDS | NO_SLIPS
 _LEAST_LETTERS, _ALIKE, _SLIP = 4, 0.88, 2
 
 
@@ -372,7 +373,7 @@ class Inquiry:
 @cache
 def _spelled(word: str) -> str:
     """A word that people ask with, where a letter is wrong in it: `wich`, `relase`."""
-    if len(word) < _LEAST_LETTERS or not word.isalpha() or word in ASKED or word in FUNCTION_WORDS:
+    if len(word) < _LEAST_LETTERS or not word.isalpha() or word in _NO_SLIPS:
         return word
     swapped = (word[:n] + word[n + 1] + word[n] + word[n + 2 :] for n in range(len(word) - 1))
     if right := next((other for other in swapped if other in _QUESTION_WORDS), None):

@@ -22,7 +22,7 @@ ASKED = _words("""
     folks for force found friday fridays from full gerade get gets getting give given go goes going gone gonna
     good got gpu gpus green guys haben had handle happen happened happening happens hard has hasnt hat have he
     health healthy heck hello help here hey hi high history home host hosts hour hours how hurts i id idea if im
-    debug diagnose investigate triage troubleshoot
+    debug diagnose highest investigate through top triage troubleshoot
     image images important in incident info information inside instead into investigate is isnt issue issues ist
     it its itself ive just keep keeps kill killed know known large las last late lately later latest least left
     les less let lets like limit limits line lines list listed live load local log logged logging logs lol long
@@ -68,3 +68,12 @@ FUNCTION_WORDS = _words("""
     yes yet you your two three four five six seven eight nine ten eleven twelve
 """)
 """Words without a meaning of their own."""
+
+NO_SLIPS = _words("""
+    alter amber beast black blow booth broker case cases cash clause clauses cold contained contains corn crown dosing dried
+    drone east exit exits feast filed flies form fund grade heard heath ideal issuer latter launch lies linen liner liver
+    maker modes moist noting older pace pager palace party place rally realm rest robot ruins sale scaler scent serves
+    settling spend spent star stars stated stats statue stranger struck surge tank tanks theme thin thought ties
+    tough vale waist wheat width
+""")
+"""Words of their own that are a letter or two away from one that people ask with."""
