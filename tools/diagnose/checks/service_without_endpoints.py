@@ -17,7 +17,7 @@ from dataclasses import replace
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.patterns import linear
-from interlock.core.wording import cut_at_word
+from interlock.core.wording import cut_at_word, listed
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks import connection_failure
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -42,7 +42,7 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
             yield _finding(scene, ref, text, pods, "effect")
         elif port := _unknown_port(raw, pods):
             text = f"{ref} targets port {port}, which no container of its pods declares"
-            yield _finding(scene, ref, text, pods, "fault").with_facts(port=port)
+            yield _finding(scene, ref, text, pods, "fault").with_facts(port=port, names=_port_names(pods))
         elif (other := _other_port(raw, pods)) and (str(ref) in _refused(scene) or _moved(scene, raw, pods)):
             yield _finding(scene, ref, f"{ref} {other}", pods, "fault").with_facts(other_port=other)
         elif (said := _said_port(scene, raw, pods)) and str(ref) in _refused(scene):
@@ -138,6 +138,11 @@ def _near(scene: DiagnosisContext, ref: ObjectRef, raw: KubeObject) -> ObjectRef
     return next((w for w in scene.workloads if w.namespace == ref.namespace and w.name in values), None)
 
 
+def _port_names(pods: list[Pod]) -> str:
+    names = {port.text("name") for pod in pods for c in pod.containers for port in c.spec.nodes("ports")}
+    return listed(sorted(names - {""}))
+
+
 def _unknown_port(raw: KubeObject, pods: list[Pod]) -> str:
     for port in raw.nodes("spec", "ports"):
         target = port.value("targetPort")
@@ -188,7 +193,10 @@ def brief(finding: Finding) -> Brief:
             "correct the selector or the labels of the pods",
         )
     if port:
-        return Brief(f"has no endpoint: no container declares its port {port}", "correct the targetPort")
+        only = f", only {finding.facts['names']}" if finding.facts["names"] else ""
+        return Brief(
+            f"has no endpoint: no container declares its port {port}{only}", "correct the targetPort"
+        )
     note = finding.facts.get("note")
     said = f" (its note says “{cut_at_word(note, 90)}”)" if note else ""
     return Brief(
