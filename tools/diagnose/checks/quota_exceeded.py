@@ -1,7 +1,7 @@
 """Pods refused because the namespace is at its quota.
 
-Detects: `exceeded quota` in FailedCreate events, in QuotaExceeded events and in the log store, with what
-was requested, used and limited.
+Detects: `exceeded quota` in FailedCreate events, in QuotaExceeded events, in the condition ReplicaFailure and in the log
+store, with what was requested, used and limited.
 Source: Kubernetes docs, "Resource Quotas"; admission message `is forbidden: exceeded quota: NAME, requested: ..., used: ...`.
 Severity: critical
 Fix: raise the quota, or request less.

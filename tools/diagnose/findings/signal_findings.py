@@ -65,7 +65,9 @@ def finding(
     signals = [signal for signal, _ in what.signals]
     last = max((s.last for s in signals if s.last), default=None)
     workload = what.first.workload
-    now = state or state_of(scene, what.about, workload, last)
+    # The old pods keep a workload complete while its new ReplicaSet is refused.
+    refused = what.about.kind == "ReplicaSet" and any(signal.channel == "status" for signal in signals)
+    now: State = state or ("active" if refused else state_of(scene, what.about, workload, last))
     pod = scene.pod_by_ref.get(what.about)
     if pod and is_superseded(scene, pod):
         now = "expected"

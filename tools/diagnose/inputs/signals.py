@@ -44,8 +44,8 @@ class Signal:
 
 
 def signals(scene: DiagnosisContext) -> tuple[Signal, ...]:
-    """Every signal of the scene, oldest channel entry first; what stands in a status comes first."""
-    return (*_from_statuses(scene), *_from_events(scene), *_from_logs(scene))
+    """Every signal of the scene, oldest channel entry first; what stands in a pod's status comes first."""
+    return (*_from_statuses(scene), *_from_events(scene), *_from_replicasets(scene), *_from_logs(scene))
 
 
 def _from_statuses(scene: DiagnosisContext) -> Iterator[Signal]:
@@ -88,6 +88,18 @@ def _from_events(scene: DiagnosisContext) -> Iterator[Signal]:
             "event", event.message, event.reason, event.about, scene.workload_of(event.about), event.first,
             event.last, event.count, the_events(event.about), _container(event.raw.text("involvedObject", "fieldPath")),
         )  # fmt: skip
+
+
+def _from_replicasets(scene: DiagnosisContext) -> Iterator[Signal]:
+    """Why a ReplicaSet lacks pods now. Its events say the same, but the API server keeps them for an hour only."""
+    for ref, raw in scene.replicasets.items():
+        failure = raw.condition("ReplicaFailure")
+        lacking = (raw.number("spec", "replicas") or 0) > (raw.number("status", "replicas") or 0)
+        if lacking and failure.text("status") == "True":
+            yield Signal(
+                "status", failure.text("message"), failure.text("reason"), ref, scene.workload_of(ref),
+                failure.time("lastTransitionTime"), scene.now, 1, the_object(ref),
+            )  # fmt: skip
 
 
 def _from_logs(scene: DiagnosisContext) -> Iterator[Signal]:
