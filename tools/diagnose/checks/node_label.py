@@ -17,7 +17,6 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.scheduling import unplaced
-from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
 
 
@@ -26,7 +25,9 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
     nodes = scene.every_node()
     for pod in unplaced(scene) if nodes else ():
         missing = [
-            words for key, values, words in _wanted(pod) if not any(_has(node, key, values) for node in nodes)
+            words
+            for key, values, words in _wanted(pod.raw)
+            if not any(_has(node, key, values) for node in nodes)
         ]
         if missing:
             labels = " and ".join(missing)
@@ -35,13 +36,16 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
             yield wrong("node_label", pod.ref, what, step, workload=pod.workload, since=pod.raw.created)
 
 
-def _wanted(pod: Pod) -> Iterator[tuple[str, list[str], str]]:
+def may_run_on(pod: JsonView, node: KubeObject) -> bool:
+    """Whether a node has the labels that a pod or a pod template wants."""
+    return all(_has(node, key, values) for key, values, _ in _wanted(pod))
+
+
+def _wanted(pod: JsonView) -> Iterator[tuple[str, list[str], str]]:
     """Keys, the values that are good, and both in words. Of several affinity terms one is enough: they are not judged."""
-    for key, value in pod.raw.strings("spec", "nodeSelector").items():
+    for key, value in pod.strings("spec", "nodeSelector").items():
         yield key, [value], f"{key}={value}"
-    affinity = pod.raw.node(
-        "spec", "affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution"
-    )
+    affinity = pod.node("spec", "affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution")
     terms = affinity.nodes("nodeSelectorTerms")
     for rule in terms[0].nodes("matchExpressions") if len(terms) == 1 else ():
         yield from _rule(rule)
