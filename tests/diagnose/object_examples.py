@@ -203,7 +203,7 @@ def shared(d: Dump, ns: str, labels: dict[str, str], port: int) -> None:
 
 def policy(d: Dump, ns: str, *ports: int, selected: str = "web") -> None:
     web(d, ns)
-    rules = [{"ports": [{"port": port} for port in ports]}]
+    rules = [{"ports": [{"port": port, "protocol": each} for port in ports for each in ("TCP", "UDP")]}]
     spec = {"podSelector": {"matchLabels": {"app": selected}}, "policyTypes": ["Egress"], "egress": rules}
     d.add("NetworkPolicy", f"networkpolicies.{NET}", "out", ns, {"apiVersion": f"{NET}/v1", "spec": spec})
 

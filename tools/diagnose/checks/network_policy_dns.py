@@ -1,7 +1,7 @@
 """NetworkPolicies that keep a workload from the DNS server, so that it can resolve no name.
 
 Detects: names that could not be asked for (no answer, as against "no such name"), and egress policies over the pods none
-of whose rules admits port 53 towards another namespace.
+of whose rules admits UDP port 53 towards another namespace. A port without a protocol is a TCP port.
 Source: Kubernetes docs, "Network Policies", default deny of egress.
 Severity: critical
 Fix: admit UDP and TCP port 53 to the DNS server in the policy.
@@ -35,7 +35,9 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         if pods and any(_UNANSWERED.search(line.text) for line in lines):
             policy = _closing(scene, pods[0].raw)
             if policy:
-                what = f"cannot ask the DNS server: NetworkPolicy {policy.name} does not let it reach port 53"
+                tcp = any(_admits_dns(rule, "TCP") for rule in policy.nodes("spec", "egress"))
+                how = "admits port 53 over TCP only, not UDP" if tcp else "does not let it reach port 53"
+                what = f"cannot ask the DNS server: NetworkPolicy {policy.name} {how}"
                 step = f"admit UDP and TCP port 53 in NetworkPolicy {policy.name}"
                 yield wrong("network_policy_dns", workload, what, step, sure=False)
 
@@ -47,15 +49,16 @@ def _closing(scene: DiagnosisContext, pod: KubeObject) -> KubeObject | None:
         p for p in policies if "Egress" in types_of(p) and selects(p.node("spec", "podSelector"), pod.labels)
     ]
     rules = [rule for policy in over for rule in policy.nodes("spec", "egress")]
-    return None if not over or any(_admits_dns(rule) for rule in rules) else over[0]
+    return None if not over or any(_admits_dns(rule, "UDP") for rule in rules) else over[0]
 
 
-def _admits_dns(rule: JsonView) -> bool:
+def _admits_dns(rule: JsonView, protocol: str) -> bool:
     ports, peers = rule.nodes("ports"), rule.nodes("to")
     away = not peers or any(
         p.value("ipBlock") is not None or p.value("namespaceSelector") is not None for p in peers
     )
-    return away and (not ports or any(map(_is_dns, ports)))
+    of_protocol = [port for port in ports if (port.text("protocol") or "TCP") == protocol]
+    return away and (not ports or any(map(_is_dns, of_protocol)))
 
 
 def _is_dns(port: JsonView) -> bool:
