@@ -1,7 +1,7 @@
 """Services that send a part of their requests to pods of another program.
 
 Detects: a selector that matches Ready pods of several workloads, some of which do not declare the port that is targeted,
-while others do, or run another version of the same image.
+while others do, or run another version of the same image, or are named as a test and have other settings.
 Source: Kubernetes docs, "Service", selectors.
 Severity: critical
 Fix: add a label to the selector that only the right pods have.
@@ -22,6 +22,10 @@ from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
 
 _ON_PURPOSE = linear(r"canary|blue|green|stable|primary|preview|baseline|shadow", ignore_case=True)
+_OF_A_TEST = linear(
+    r"\b(?:(?:load|perf|stress|smoke)?test(?:s|ing)?|bench(?:mark)?|debug|dev|staging|sandbox|mock|stub|fake|fixtures?)\b",
+    ignore_case=True,
+)
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -40,7 +44,7 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
                 yield _finding(ref, service, target, min(right), strangers[0])
                 break
         else:
-            yield from _of_two_versions(ref, pods)
+            yield from list(_of_two_versions(ref, pods)) or _of_a_test(ref, pods)
 
 
 def _of_two_versions(ref: ObjectRef, pods: Sequence[Pod]) -> Iterator[Finding]:
@@ -56,6 +60,36 @@ def _of_two_versions(ref: ObjectRef, pods: Sequence[Pod]) -> Iterator[Finding]:
     what = f"sends a part of the requests to {other.name}, which runs {version} and not {own}"
     step = f"add a label to the selector that only the pods of {main.name} have, or delete {other.name}"
     yield wrong("service_mixed_pods", ref, what, step, workload=main, severity="warning", key="versions")
+
+
+def _of_a_test(ref: ObjectRef, pods: Sequence[Pod]) -> Iterator[Finding]:
+    """Where a workload that is named as a test answers, too, and sets a variable to another value.
+
+    Other settings alone are no fault: workloads of two zones or two shards differ in them.
+    """
+    settings = {pod.workload: _settings(pod) for pod in pods}
+    tests = sorted(each for each in settings if _OF_A_TEST.search(each.name))
+    main = min(settings.keys() - tests, key=lambda each: (each.name != ref.name, each.name), default=None)
+    if main is None or _OF_A_TEST.search(ref.name):
+        return
+    for test in tests:
+        own, other = settings[main], settings[test]
+        differing = [name for name, value in other.items() if own.get(name, value) != value]
+        if differing and not _ON_PURPOSE.search(test.name):
+            name = next((each for each in differing if _OF_A_TEST.search(other[each])), differing[0])
+            # Any other value may be a credential.
+            value = f"{name}={other[name]}" if _OF_A_TEST.fullmatch(other[name]) else f"another {name}"
+            what = f"sends a part of the requests to {test.name}, which runs with {value}"
+            step = (
+                f"add a label to the selector that only the pods of {main.name} have, or delete {test.name}"
+            )
+            yield wrong("service_mixed_pods", ref, what, step, workload=main, severity="warning", key="test")
+            return
+
+
+def _settings(pod: Pod) -> dict[str, str]:
+    variables = [variable for container in pod.containers for variable in container.spec.nodes("env")]
+    return {variable.text("name"): variable.text("value") for variable in variables if variable.text("value")}
 
 
 def _image(pod: Pod) -> str:
