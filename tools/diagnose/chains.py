@@ -71,6 +71,8 @@ class CausalRule:
     effects: frozenset[str]
     relation: Relation
     likely: bool = False
+    own_order: bool = False
+    """Whether the relation itself shows what was first: the log of the cause may reach back less far than its effect."""
 
 
 def _same_pod(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
@@ -134,6 +136,13 @@ def _store_of(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
     return (
         f"{effect.workload} is told that storage is full, and the disk of {cause.workload} is" if full else ""
     )
+
+
+def _store_down_first(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
+    """A store that crashes on its full disk keeps only the log of its last run: its pods tell when it began."""
+    first = onset(scene, cause.workload) if dependency_between(scene, cause, effect) else None
+    in_time = first is not None and effect.since is not None and first.at <= effect.since + _SLACK
+    return _store_of(scene, cause, effect) if in_time else ""
 
 
 def _backs(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
@@ -243,6 +252,11 @@ def _failed_since(scene: DiagnosisContext, cause: Finding, effect: Finding) -> s
     return f"requests began to fail when {cause.workload} was rolled out" if shortly else ""
 
 
+def _refused_since(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
+    """The same for answers whose reason the workload logs itself."""
+    return _failed_since(scene, cause, effect) if effect.facts.get("reason") else ""
+
+
 def _began_with(scene: DiagnosisContext, change: Finding, effect: Finding) -> bool:
     """Whether the trouble began while the change was rolled out, or shortly after: an older revision worked."""
     first = onset(scene, effect.workload, change.facts.get("hash", ""))
@@ -313,6 +327,8 @@ RULES: tuple[CausalRule, ...] = (
     CausalRule(frozenset({"node_not_ready", "node_pressure"}), OF_PODS | _TOP, _on_node),
     CausalRule(frozenset({"node_pressure"}), frozenset({"node_not_ready"}), _on_node),
     CausalRule(frozenset({"pvc_filling"}), frozenset({"pvc_filling"}), _store_of),
+    CausalRule(frozenset({"pvc_filling"}), frozenset({"pvc_filling"}), _store_down_first, own_order=True),
+    CausalRule(frozenset({"recent_rollout"}), frozenset({"server_errors"}), _refused_since, likely=True),
     CausalRule(OF_PODS - LOGGED, frozenset({"usage_at_limit", "hpa"}), _same_workload),
     CausalRule(frozenset({"usage_at_limit"}), frozenset({"hpa"}), _same_workload),
     CausalRule(_ALL, frozenset({"monitors_firing"}), _same_workload),
@@ -332,7 +348,8 @@ def tie(scene: DiagnosisContext, findings: Sequence[Finding]) -> list[CausalLink
     for rule in RULES:
         for cause in _of(by_check, rule.causes):
             for effect in _of(by_check, rule.effects):
-                if cause.key == effect.key or not _in_order(cause, effect) or _settled_pair(cause, effect):
+                in_order = rule.own_order or _in_order(cause, effect)
+                if cause.key == effect.key or not in_order or _settled_pair(cause, effect):
                     continue
                 why = rule.relation(scene, cause, effect)
                 if why and (effect.key, cause.key) not in edges:

@@ -1,7 +1,7 @@
 """Requests that a program itself answers with 5xx most of the time, by its access log.
 
 Detects: lines of access logs (common and combined log format, `METHOD PATH STATUS`), counted by method and path over the
-last 15 minutes. Fewer errors than half of the answers are no finding.
+last 15 minutes. Fewer errors than half of the answers are no finding. Words behind the status are told as the reason.
 Source: the Common Log Format of the W3C; RFC 9110, Server Error 5xx.
 Severity: critical
 Fix: read the errors of the program beside these requests.
@@ -14,16 +14,18 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import takewhile
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.patterns import linear
+from interlock.core.patterns import Match, linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.activity import RECENT, fresh
 from interlock.tools.diagnose.findings.log_findings import Group, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
-from interlock.tools.diagnose.report.phrases import whose
+from interlock.tools.diagnose.report.moments import first_line
+from interlock.tools.diagnose.report.phrases import quoted, whose
 
 PATTERN = linear(
     r"\b(?P<method>GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (?P<path>/[^\s\"?]{0,300})[^\s\"]*(?: HTTP/[\d.]+)?\"? (?P<status>[1-5]\d\d)\b"
@@ -31,6 +33,11 @@ PATTERN = linear(
 _ID = linear(r"[\w.-]*\d[\w.-]*|[0-9a-f-]{16,}")
 _VERSION = linear(r"v\d{1,2}")
 """A part of a path that holds a digit names one thing of many, unless it is the version of an API."""
+_REASON = linear(r"^(?::| -) (?P<reason>[A-Za-z]\S* \S+ \S.*)")
+"""Three words or more behind the status; an access log has sizes and times there."""
+_STATUS_TEXT = linear(
+    r"(?:Internal Server Error|Service (?:Temporarily )?Unavailable)\W*(?:\d.*)?", ignore_case=True
+)
 _LEAST = 3
 _MINUTES = int(RECENT.total_seconds() // 60)
 
@@ -52,8 +59,7 @@ def _answers(scene: DiagnosisContext) -> dict[tuple[ObjectRef, str], list[tuple[
     found: dict[tuple[ObjectRef, str], list[tuple[WorkloadLogLine, str]]] = defaultdict(list)
     for workload, line, match in scene.matching(PATTERN):
         if fresh(scene, line.at):
-            request = f"{match['method']} {_without_ids(match['path'])}"
-            found[(workload, request)].append((line, match["status"]))
+            found[(workload, _request(match))].append((line, match["status"]))
     return found
 
 
@@ -61,7 +67,33 @@ def _finding(scene: DiagnosisContext, group: Group, status: str, answers: int) -
     share = f"{status}: {len(group.lines)} of {answers} requests failed in the last {_MINUTES} min"
     text = f"{group.workload} answers {group.key} with {share}"
     made = logged(scene, "server_errors", "unknown", group, text, PATTERN, facts={"share": share})
-    return replace(made, state="active", subject=group.workload)
+    finding = replace(made, state="active", subject=group.workload)
+    if reason := _reason(group.sample):
+        run = _unbroken(scene, group)
+        longer = run if len(run) > len(group.lines) else group.lines
+        return replace(finding, since=longer[0].at, moments=first_line(longer)).with_facts(reason=reason)
+    return finding
+
+
+def _reason(line: WorkloadLogLine) -> str:
+    request = PATTERN.search(line.body)
+    match = _REASON.search(line.body[request.end() :]) if request and line.warns else None
+    return match["reason"] if match and not _STATUS_TEXT.fullmatch(match["reason"]) else ""
+
+
+def _unbroken(scene: DiagnosisContext, group: Group) -> tuple[WorkloadLogLine, ...]:
+    """The failures of a request since it last succeeded, oldest first."""
+    answers = [
+        (line, match["status"])
+        for workload, line, match in scene.matching(PATTERN)
+        if workload == group.workload and line.at and _request(match) == group.key
+    ]
+    newest_first = sorted(answers, key=lambda answer: answer[0].at or scene.now, reverse=True)
+    return tuple(line for line, _ in takewhile(lambda answer: answer[1].startswith("5"), newest_first))[::-1]
+
+
+def _request(match: Match) -> str:
+    return f"{match['method']} {_without_ids(match['path'])}"
 
 
 def _without_ids(path: str) -> str:
@@ -82,10 +114,10 @@ def clear(scene: DiagnosisContext) -> str:
 
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
-    return Brief(
-        f"answers {finding.facts['key']} with {finding.facts['share']}",
-        "look at what it calls: its own log gives no reason",
-    )
+    what = f"answers {finding.facts['key']} with {finding.facts['share']}"
+    if reason := finding.facts.get("reason"):
+        return Brief(f"{what}; it logs {quoted(reason, 160)}", "correct what its log names")
+    return Brief(what, "look at what it calls: its own log gives no reason")
 
 
 CHECK = Check(find, clear, brief)
