@@ -16,9 +16,11 @@ from interlock.tools.diagnose.checks import (
     cache_full,
     certificate_expired,
     channel_closed,
+    clock_skew,
     connection_failure,
     consumer_stalled,
     container_cannot_start,
+    context_length,
     credential_refused,
     data_errors,
     database_refuses,
@@ -75,6 +77,8 @@ from interlock.tools.diagnose.inputs import log_history
 
 DENIED, MISSING, _, LIMITED, UNREACHABLE = (pattern for _, _, pattern in image_pull._WHY)
 CASES = [
+    (clock_skew._TOO_EARLY, "token is not valid yet", "the voucher is not valid yet"),
+    (context_length._BAD_REQUEST, "status=400", "took 4000 ms"),
     (channel_closed.PATTERN, "Channel closed by server: 406", "channel closed by serverless runtime"),
     (replica_broken.PATTERN, "Got fatal error 1236 from source", "Got fatal error 12360 from source"),
     (connection_failure.PATTERN, "error sending request for url (http://a.b/c): operation timed out", "the lock operation timed out"),

@@ -14,6 +14,7 @@ from datetime import timedelta
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.check import all_checks
+from interlock.tools.diagnose.checks import context_length
 from interlock.tools.diagnose.findings.onset import onset
 from interlock.tools.diagnose.findings.producers import STOPPED, feeds
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -329,6 +330,8 @@ RULES: tuple[CausalRule, ...] = (
     CausalRule(frozenset({"pvc_filling"}), frozenset({"pvc_filling"}), _store_of),
     CausalRule(frozenset({"pvc_filling"}), frozenset({"pvc_filling"}), _store_down_first, own_order=True),
     CausalRule(frozenset({"recent_rollout"}), frozenset({"server_errors"}), _refused_since, likely=True),
+    CausalRule(frozenset({"recent_rollout"}), frozenset({"context_length"}), context_length.lowered),
+    CausalRule(frozenset({"context_length"}), frozenset({"application_errors"}), context_length.refused, own_order=True),
     CausalRule(OF_PODS - LOGGED, frozenset({"usage_at_limit", "hpa"}), _same_workload),
     CausalRule(frozenset({"usage_at_limit"}), frozenset({"hpa"}), _same_workload),
     CausalRule(_ALL, frozenset({"monitors_firing"}), _same_workload),

@@ -1,6 +1,7 @@
 """Requests that a language model refuses because they are longer than its context.
 
 Detects: the refusals of OpenAI-compatible servers (vLLM, llama.cpp), Anthropic and Gemini for a prompt with too many tokens.
+A rollout that lowered the limit is their cause, and the 400 of a caller at the same moment is their effect.
 Source: vLLM docs, `--max-model-len`; llama.cpp server docs, `--ctx-size`; Anthropic docs, "Errors".
 Severity: critical
 Fix: raise the context length of the model server, or send shorter prompts.
@@ -10,18 +11,74 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 
 from __future__ import annotations
 
-from interlock.core.patterns import linear
+from collections.abc import Iterator
+from dataclasses import replace
+from datetime import timedelta
+
+from interlock.core.patterns import linear, whole_words
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.model import Finding
 
 PATTERN = linear(
     r"maximum context length is \d{1,9} tokens|prompt is too long: \d{1,9} tokens > \d{1,9} maximum|exceeds the available context size \(\d{1,9} tokens\)"
     r"|longer than the maximum model length of \d{1,9}|exceeds the maximum number of tokens allowed \(\d{1,9}\)|\bcontext_length_exceeded\b",
     ignore_case=True,
 )
-CHECK = log_check(
+_LIMIT_FLAG = linear(r"--(?:max[-_]model[-_]len|ctx-size|context-length)\b")
+_FROM_TO = linear(r" (\d{3,9}) -> (\d{3,9})$")
+_BAD_REQUEST = whole_words(r"400|Bad ?Request\w*")
+_AT_ONCE = timedelta(seconds=2)
+_CALLER, _SERVER = (
+    "sends longer requests than its model accepts",
+    "refuses requests that are longer than its context",
+)
+_LOGGED = log_check(
     "context_length",
     "configuration_error",
     PATTERN,
-    "sends longer requests than its model accepts",
+    _CALLER,
     "raise the context length of the model server, or send shorter prompts",
 )
+
+
+def find(scene: DiagnosisContext) -> Iterator[Finding]:
+    """Refusals by workload. A workload that sets the limit is the server, not its caller."""
+    for finding in _LOGGED.find(scene):
+        containers = [container for pod in scene.pods_of(finding.workload) for container in pod.containers]
+        arguments = [
+            word for each in containers for key in ("command", "args") for word in each.spec.names(key)
+        ]
+        if any(_LIMIT_FLAG.search(word) for word in arguments):
+            headline = replace(finding.headline, text=finding.headline.text.replace(_CALLER, _SERVER))
+            what = finding.facts["what"].replace(_CALLER, _SERVER)
+            yield replace(finding, headline=headline).with_facts(what=what)
+        else:
+            yield finding
+
+
+def lowered(scene: DiagnosisContext, change: Finding, refusal: Finding) -> str:
+    """A rollout that lowered a setting to the very number that the refusal names, however long ago."""
+    fields = change.rollout.fields if change.rollout and change.workload == refusal.workload else ()
+    numbers = refusal.facts["what"].replace("(", " ").replace(")", " ").replace('"', " ").split()
+    for field in fields:
+        match = _FROM_TO.search(field.words)
+        if match and int(match[2]) < int(match[1]) and match[2] in numbers:
+            return f"the rollout of {change.workload} changed {field.words}"
+    return ""
+
+
+def refused(scene: DiagnosisContext, refusal: Finding, error: Finding) -> str:
+    """A caller that names the server and logs a 400 at a moment when the server logs a refusal."""
+    if refusal.workload == error.workload or not _BAD_REQUEST.search(error.facts.get("said", "")):
+        return ""
+    server = refusal.workload
+    times = [line.at for workload, line, _ in scene.matching(PATTERN) if workload == server and line.at]
+    for line in scene.lines_by_workload.get(error.workload, ()):
+        named = server.name in line.text and _BAD_REQUEST.search(line.text)
+        if named and line.at and any(abs(line.at - at) <= _AT_ONCE for at in times):
+            return f"{error.workload} logs a 400 of {server} when that refuses a request"
+    return ""
+
+
+CHECK = replace(_LOGGED, find=find)
