@@ -15,7 +15,7 @@ from interlock.agent.builtin.aspect_scores import scores
 from interlock.agent.builtin.clues.brief import DOUBT, EMPTY, NOT_FOUND, WELL, Brief
 from interlock.agent.builtin.clues.clue import CHANGES
 from interlock.agent.builtin.clues.ranking import Ranking, ranking
-from interlock.agent.builtin.clues.telling import by_whom, tells
+from interlock.agent.builtin.clues.telling import by_whom
 from interlock.agent.builtin.facts.explained import with_reasons
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.question.names import parse_ref
@@ -53,7 +53,10 @@ _OF_A_VALUE = frozenset(
 """Aspects that no state answers."""
 _LISTED = 6
 """From this weight on a list is asked for, and no clue is one."""
+_UNREAD = "I cannot tell:"
+"""What was refused or did not answer is not replaced by what else could be read."""
 _DOUBTFUL, _PLAINLY = 0.25, 0.6
+"""The share of a trouble's workload below which it may not be what is complained of, and is no value that is asked for."""
 _SWAYS_A_FOLLOW_UP = ((0.6, 4.0),)
 _LEAST_DEED, _RATHER = 0.05, 2.0
 _BY_DEFAULT = re.compile(r"(?:^Revision | was created at ).*\(\d+ days ago\)")
@@ -65,7 +68,7 @@ def second_look(inquiry: Inquiry, reply: BuiltinReply) -> BuiltinReply:
     if reply.exact or not reply.brief or not (inquiry.topic or _is_of_a_node(inquiry)):
         return reply
     read = scores(inquiry)
-    if read.exact >= _LISTED:
+    if read.exact >= _LISTED or reply.brief[0].text.startswith(_UNREAD):
         return reply
     aspect = next((aspect for weight, aspect in read.ranked[:1] if weight >= SURE), None)
     name = aspect.name if aspect else ""
@@ -140,11 +143,11 @@ def _anew(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking, aspect: Aspect
 
 def _of_another_deed(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking) -> BuiltinReply | None:
     """The change that is asked about, where the reply begins with one that far less speaks for."""
-    changes = [(share, clue) for share, clue in ranked.clues if clue.kind in CHANGES]
-    told = [share for share, clue in changes if tells(reply.brief[0], clue, inquiry.calls.now)]
-    if not inquiry.follows or not _BY_DEFAULT.search(reply.brief[0].text):
+    if not inquiry.follows or not inquiry.has("who|whom") or not _BY_DEFAULT.search(reply.brief[0].text):
         return None
-    if not changes or not inquiry.has("who|whom") or changes[0][0] < max(_LEAST_DEED, _RATHER * sum(told)):
+    changes = [(share, clue) for share, clue in ranked.clues if clue.kind in CHANGES]
+    told = sum(share for share, clue in ranked.told_by(reply.brief[0]) if clue.kind in CHANGES)
+    if not changes or changes[0][0] < max(_LEAST_DEED, _RATHER * told):
         return None
     clue = changes[0][1]
     said = by_whom(inquiry, clue)
