@@ -8,18 +8,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from typing import TYPE_CHECKING
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, NotServed
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.metrics.questions.asking import Current, current, measured
-from interlock.tools.metrics.questions.catalogue import QUESTIONS
-from interlock.tools.metrics.questions.comparison import changed_at
-from interlock.tools.metrics.questions.subject import Subject
-from interlock.tools.metrics.questions.words import sentence
 from interlock.tools.metrics.sources import MetricSource, MetricSources
 from interlock.tools.tool import Context, ToolCall
+
+if TYPE_CHECKING:
+    from interlock.tools.metrics.questions.asking import Current
 
 WORTH = {"error-rate": 0.01, "memory": 0.9, "throttling": 0.25}
 """From which value on a workload is asked about by name."""
@@ -63,6 +62,12 @@ def read_measures(
 def _of(
     scene: DiagnosisContext, source: MetricSource, name: str, namespace: str, now: datetime, cluster: str
 ) -> Iterator[WorkloadMeasure]:
+    from interlock.tools.metrics.questions.asking import current, measured
+    from interlock.tools.metrics.questions.catalogue import QUESTIONS
+    from interlock.tools.metrics.questions.comparison import changed_at
+    from interlock.tools.metrics.questions.subject import Subject
+    from interlock.tools.metrics.questions.words import sentence
+
     question = QUESTIONS[name]
     try:
         values = current(source, question, Subject("", namespace), now)
