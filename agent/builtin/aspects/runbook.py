@@ -35,6 +35,7 @@ ASPECT = Aspect(
         r"""
         7 runbooks?|playbooks?|run book|documentation|documented|docs? (?:for|on|about|with)|(?:a|any|the|some|is there|have) docs?|sop|procedure|instructions|written down|steps (?:for|to)
         7 what to do (?:with|when|if|about) (?:a|an|some|pods?|nodes?)
+        7 what (?:should|do) (?:i|we) do (?:when|if) an? (?:pod|node|container|job|service|deployment)
         6 how (?:do|should|can|shall|to|am) (?:i |we |one )?(?:supposed to )?(?:proceed|handle|deal|respond|react)|what (?:should|does) one do
         """
     ),
