@@ -49,7 +49,8 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     if not resource and (not inquiry.workload or inquiry.has(r"(?!its|the|a|their|scaling)\w+ limit")):
         return situation(inquiry).answering(bad=asks_whether_bad(inquiry.plain))
     resource = resource or "memory"
-    item = inquiry.workload or (speaker_of(inquiry) if inquiry.topic else None)
+    of_all = inquiry.has("^top|^highest") and not inquiry.named  # so short that it reads like a follow-up
+    item = None if of_all else inquiry.workload or (speaker_of(inquiry) if inquiry.topic else None)
     logged = _logged(inquiry, item, resource)
     first = _of_one(inquiry, item, resource) if item else _of_all(inquiry, resource)
     spoken = note_on(inquiry, item, [resource]) if item else None
