@@ -23,7 +23,6 @@ from interlock.tools.kubernetes.select import Condition, Wish, select
 pytestmark = [pytest.mark.cluster, pytest.mark.xdist_group("live-reads")]
 """One worker for all: two would each make the pods that are counted, on the same server."""
 Json = dict[str, Any]
-NOW = datetime.now(UTC)
 PODS = 150
 NOT_READY = Condition(attribute="ready", operator="is", value=False)
 OURS = "counted=here"
@@ -113,7 +112,7 @@ def test_a_count_over_all_namespaces_is_exact_and_reads_no_whole_object(
     transport = reader.transport
     assert isinstance(transport, CountedReads)
     transport.asked.clear()
-    found = select(reader, Wish("pods", labels=OURS, where=(NOT_READY,), counted=True), NOW)
+    found = select(reader, Wish("pods", labels=OURS, where=(NOT_READY,), counted=True), datetime.now(UTC))
     assert [one.query.get("includeObject") for one in transport.asked] == ["Metadata"]
     assert found.count == _not_ready(_ours(kube_cluster))
     assert found.seen == 2 * PODS
@@ -129,7 +128,9 @@ def test_rows_of_cells_alone_are_as_exact_and_a_part_of_the_bytes(
         transport.asked.clear()
         table = reader.table("pods", labels=OURS, named=named)
         assert table is not None
-        not_ready = sum(printed(row, table.type, NOW).get("ready") is False for row in table.rows)
+        not_ready = sum(
+            printed(row, table.type, datetime.now(UTC)).get("ready") is False for row in table.rows
+        )
         assert not_ready == _not_ready(_ours(kube_cluster))
         tables.append((len(table.rows), sum(one.received for one in transport.asked)))
     assert tables[0][0] == tables[1][0]
@@ -143,7 +144,7 @@ def test_a_count_of_everything_is_the_servers_own(
     assert isinstance(transport, CountedReads)
     transport.asked.clear()
     before = len(kube_cluster.list("v1", "Pod"))
-    found = select(reader, Wish("pods", counted=True), NOW)
+    found = select(reader, Wish("pods", counted=True), datetime.now(UTC))
     after = len(kube_cluster.list("v1", "Pod"))
     assert [one.query for one in transport.asked] == [{"limit": "1"}]
     assert min(before, after) <= found.count <= max(before, after)
@@ -153,10 +154,11 @@ def test_a_count_of_everything_is_the_servers_own(
 def test_cells_say_the_same_as_whole_objects(reader: ClusterReader, spaces: tuple[str, str]) -> None:
     table = reader.table("pods", spaces[0])
     assert table is not None
-    by_name = {item.name: attributes(item, NOW) for item in reader.list("pods", spaces[0]).objects}
+    now = datetime.now(UTC)
+    by_name = {item.name: attributes(item, now) for item in reader.list("pods", spaces[0]).objects}
     assert len(table.rows) == PODS
     for row in table.rows:
-        told = printed(row, table.type, NOW)
+        told = printed(row, table.type, now)
         whole = by_name[str(told["name"])]
         assert told == {key: value for key, value in whole.items() if key in told}
         assert ("ready" in told) == ("ready" in whole)
@@ -168,7 +170,7 @@ def test_a_label_selects_and_the_count_stays_exact(
     path = f"/api/v1/namespaces/{spaces[0]}/pods/pod-007"
     body = {"metadata": {"labels": {"chosen": "yes"}}}
     kube_cluster.must("PATCH", path, body, content_type="application/merge-patch+json")
-    found = select(reader, Wish("pods", labels="chosen=yes", counted=True), NOW)
+    found = select(reader, Wish("pods", labels="chosen=yes", counted=True), datetime.now(UTC))
     assert (found.count, [one.name for one in found.found]) == (1, [f"{spaces[0]}/pod-007"])
 
 
@@ -228,7 +230,7 @@ def test_kinds_are_understood_in_the_version_of_this_server(
     kube_cluster.apply(OBJECTS.replace("NS", kube_namespace))
     item = reader.get(kind, name, kube_namespace)
     assert item.text("apiVersion") == version
-    of = attributes(item, NOW)
+    of = attributes(item, datetime.now(UTC))
     assert {key: of[key] for key in told} == told
 
 
@@ -247,4 +249,6 @@ def test_addresses_behind_services_are_counted_from_slices(
     lacking = Wish(
         "services", kube_namespace, where=(Condition(attribute="endpoints", operator="is", value=0),)
     )
-    assert [one.name for one in select(reader, lacking, NOW).found] == [f"{kube_namespace}/lonely"]
+    assert [one.name for one in select(reader, lacking, datetime.now(UTC)).found] == [
+        f"{kube_namespace}/lonely"
+    ]

@@ -189,13 +189,14 @@ def test_another_digest_than_the_shown_one_decides_nothing(change_client: Desk) 
     assert short.status_code == 400
 
 
-@pytest.mark.parametrize("claims", [{"auth_time": int(time.time()) - 9 * 3600}, {"auth_time": None}])
+@pytest.mark.parametrize("hours_ago", [9, None])
 def test_an_old_login_or_one_without_its_time_is_asked_to_sign_in_again(
-    change_client: Desk, claims: Any
+    change_client: Desk, hours_ago: int | None
 ) -> None:
     made = change_client.asked()
     said = {"digest": made["digest"], "verdict": "approve", "reason": "x"}
-    with change_client.as_person("bo", **claims) as client:
+    signed_in = None if hours_ago is None else int(time.time()) - hours_ago * 3600
+    with change_client.as_person("bo", auth_time=signed_in) as client:
         answer = client.post(f"{CHANGES}/{made['id']}/decisions", json=said)
     assert answer.status_code == 401 and "sign in again" in answer.json()["hint"]
 

@@ -37,13 +37,6 @@ STARTED, REFUSED, TRACE, SLOW = (
     "WARN slow",
 )
 WEB = {"namespace": "web", "pod": "web-api-0", "service": "web", "team": "pay web"}
-LINES = (
-    Written(minutes_ago(90), "ERROR long ago", "error", **WEB),
-    Written(minutes_ago(30), STARTED, "info"),
-    Written(minutes_ago(20), REFUSED, "error"),
-    Written(minutes_ago(15), TRACE, "ERROR"),
-    Written(minutes_ago(10), SLOW, "warn", **WEB),
-)
 STAND_INS: dict[str, Callable[[Serve], Shelf]] = {
     "elasticsearch": partial(ElasticShelf, "elasticsearch"),
     "opensearch": partial(ElasticShelf, "opensearch"),
@@ -56,6 +49,17 @@ REAL: dict[str, tuple[Callable[[], Any], Callable[[str], Shelf]]] = {
     "real-loki": (real_servers.loki, lambda url: LokiShelf(url=url)),
 }
 STORES = [*STAND_INS, *(pytest.param(name, marks=pytest.mark.prove) for name in REAL)]
+
+
+def lines() -> list[Written]:
+    """Four lines of the last hour and an older one, dated when the test runs and not when it is collected."""
+    return [
+        Written(minutes_ago(90), "ERROR long ago", "error", **WEB),
+        Written(minutes_ago(30), STARTED, "info"),
+        Written(minutes_ago(20), REFUSED, "error"),
+        Written(minutes_ago(15), TRACE, "ERROR"),
+        Written(minutes_ago(10), SLOW, "warn", **WEB),
+    ]
 
 
 @pytest.fixture(scope="module")
@@ -83,7 +87,7 @@ def shelf(request: pytest.FixtureRequest, serve: Serve, urls: Callable[[str], st
 
 
 def test_a_question_gets_the_same_answer(shelf: Shelf, product: Open) -> None:
-    shelf.write(LINES)
+    shelf.write(lines())
     runtime = product({"prod": dict(shelf.settings)})
     for args, expected in (
         ({}, [STARTED, REFUSED, TRACE, SLOW]),
@@ -112,14 +116,14 @@ def test_a_question_gets_the_same_answer(shelf: Shelf, product: Open) -> None:
 
 def test_a_source_shows_only_lines_with_its_labels(shelf: Shelf, product: Open) -> None:
     """`pay` is a word of `pay web`, and another team."""
-    shelf.write(LINES)
+    shelf.write(lines())
     runtime = product({"prod": {**shelf.settings, "labels": {"team": "pay"}}})
     for args in ({}, {"namespace": "web"}, {"labels": {"team": "pay web"}}, {"text": "slow"}):
         assert SLOW not in runtime.call_tool("log_search", args).text
 
 
 def test_no_value_of_a_question_gets_out_of_its_place(shelf: Shelf, product: Open) -> None:
-    shelf.write(LINES)
+    shelf.write(lines())
     runtime = product({"prod": {**shelf.settings, "labels": {"team": "pay"}}})
     for odd in ('web" OR 1', "x) or (a", '"} |= "', '", namespace="web', "(?i).*", "*", "?", "`", "\\", '"'):
         for field in ("namespace", "service", "workload", "text"):
@@ -201,7 +205,7 @@ def test_what_opensearch_refuses_its_stand_in_refuses(
     name: str, body: dict[str, Any], serve: Serve, urls: Callable[[str], str]
 ) -> None:
     shelf = STAND_INS[name](serve) if name in STAND_INS else REAL[name][1](urls(name))
-    shelf.write(LINES)
+    shelf.write(lines())
     with pytest.raises(HTTPError) as refused:
         sent(
             f"{shelf.settings['url']}/{shelf.settings['index']}/_search", json.dumps(body), "application/json"
@@ -212,7 +216,7 @@ def test_what_opensearch_refuses_its_stand_in_refuses(
 @pytest.mark.parametrize("name", ["loki", pytest.param("real-loki", marks=pytest.mark.prove)])
 def test_what_loki_refuses_its_stand_in_refuses(name: str, serve: Serve, urls: Callable[[str], str]) -> None:
     shelf = LokiShelf(serve) if name == "loki" else LokiShelf(url=urls(name))
-    shelf.write(LINES)
+    shelf.write(lines())
     end = nanoseconds(minutes_ago(0))
     good = {"query": '{pod="a"}', "start": end - 10**9, "end": end, "limit": 10, "direction": "backward"}
     path = f"{shelf.settings['url']}/loki/api/v1/query_range?"
