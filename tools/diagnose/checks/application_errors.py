@@ -33,7 +33,7 @@ from interlock.tools.diagnose.checks import (
     volume_readonly,
 )
 from interlock.tools.diagnose.findings.error_words import exception_words, next_line, with_reason
-from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
+from interlock.tools.diagnose.findings.log_findings import Group, error_groups, groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding, Statement
@@ -65,7 +65,6 @@ KNOWN = tuple(
 _NOISE = whole_words(
     r"probe (failed|errored)|Traceback \(most recent|OOMKilled|exit[ _]code|Error from server|exceeded quota",
 )
-_ANY = linear(r".+")
 _ID = linear(r"\b(?:[0-9a-f]{8,}|[\w-]*\d[\w.:-]*)\b")
 _ENOUGH = 2
 
@@ -81,10 +80,8 @@ def _crash_key(line: WorkloadLogLine, match: Match) -> str | None:
     return _ID.sub("#", match[0])[:80]
 
 
-def _error_key(line: WorkloadLogLine, match: Match) -> str | None:
-    if not line.bad:
-        return None
-    return None if _CRASH.search(line.text) or _NOISE.search(line.text) or is_known(line.text) else ""
+def _unexplained(line: WorkloadLogLine) -> bool:
+    return not (_CRASH.search(line.text) or _NOISE.search(line.text) or is_known(line.text))
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -96,7 +93,7 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         facts = {"said": exception_words(body, exception) if exception else ""}
         finding = logged(scene, "application_errors", "code_defect", group, text, _CRASH, facts=facts)
         yield _continued(scene, group, finding)
-    for group in groups(scene, _ANY, _error_key):
+    for group in error_groups(scene, _unexplained):
         if len(group.lines) >= _ENOUGH or _only(scene, group):
             line = group.sample
             text = f"{group.subject} logged {quoted(line.body, 160)}"

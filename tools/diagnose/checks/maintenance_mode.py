@@ -26,7 +26,7 @@ _REFUSED = linear(r"\b503\b")
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Workloads in maintenance mode that refuse requests."""
-    refusing = {workload for workload, line in scene.spoken if _REFUSED.search(line.text)}
+    refusing = {workload for workload, _, _ in scene.matching(_REFUSED)}
     for ref in sorted(refusing):
         held = (s for s in settings(scene, ref) if _KEY.search(s.key) and s.text.strip().lower() in _ON)
         if setting := next(held, None):

@@ -30,9 +30,9 @@ _UNANSWERED = linear(
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Policies by workload whose questions get no answer."""
-    for workload, lines in scene.lines_by_workload.items():
+    for workload in scene.lines_by_workload:
         pods = scene.pods_of(workload)
-        if pods and any(_UNANSWERED.search(line.text) for line in lines):
+        if pods and any(scene.lines_with(workload, _UNANSWERED)):
             policy = _closing(scene, pods[0].raw)
             if policy:
                 tcp = any(_admits_dns(rule, "TCP") for rule in policy.nodes("spec", "egress"))

@@ -65,8 +65,8 @@ def _said_back(scene: DiagnosisContext, ref: ObjectRef) -> Statement | None:
             return Statement(
                 f"{ref} was rolled back, the rollback reports {quoted(event.message)}", (the_events(ref),)
             )
-    for line in scene.lines_by_workload.get(ref, ()):
-        if _BACK.search(line.text) and complete(scene, ref):
+    for line, _ in scene.lines_with(ref, _BACK):
+        if complete(scene, ref):
             said = clause(line.text, _BACK, 110)
             return Statement(
                 f"{ref} was rolled back, the rollback reports {quoted(said)}", (line.shown_by(said[:40]),)

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.patterns import linear
+from interlock.core.patterns import LineBlocks, linear
 from interlock.core.wording import cut_at_word, listed
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks import connection_failure
@@ -119,7 +119,8 @@ def _moved(scene: DiagnosisContext, raw: KubeObject, pods: list[Pod]) -> bool:
 
 def _heard(scene: DiagnosisContext, pods: list[Pod]) -> set[str]:
     """The ports on which the pods say that they listen."""
-    return {m[1] for pod in pods for line in scene.lines_of(pod.ref) if (m := _LISTENS.search(line.text))}
+    logs = (LineBlocks([line.text for line in scene.lines_of(pod.ref)]) for pod in pods)
+    return {match[1] for log in logs for _, match in log.search(_LISTENS)}
 
 
 def _said_port(scene: DiagnosisContext, raw: KubeObject, pods: list[Pod]) -> str:

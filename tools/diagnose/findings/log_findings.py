@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
@@ -59,12 +59,26 @@ def groups(
     key: Callable[[WorkloadLogLine, Match], str | None] = lambda *_: "",
 ) -> list[Group]:
     """Matching lines by workload and key. A line whose key is None does not count, nor does a usual error or a stray request."""
+    return _grouped(
+        scene, ((workload, line, key(line, match)) for workload, line, match in scene.matching(pattern))
+    )
+
+
+def error_groups(scene: DiagnosisContext, wanted: Callable[[WorkloadLogLine], bool]) -> list[Group]:
+    """The wanted error lines by workload, whatever their words."""
+    return _grouped(
+        scene, ((workload, line, "") for workload, line in scene.spoken if line.bad and wanted(line))
+    )
+
+
+def _grouped(
+    scene: DiagnosisContext, keyed: Iterable[tuple[ObjectRef, WorkloadLogLine, str | None]]
+) -> list[Group]:
     found: dict[tuple[ObjectRef, str], list[WorkloadLogLine]] = {}
-    for workload, line, match in scene.matching(pattern):
-        said = key(line, match)
-        if said is not None and not is_usual(scene, workload, line) and not is_stray(line.text):
-            found.setdefault((workload, said), []).append(line)
-    return [Group(workload, said, tuple(lines)) for (workload, said), lines in found.items()]
+    for workload, line, key in keyed:
+        if key is not None and not is_usual(scene, workload, line) and not is_stray(line.text):
+            found.setdefault((workload, key), []).append(line)
+    return [Group(workload, key, tuple(lines)) for (workload, key), lines in found.items()]
 
 
 def speaker(group: Group) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import timedelta
 from functools import cached_property
@@ -60,6 +60,7 @@ class DiagnosisContext(ObjectGraph):
             "hosts_in_errors",
             "_relied_on",
             "_spoken_blocks",
+            "_blocks_by_workload",
             "_matching",
         ):
             self.__dict__.pop(name, None)
@@ -101,6 +102,16 @@ class DiagnosisContext(ObjectGraph):
             if line.workload:
                 index[line.workload].append(line)
         return dict(index)
+
+    @cached_property
+    def _blocks_by_workload(self) -> dict[ObjectRef, LineBlocks]:
+        return {ref: LineBlocks([line.text for line in own]) for ref, own in self.lines_by_workload.items()}
+
+    def lines_with(self, workload: ObjectRef, pattern: Pattern) -> Iterator[tuple[WorkloadLogLine, Match]]:
+        """The log lines of one workload that a pattern is in, in order."""
+        if blocks := self._blocks_by_workload.get(workload):
+            for place, match in blocks.search(pattern):
+                yield self.lines_by_workload[workload][place], match
 
     @cached_property
     def spoken(self) -> tuple[tuple[ObjectRef, WorkloadLogLine], ...]:

@@ -118,7 +118,8 @@ def hosts_in_errors(scene: DiagnosisContext, caller: ObjectRef) -> list[tuple[st
     known = scene.hosts_in_errors
     if caller not in known:
         spoken = scene.lines_by_workload.get(caller, ())
-        lines = [line.text for line in spoken if line.warns or _REFUSED.search(line.text)][-_MOST_LINES:]
+        refused = {line.text for line, _ in scene.lines_with(caller, _REFUSED)}
+        lines = [line.text for line in spoken if line.warns or line.text in refused][-_MOST_LINES:]
         known[caller] = list(
             dict.fromkeys(each for text in dict.fromkeys(lines) for each in _spoken_of(scene, text, caller))
         )

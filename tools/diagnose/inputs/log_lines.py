@@ -9,7 +9,7 @@ from functools import cached_property
 
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.patterns import linear
+from interlock.core.patterns import LineBlocks, linear
 from interlock.core.redaction.control import visible
 from interlock.tools.diagnose.inputs.traces import telling_places
 from interlock.tools.kubernetes.podlogs import split_lines
@@ -161,4 +161,14 @@ def pod_lines(
                     dated=own is not None,
                 )
             )
-    return [lines[place] for place in telling_places([line.text for line in lines])]
+    return _classified([lines[place] for place in telling_places([line.text for line in lines])])
+
+
+def _classified(lines: list[WorkloadLogLine]) -> list[WorkloadLogLine]:
+    """Fill the caches of `bad` and `warns` for lines without a level: a search per block is cheaper than two per line."""
+    blocks = LineBlocks([line.text for line in lines])
+    errors = {place for place, _ in blocks.search(_ERROR)}
+    warnings = {place for place, _ in blocks.search(_WARN)} | errors
+    for place, line in enumerate(lines):
+        vars(line).update(bad=place in errors, warns=place in warnings)
+    return lines

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from interlock.core.patterns import linear
+from interlock.core.patterns import LineBlocks, linear
 
 _FRAME = linear(
     r"^\s+at [\w$.<>/@-]+\s?\(|^\s*\.\.\. \d+ (?:more|common frames omitted)|^\s+File \"[^\"]+\", line \d+"
@@ -16,6 +16,7 @@ _FRAME = linear(
 _CAUSE = linear(r"^\s*(?:Caused by|Suppressed): ")
 _EXCEPTION = linear(r"^(?:[a-z_]\w*\.)+[A-Z]\w*(?:Exception|Error|Failure)\b")
 _TRACEBACK = linear(r"^Traceback \(most recent call last\):")
+_BEGINS = linear("|".join(part.pattern for part in (_TRACEBACK, _EXCEPTION, _CAUSE, _FRAME)))
 _NAMES_IT = linear(
     r"(?:Exception|Error|Failure): .*(?:/[\w.-]+/[\w.-]+|\b[a-z][\w-]*\.[a-z][\w.-]*\w|\b\w+_\w+|\b[a-z]+-[a-z][\w-]*)"
 )
@@ -25,9 +26,10 @@ _NAMES_IT = linear(
 def telling_places(lines: Iterable[str]) -> Iterator[int]:
     """The places of the lines that tell something."""
     texts = list(lines)
+    beginnings = {place for place, _ in LineBlocks(texts).search(_BEGINS)}
     place = 0
     while place < len(texts):
-        end = _end(texts, place)
+        end = _end(texts, place) if place in beginnings else place + 1
         if end == place + 1:
             yield place
         elif _TRACEBACK.match(texts[place]):
@@ -38,14 +40,12 @@ def telling_places(lines: Iterable[str]) -> Iterator[int]:
 
 
 def _end(texts: list[str], start: int) -> int:
-    """The place after the trace that begins here; the next one where none does."""
+    """The place after the trace that begins here."""
     if _TRACEBACK.match(texts[start]):
         end = start + 1
         while end < len(texts) and texts[end][:1] in (" ", "\t"):
             end += 1
         return min(end + 1, len(texts))
-    if not (_EXCEPTION.match(texts[start]) or _CAUSE.match(texts[start]) or _FRAME.match(texts[start])):
-        return start + 1
     end = start + 1
     while end < len(texts) and (_FRAME.match(texts[end]) or _CAUSE.match(texts[end])):
         end += 1
