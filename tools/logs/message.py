@@ -54,15 +54,21 @@ def plainly(line: str) -> str:
     return _LOGGER.sub("", message(line), 1)
 
 
+def json_fields(line: str) -> dict[str, object]:
+    """Return the fields of a JSON log line, or an empty dict if the line is not a complete JSON object."""
+    try:
+        parsed = json.loads(line) if line.lstrip().startswith("{") else {}
+    except (ValueError, RecursionError):
+        return {}
+    return parsed if isinstance(parsed, dict) else {}
+
+
 def reason(line: str) -> str:
     """What a JSON line gives as the reason beside its message; '' without one."""
-    try:
-        held = json.loads(line) if line.lstrip().startswith("{") else {}
-    except (ValueError, RecursionError):
+    fields = json_fields(line)
+    if not any(isinstance(fields.get(key), str) for key in _MESSAGE):
         return ""
-    if not isinstance(held, dict) or not any(isinstance(held.get(key), str) for key in _MESSAGE):
-        return ""
-    return next((str(held[key]) for key in _REASON if isinstance(held.get(key), str)), "")
+    return next((str(fields[key]) for key in _REASON if isinstance(fields.get(key), str)), "")
 
 
 def details(line: str) -> list[tuple[str, str]]:
@@ -87,14 +93,9 @@ def measures(line: str) -> str:
     """The numbers that a structured line has beside its message: `backlog 1065, seconds 68.9`; '' without any."""
     text = line.strip()
     if text.startswith("{"):
-        try:
-            held = json.loads(text)
-        except (ValueError, RecursionError):
-            return ""
-        pairs = list(held.items()) if isinstance(held, dict) else []
         numbers = [
             (str(key), str(value))
-            for key, value in pairs
+            for key, value in json_fields(text).items()
             if isinstance(value, int | float) and not isinstance(value, bool)
         ]
     else:

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 from datetime import timedelta
 
 from interlock.core.patterns import Match, linear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine, time_in
-from interlock.tools.logs.message import message
+from interlock.tools.logs.message import json_fields, message
 
 _REASONS = (
     "error", "err", "error.message", "error_message", "errorMessage", "error_description", "reason", "exception",
@@ -27,7 +26,7 @@ _AT_ONCE = timedelta(seconds=1)
 def with_reason(line: str) -> str:
     """The message of a line, and what its other fields give as the reason."""
     said = message(line)
-    fields = _fields(line)
+    fields = json_fields(line)
     reasons = [each for each in _reasons(fields, _DEEPEST) if each not in said]
     # A sentence tells more than a class or a code.
     why = next((each for each in reasons if " " in each), "") or next(iter(reasons), "")
@@ -46,7 +45,7 @@ def exception_words(line: str, exception: Match) -> str:
     said = with_reason(line)
     if said.startswith("{"):
         return name
-    return f"{name}: {said}" if _fields(line) and name not in said else said
+    return f"{name}: {said}" if json_fields(line) and name not in said else said
 
 
 def next_line(scene: DiagnosisContext, line: WorkloadLogLine) -> WorkloadLogLine | None:
@@ -67,19 +66,11 @@ def next_line(scene: DiagnosisContext, line: WorkloadLogLine) -> WorkloadLogLine
     return after if at_once and (announces or _CONTINUES.search(after.text)) else None
 
 
-def _fields(text: str) -> dict[str, object]:
-    try:
-        held = json.loads(text) if text.lstrip().startswith("{") else {}
-    except (ValueError, RecursionError):
-        return {}
-    return held if isinstance(held, dict) else {}
-
-
 def _reasons(fields: dict[str, object], depth: int) -> Iterator[str]:
     """The values of fields that give reasons; an error object or the body of an answer has such fields itself."""
     for key in _REASONS if depth == _DEEPEST else ("message", *_REASONS):
         value = fields.get(key)
-        inner = value if isinstance(value, dict) else _fields(value) if isinstance(value, str) else {}
+        inner = value if isinstance(value, dict) else json_fields(value) if isinstance(value, str) else {}
         if inner and depth:
             yield from _reasons(inner, depth - 1)
         elif isinstance(value, str) and value.strip():
