@@ -32,6 +32,10 @@ class ReplySentence:
         """The display ids behind it."""
         return tuple(dict.fromkeys(name for fact in self.facts for name in fact.evidence))
 
+    def without_ago(self, units: str = r"\w+") -> ReplySentence:
+        """Return a copy without relative times such as `(22 minutes ago)` whose unit matches the pattern `units`."""
+        return replace(self, text=re.sub(rf" \(\d+ (?:{units}) ago\)", "", self.text))
+
 
 @dataclass(frozen=True)
 class Section:

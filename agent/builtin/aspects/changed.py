@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import re
-from dataclasses import replace
 from datetime import datetime, timedelta
 
 from interlock.agent.builtin.aspect import Aspect, cues, lines
-from interlock.agent.builtin.facts.calls import CompletedCall
+from interlock.agent.builtin.facts.calls import MONTH_MINUTES, CompletedCall
 from interlock.agent.builtin.facts.closed_nodes import note_on_node
 from interlock.agent.builtin.facts.diagnosis import diagnose
 from interlock.agent.builtin.facts.edits import (
@@ -57,7 +56,6 @@ _RELEASED = re.compile(
 )
 _DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 _DAY = re.compile(rf"\b((?:{'|'.join(_DAYS)})(?:day|sday|nesday|rsday|urday)?)\b")
-_AGO = re.compile(r" \(\d+ (?:minutes?|hours?|days?) ago\)")
 _SCALED = re.compile(r"\w+ (?P<space>[\w.-]+)/(?P<name>[\w.-]+) scaled to (?P<to>\d+) by")
 _REVISED = re.compile(r"\w+ (?P<space>[\w.-]+)/(?P<name>[\w.-]+) rolled out [^:]*: (?P<what>.+)")
 _WORKLOAD = re.compile(r" (Deployment|StatefulSet|DaemonSet) ([\w.-]+)/([\w.-]+) ")
@@ -69,7 +67,7 @@ _OF_A_TIME = r"what (?:\w+ ){0,3}changed? (?:\w+ ){0,4}(?:since|today|yesterday|
 _SOON_AFTER = timedelta(hours=1)
 MINUTES = 24 * 60
 _OF_RIGHTS = ("Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding")
-_MONTH, _NAMED_BY = 43_200, 2
+_NAMED_BY = 2
 _SHOWN = 5
 """Changes that a list of them names."""
 
@@ -166,7 +164,7 @@ def _felt_in(inquiry: Inquiry, item: ObjectRef) -> Edit | None:
 def of_named_key(inquiry: Inquiry) -> BuiltinReply | None:
     """The edit whose key and place the question names: `who changed the claims db password`."""
     asked = {stem(part) for word in words_of(inquiry.text) for part in re.split(r"[-.]", word.lower())}
-    changes = inquiry.calls.read(RECENT, minutes=_MONTH, what=["edit"])
+    changes = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES, what=["edit"])
     every = (edit_in(inquiry, changes, line) for line in changes.lines)
     telling = [
         (len(asked & {*stems(" ".join(edit.keys)), *stems(edit.held.named.name)}), -place, edit)
@@ -329,7 +327,7 @@ def _of_all(inquiry: Inquiry) -> BuiltinReply:
 
 def _shortly(sentence: ReplySentence) -> ReplySentence:
     """Of one change among several the time alone, not how long ago it is."""
-    return replace(sentence, text=_AGO.sub("", sentence.text))
+    return sentence.without_ago("minutes?|hours?|days?")
 
 
 def _of_day(inquiry: Inquiry, lines_: list[str]) -> list[str]:

@@ -9,7 +9,7 @@ from datetime import datetime
 from functools import cached_property
 from typing import Literal, get_args
 
-from interlock.agent.builtin.facts.calls import Fact
+from interlock.agent.builtin.facts.calls import MONTH_MINUTES, Fact
 from interlock.agent.builtin.facts.claimed_trouble import ClaimedTrouble
 from interlock.agent.builtin.facts.diagnosis import diagnose
 from interlock.agent.builtin.facts.edits import RECENT
@@ -27,7 +27,6 @@ Kind = Literal[
 ]
 KINDS: tuple[Kind, ...] = get_args(Kind)
 CHANGES: tuple[Kind, ...] = ("rollout", "edit", "scaling", "creation")
-MONTH = 43_200
 _MOST_CHANGES, _MOST_TROUBLES, _LINES_OF_ONE = 40, 20, 30
 _COMPARED_LETTERS = 170
 _CHANGE = re.compile(r"^(?P<at>\S+) (?P<object>[A-Z]\w+ \S+) (?P<what>.+)$")
@@ -117,7 +116,7 @@ def _of_trouble(trouble: ClaimedTrouble, owner: ObjectRef) -> Clue:
 
 
 def _changes(inquiry: Inquiry) -> Iterator[tuple[Kind, ObjectRef, str, Fact, datetime | None]]:
-    recent = inquiry.calls.read(RECENT, minutes=MONTH)
+    recent = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES)
     left = _MOST_CHANGES
     for line in recent.data.names("lines")[1:]:
         match = _CHANGE.match(line)

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import re
-from dataclasses import replace
 from datetime import datetime
 
 from interlock.agent.builtin.aspects.changed import of_line, who_rolled_out
-from interlock.agent.builtin.clues.clue import MONTH, Clue
-from interlock.agent.builtin.facts.calls import Fact
+from interlock.agent.builtin.clues.clue import Clue
+from interlock.agent.builtin.facts.calls import MONTH_MINUTES, Fact
 from interlock.agent.builtin.facts.claimed_trouble import ClaimedTrouble
 from interlock.agent.builtin.facts.edits import RECENT, edit_in
 from interlock.agent.builtin.facts.rollouts import in_words, revisions
@@ -27,7 +26,6 @@ LEAST_ROOM = 60
 """Characters below which no clue is told in a way that helps."""
 _LEAST_QUOTED, _MOST_QUOTED, _MOST_CAUSE, _FRAME = 100, 230, 90, 42
 _TOLD, _WHAT = 0.75, 30
-_AGO = re.compile(r" \(\d+ \w+ ago\)")
 
 
 def told(inquiry: Inquiry, clue: Clue, room: int) -> ReplySentence | None:
@@ -51,7 +49,7 @@ def by_whom(inquiry: Inquiry, clue: Clue) -> tuple[ReplySentence, ...]:
     """A change, and who made it as far as the cluster knows."""
     if not isinstance(clue.source, Fact):
         return ()
-    recent = inquiry.calls.read(RECENT, minutes=MONTH)
+    recent = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES)
     if edit := edit_in(inquiry, recent, clue.source.text):
         return edit.by_whom(inquiry.calls.now)
     release = _release(inquiry, clue, 0) if clue.kind == "rollout" else None
@@ -108,7 +106,7 @@ def _release(inquiry: Inquiry, clue: Clue, room: int) -> ReplySentence | None:
 
 def _change(inquiry: Inquiry, fact: Fact) -> ReplySentence | None:
     """An edit, a new object, another number of pods; of an edit that no pod has read yet, that too."""
-    recent = inquiry.calls.read(RECENT, minutes=MONTH)
+    recent = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES)
     edit = edit_in(inquiry, recent, fact.text)
     said = (not_read(inquiry, edit) if edit else ()) or of_line(inquiry, recent, fact.text)
-    return replace(said[0], text=_AGO.sub("", said[0].text)) if said else None
+    return said[0].without_ago() if said else None

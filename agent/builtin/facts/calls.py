@@ -21,6 +21,8 @@ from interlock.core.evidence import Evidence
 from interlock.tools.tool import ToolCall
 
 Call = Callable[[str, Mapping[str, JsonValue]], Evidence]
+MONTH_MINUTES = 30 * 24 * 60
+"""The time window, in minutes, of a tool call that looks back one month."""
 
 
 @dataclass(frozen=True)

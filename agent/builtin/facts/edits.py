@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from interlock.agent.builtin.facts.calls import CompletedCall, Fact
+from interlock.agent.builtin.facts.calls import MONTH_MINUTES, CompletedCall, Fact
 from interlock.agent.builtin.facts.notes import note, person
 from interlock.agent.builtin.facts.workload import WorkloadFacts
 from interlock.agent.builtin.question.inquiry import Inquiry
@@ -18,7 +18,6 @@ from interlock.core.wording import listed, moment, when
 from interlock.tools.kubernetes.texts import configs_named
 
 RECENT = "recent_changes"
-_MONTH = 43_200
 _LINE = re.compile(
     r"^(?P<at>\S+) (?P<kind>[A-Z]\w+) (?P<space>[^/\s]+)/(?P<name>\S+) edited by (?P<by>[^:;]+)(?:: (?P<keys>.+?))?(?:; last applied: (?P<applied>.+))?$"
 )
@@ -96,7 +95,7 @@ def edits(inquiry: Inquiry, item: ObjectRef) -> list[Edit]:
     names = {(item.kind, item.name)}
     if item.kind in HOLDERS:
         names.update(_named(WorkloadFacts(inquiry, item).template))
-    found = inquiry.calls.read(RECENT, minutes=_MONTH, namespace=item.namespace, what=["edit"])
+    found = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES, namespace=item.namespace, what=["edit"])
     every = (edit_in(inquiry, found, line) for line in found.lines)
     return [edit for edit in every if edit and (edit.held.named.kind, edit.held.named.name) in names]
 
@@ -130,7 +129,7 @@ def edit_right_before(inquiry: Inquiry, start: datetime | None) -> Edit | None:
     """The last edit by hand anywhere in the minutes before a trouble began: programs that read settings anew need no restart."""
     if start is None:
         return None
-    found = inquiry.calls.read(RECENT, minutes=_MONTH, what=["edit"])
+    found = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES, what=["edit"])
     every = (edit_in(inquiry, found, line) for line in found.lines)
     return next((e for e in every if e and e.at <= start <= e.at + _RIGHT_BEFORE and "kubectl" in e.by), None)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
+from interlock.agent.builtin.facts.calls import MONTH_MINUTES
 from interlock.agent.builtin.facts.statements import TopicStatement
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.reply import ReplySentence
@@ -18,7 +19,7 @@ _OWN_NUMBER = re.compile(
     re.IGNORECASE,
 )
 """A line that counts: `1274 labels waiting`, `sent=48702`."""
-_LEAST, _QUOTED, _MONTH = 6, 90, 43_200
+_LEAST, _QUOTED = 6, 90
 
 
 def tells_a_number(statement: TopicStatement) -> bool:
@@ -32,7 +33,12 @@ def occurrences(inquiry: Inquiry, statement: TopicStatement) -> ReplySentence | 
     if item is None or len(common) < _LEAST:
         return None
     search = inquiry.calls.read(
-        SEARCH, namespace=item.namespace, workload=item.name, text=common, since_minutes=_MONTH, patterns=True
+        SEARCH,
+        namespace=item.namespace,
+        workload=item.name,
+        text=common,
+        since_minutes=MONTH_MINUTES,
+        patterns=True,
     )
     count = search.data.number("total") or 0
     patterns = search.data.nodes("patterns")
@@ -55,7 +61,12 @@ def newest_like(inquiry: Inquiry, statement: TopicStatement) -> TopicStatement:
     if statement.about != "log" or item is None or len(common) < _LEAST:
         return statement
     search = inquiry.calls.read(
-        SEARCH, namespace=item.namespace, workload=item.name, text=common, since_minutes=_MONTH, limit=1
+        SEARCH,
+        namespace=item.namespace,
+        workload=item.name,
+        text=common,
+        since_minutes=MONTH_MINUTES,
+        limit=1,
     )
     newest = next(iter(search.data.nodes("lines")), None)
     at, text = (moment(newest.text("at")), search.data.text("text")) if newest else (None, "")

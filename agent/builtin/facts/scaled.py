@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from interlock.agent.builtin.facts.calls import Fact
+from interlock.agent.builtin.facts.calls import MONTH_MINUTES, Fact
 from interlock.agent.builtin.facts.disruption import autoscaler
 from interlock.agent.builtin.facts.workload import WorkloadFacts
 from interlock.agent.builtin.question.inquiry import Inquiry
@@ -18,7 +18,6 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.wording import counted, moment, when
 
 RECENT = "recent_changes"
-_MONTH = 43_200
 _MINUTES, _DAY = timedelta(minutes=15), timedelta(days=1)
 _STEPS = 50
 _AT_ONCE = timedelta(minutes=2)
@@ -43,7 +42,7 @@ class Scaled:
 
 def last_scaled(inquiry: Inquiry, item: ObjectRef) -> Scaled | None:
     """The newest one of a workload; None where nobody scaled it by hand within a month."""
-    changes = inquiry.calls.read(RECENT, minutes=_MONTH, namespace=item.namespace, what=["scaling"])
+    changes = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES, namespace=item.namespace, what=["scaling"])
     rollouts = _rollouts(changes.lines, item.name)
     known = [
         Scaled(at, int(match["to"]), int(match["was"]) if match["was"] else None, by, changes.fact(line))
@@ -77,7 +76,7 @@ def newest_scaled(inquiry: Inquiry, item: ObjectRef) -> ObjectRef:
     """What somebody scaled last, where the thing that was spoken of was not: its pods were not meant."""
     if item.kind in ROLLED_OUT and last_scaled(inquiry, item):
         return item
-    changes = inquiry.calls.read(RECENT, minutes=_MONTH, what=["scaling"])
+    changes = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES, what=["scaling"])
     match = next(filter(None, map(_BY_HAND.match, changes.lines)), None)
     if match is None:
         return item
@@ -115,7 +114,7 @@ def resized(inquiry: Inquiry, item: ObjectRef) -> tuple[ReplySentence, ...]:
 
 def scaled_up_before(inquiry: Inquiry, at: datetime) -> ReplySentence | None:
     """The workload that got more pods in the minutes before: each of them opens connections of its own."""
-    changes = inquiry.calls.read(RECENT, minutes=_MONTH, what=["scaling"])
+    changes = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES, what=["scaling"])
     for line in changes.lines:
         for match, by in _matches(line):
             then = moment(match["at"])

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from datetime import datetime
 
-from interlock.agent.builtin.facts.calls import Fact
+from interlock.agent.builtin.facts.calls import MONTH_MINUTES, Fact
 from interlock.agent.builtin.facts.notes import note
 from interlock.agent.builtin.facts.workload import WorkloadFacts
 from interlock.agent.builtin.question.inquiry import Inquiry
@@ -15,7 +15,6 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.wording import moment, when
 
 RECENT = "recent_changes"
-_MONTH = 43_200
 _LINE = re.compile(
     r"^(?P<at>\S+) (?P<kind>\w+) (?P<space>[\w.-]+)/(?P<name>[\w.-]+) went back to an earlier revision as revision \d+: "
     r".*?image: \S+:(?P<old>[\w.-]+) -> \S+:(?P<new>[\w.-]+)"
@@ -39,7 +38,9 @@ class TakenBack:
         return tuple(filter(None, (ReplySentence(said, (self.fact,)), wrote)))
 
 
-def taken_back(inquiry: Inquiry, namespace: str, name: str = "", minutes: int = _MONTH) -> TakenBack | None:
+def taken_back(
+    inquiry: Inquiry, namespace: str, name: str = "", minutes: int = MONTH_MINUTES
+) -> TakenBack | None:
     """The newest release of a workload, or of any in a namespace, that was taken back within that time."""
     changes = inquiry.calls.read(RECENT, minutes=minutes, namespace=namespace, what=["rollout"])
     for line in changes.lines:
