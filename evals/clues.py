@@ -121,8 +121,8 @@ def examples_of(runtime: Runtime, rows: Sequence[EverydayQuestion]) -> Iterator[
 
 def of_set(file: Path, cache: Path) -> list[Example]:
     """The examples of a set of questions, as they were kept or else read now."""
-    kept = cache / f"{file.stem}.npz"
-    if not kept.exists():
+    cache_file = cache / f"{file.stem}.npz"
+    if not cache_file.exists():
         rows, every = read_cases(file, EverydayQuestion), list[Example]()
         for replay in dict.fromkeys(row.replay for row in rows):
             with tempfile.TemporaryDirectory() as scratch:
@@ -131,8 +131,8 @@ def of_set(file: Path, cache: Path) -> list[Example]:
                     Path(scratch), folder, cache=cache_dir(os.environ), environment=os.environ
                 ) as runtime:
                     every += examples_of(runtime, [row for row in rows if row.replay == replay])
-        keep(kept, every)
-    with np.load(kept) as held:
+        keep(cache_file, every)
+    with np.load(cache_file) as held:
         tables = [held[name].astype(np.float32) for name in held.files]
     return [Example(table[:, 3:], *table[:, :3].T) for table in tables]
 

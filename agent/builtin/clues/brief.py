@@ -87,17 +87,17 @@ class Brief:
 
     def _firm(self, sentences: Sequence[ReplySentence]) -> list[ReplySentence]:
         """Those that say more than a clue would; nothing of a trouble that nobody asked about."""
-        kept: list[ReplySentence] = []
+        retained: list[ReplySentence] = []
         aside: set[Fact] = set()
         for place, sentence in enumerate(sentences):
             troubled = self.ranked.troubled(sentence) if place else []
             if troubled and self.ranked.sways(troubled) and self.ranked.of(*troubled) <= self.ranked.ASIDE:
                 aside |= set(sentence.facts)
-            elif not self._says_little(sentence, alone=not kept) and not (
+            elif not self._says_little(sentence, alone=not retained) and not (
                 aside and aside >= set(sentence.facts)
             ):
-                kept.append(sentence)
-        return kept
+                retained.append(sentence)
+        return retained
 
     def _says_little(self, sentence: ReplySentence, *, alone: bool) -> bool:
         text = sentence.text

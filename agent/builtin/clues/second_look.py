@@ -146,8 +146,8 @@ def _of_another_deed(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking) -> 
     if not inquiry.follows or not inquiry.has("who|whom") or not _BY_DEFAULT.search(reply.brief[0].text):
         return None
     changes = [(share, clue) for share, clue in ranked.clues if clue.kind in CHANGES]
-    told = sum(share for share, clue in ranked.told_by(reply.brief[0]) if clue.kind in CHANGES)
-    if not changes or changes[0][0] < max(_LEAST_DEED, _RATHER * told):
+    reply_share = sum(share for share, clue in ranked.told_by(reply.brief[0]) if clue.kind in CHANGES)
+    if not changes or changes[0][0] < max(_LEAST_DEED, _RATHER * reply_share):
         return None
     clue = changes[0][1]
     said = by_whom(inquiry, clue)

@@ -97,11 +97,13 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         if len(group.lines) >= _ENOUGH or _only(scene, group):
             line = group.sample
             text = f"{group.subject} logged {quoted(line.body, 160)}"
-            made = logged(
+            finding = logged(
                 scene, "application_errors", "unknown", group, text, linear(re.escape(line.body[:40]))
             )
-            made = replace(made, part="effect", severity="warning", details=()).with_facts(said=line.body)
-            yield _continued(scene, group, made)
+            finding = replace(finding, part="effect", severity="warning", details=()).with_facts(
+                said=line.body
+            )
+            yield _continued(scene, group, finding)
 
 
 def _continued(scene: DiagnosisContext, group: Group, finding: Finding) -> Finding:
