@@ -1,0 +1,68 @@
+"""The workloads that name a Service in their configuration are its dependants."""
+
+from __future__ import annotations
+
+from fakes.dependants import WEB, dependants_of, env, service, workload
+from fakes.replays import Make, Serve, Tree
+
+
+def test_workloads_that_name_its_service_are_named_and_itself_is_not(
+    shop: Tree, served: Serve, make_object: Make
+) -> None:
+    shop.objects("shop", "services", service(make_object, "web", WEB))
+    shop.objects(
+        "shop",
+        "deployments.apps",
+        workload(make_object, "Deployment", "web", env("SELF", "http://web:80")),
+        workload(
+            make_object, "Deployment", "cart", env("SHOP", "http://web.shop.svc.cluster.local:8080/api")
+        ),
+        workload(make_object, "Deployment", "bare", env("WEB_HOST", "web")),
+        workload(make_object, "Deployment", "colour", env("FLAVOUR", "web")),
+        workload(
+            make_object,
+            "Deployment",
+            "away",
+            env("SHOP", "http://web.other.svc:80"),
+            env("URL", "https://web.example.org"),
+        ),
+        workload(
+            make_object, "Deployment", "reader", envFrom=[], volumes=[{"configMap": {"name": "settings"}}]
+        ),
+    )
+    shop.objects(
+        "shop", "cronjobs.batch", workload(make_object, "CronJob", "nightly", env("URL", "http://web:80"))
+    )
+    maps = make_object("ConfigMap", "settings", data={"app.yaml": "backend: http://web.shop:80\n", "x": "y"})
+    shop.objects("shop", "configmaps", maps, make_object("ConfigMap", "plain", data={"colour": "web"}))
+    callers = [
+        ("Deployment shop/bare", "names Service shop/web in its environment or arguments"),
+        ("Deployment shop/cart", "names Service shop/web in its environment or arguments"),
+        ("Deployment shop/reader", "reads ConfigMap settings, which names Service shop/web"),
+        ("CronJob shop/nightly", "names Service shop/web in its environment or arguments"),
+    ]
+    cluster = served(shop.replay())
+    assert dependants_of(cluster, "deployments", "web") == [
+        ("Service shop/web", "selects its pods"),
+        *callers,
+    ]
+    assert dependants_of(cluster, "services", "web") == callers
+
+
+def test_workloads_of_other_namespaces_are_counted_and_not_named(
+    shop: Tree, served: Serve, make_object: Make
+) -> None:
+    shop.objects("shop", "services", service(make_object, "web", WEB))
+    callers = [
+        workload(make_object, "Deployment", name, env("U", "http://web.shop:80"))
+        for name in ("vault", "hidden")
+    ]
+    for each in callers:
+        each["metadata"]["namespace"] = "secretive"
+    shop.objects("secretive", "deployments.apps", *callers)
+    found = dependants_of(served(shop.replay()), "services", "web")
+    assert found == [("2 workloads of other namespaces", "named Service web by address")]
+    shop.objects("secretive", "deployments.apps", callers[0])
+    assert dependants_of(served(shop.replay()), "services", "web") == [
+        ("1 workload of other namespaces", "named Service web by address")
+    ]
