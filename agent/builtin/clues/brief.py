@@ -1,6 +1,7 @@
-"""Chooses the three sentences of a brief among those of a reply and the likeliest clues.
+"""Selects the sentences of a brief, the short answer at the top of a reply, from rule sentences and ranked clues.
 
-A sentence of a rule stays unless it says little: that something is well, that nothing was found, a line that others beat.
+A clue can replace a weak rule sentence, such as "X is well", "nothing was found" or a quotation with a low rank.
+A share is the probability that the ranking gives to a clue.
 """
 
 from __future__ import annotations
@@ -55,14 +56,17 @@ _FAR = 0.25
 
 @dataclass(frozen=True)
 class Brief:
-    """The choice for one question; `aspect` is '' where it is not clear what is asked."""
+    """Merges ranked clues into the reply to one question.
+
+    `aspect` names the type of the question, such as `cause`. It is '' if the type is unclear.
+    """
 
     inquiry: Inquiry
     ranked: Ranking
     aspect: str
 
     def completed(self, reply: BuiltinReply) -> BuiltinReply:
-        """The reply with what says enough in it, and the clues that fit beside that."""
+        """Return `reply` with its informative sentences and the best clues that fit, or unchanged if no clue is added."""
         firm = self._firm(fitted(reply.brief))
         steps = [s for s in firm if s.text.startswith("Next:")][:1]
         brief, added = [s for s in firm if s not in steps], list[Clue]()
@@ -86,7 +90,7 @@ class Brief:
         return whole.with_sections(Section("What speaks of it", tuple(self._facts())))
 
     def _firm(self, sentences: Sequence[ReplySentence]) -> list[ReplySentence]:
-        """Those that say more than a clue would; nothing of a trouble that nobody asked about."""
+        """Return the sentences to retain. Drop weak ones and those about a trouble unrelated to the question."""
         retained: list[ReplySentence] = []
         aside: set[Fact] = set()
         for place, sentence in enumerate(sentences):
@@ -100,6 +104,7 @@ class Brief:
         return retained
 
     def _says_little(self, sentence: ReplySentence, *, alone: bool) -> bool:
+        """Return whether a clue may replace `sentence`. `alone` means that no earlier sentence was retained."""
         text = sentence.text
         if _QUOTE.match(text):
             share = sum(share for share, _ in self.ranked.told_by(sentence))
@@ -110,7 +115,10 @@ class Brief:
         return any(each.match(text) for each in (EMPTY, WELL, _IDLE_STEP))
 
     def _worth(self, firm: Sequence[ReplySentence]) -> Iterator[tuple[float, Clue]]:
-        """The best clues. Beside a cause that a check knows, its error lines and events say the same again."""
+        """Yield the (share, clue) pairs that rank high enough to join the retained sentences `firm`.
+
+        If `firm` already states a known cause, skip troubles, events and error lines: they would repeat the cause.
+        """
         known = any(_is_known(clue) for sentence in firm for _, clue in self.ranked.told_by(sentence))
         for share, clue in self.ranked.clues[:_CANDIDATES]:
             if known and (clue.kind in ("event", "trouble") or (clue.kind == "log" and clue.bad)):
@@ -122,7 +130,7 @@ class Brief:
                 yield share, clue
 
     def _beside(self, clue: Clue, others: Sequence[ReplySentence]) -> ReplySentence | None:
-        """The sentence of a clue, where there is room for it and no other one tells it."""
+        """Return a sentence for `clue`, or None if it does not fit beside `others` or they already state the clue."""
         room = MOST_CHARACTERS - sum(len(s.text) + 1 for s in others)
         whole = ReplySentence(" ".join(s.text for s in others), tuple(f for s in others for f in s.facts))
         if len(others) >= MOST_SENTENCES or room < LEAST_ROOM or tells(whole, clue, self.inquiry.calls.now):
@@ -135,23 +143,24 @@ class Brief:
         )
 
     def _facts(self) -> Iterator[Fact]:
+        """Yield the facts behind the best clues, except troubles, for the section below the brief."""
         for share, clue in self.ranked.clues[:_CANDIDATES]:
             if share >= _LISTED and not isinstance(clue.source, ClaimedTrouble):
                 yield clue.source if isinstance(clue.source, Fact) else clue.source.fact
 
 
 def _only_ready(sentence: ReplySentence) -> ReplySentence:
-    """Beside a clue, which may be the fault, only what is certain: how many pods are ready."""
+    """Reduce "X is well: 2 of 2 ..." to "X has 2 of 2 ...", because the added clue may show a fault."""
     return replace(sentence, text=_READY.sub(r"\1 has ", sentence.text))
 
 
 def _is_known(clue: Clue) -> bool:
-    """Whether it is a trouble whose cause a check names."""
+    """Return whether `clue` is a current trouble whose cause a diagnosis check names."""
     return (
         isinstance(clue.source, ClaimedTrouble) and clue.bad > 1 and not _UNEXPLAINED.search(clue.source.what)
     )
 
 
 def _is_amiss(clue: Clue) -> bool:
-    """Whether `is well` would contradict it."""
+    """Return whether `clue` would contradict a sentence that says "is well"."""
     return clue.kind != "past" and (clue.bad > 0 or clue.kind == "edit")

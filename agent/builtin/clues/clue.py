@@ -1,4 +1,7 @@
-"""What may answer a question: the troubles of a cluster, its changes, and what its logs, settings, notes and events say."""
+"""Collects the clues that may answer a question: troubles, recent changes, log lines, settings, annotations and events.
+
+Similar log lines and events are merged. The `ranking` module decides which clues are relevant.
+"""
 
 from __future__ import annotations
 
@@ -52,9 +55,17 @@ _NOISE = re.compile(r"\b(?=[\w-]*\d)[\w-]{9,}\b|\b\d+(?:\.\d+){3}\b|\[\d\d/\w{3}
 
 @dataclass(frozen=True)
 class Clue:
-    """One thing that a cluster tells. `owner` is the workload that it is about, else the object.
+    """One observation from the cluster that may answer a question.
 
-    It began `first` and was seen last `at`; `source` is what it is put into words from.
+    Attributes:
+        kind: The type of observation. `past` is a recovered trouble; `reason` is a change-cause annotation.
+        owner: The workload that the clue concerns, or the object itself if it has no workload.
+        text: The words that are compared with the question.
+        source: The record from which the sentence and its evidence are built.
+        at: When the clue was last seen; for a trouble, when it began.
+        first: When the clue was first seen.
+        times: The number of occurrences.
+        bad: The severity: 0 for neutral, 1 for a warning, 2 for an error.
     """
 
     kind: Kind
@@ -68,7 +79,7 @@ class Clue:
 
     @cached_property
     def stems(self) -> frozenset[str]:
-        """Its words."""
+        """The word stems of `text`."""
         return frozenset(stems(self.text))
 
     @cached_property
@@ -76,7 +87,7 @@ class Clue:
         return frozenset(word for word in stems(_NOISE.sub("", self.text)) if word.isalpha())
 
     def repeats(self, other: Clue) -> bool:
-        """Whether it says the same of another order, file or customer."""
+        """Return whether `other` has the same kind and severity and mostly the same words, ignoring ids and numbers."""
         mine, others = self._wording, other._wording
         return (self.kind, self.bad) == (other.kind, other.bad) and len(mine & others) >= _SAME * len(
             mine | others
@@ -84,12 +95,15 @@ class Clue:
 
     @property
     def compared(self) -> str:
-        """What stands for it where meanings are compared."""
+        """The text to embed: the owner's name and the start of `text`, without ids, addresses and timestamps."""
         return f"{self.owner.name}: {' '.join(_NOISE.sub('', self.text).split())[:_COMPARED_LETTERS]}"
 
 
 def clues(inquiry: Inquiry) -> list[Clue]:
-    """All clues of the cluster; of its troubles those of what the question names in full."""
+    """Read the cluster and return the clues for `inquiry`, unranked.
+
+    Troubles come from the objects that the question names with certainty, or else from the inquiry's namespace.
+    """
     statements = everything_said(inquiry)
     workloads = {f"{o.namespace}/{o.name}": o for o in inquiry.names.objects if o.kind in HOLDERS}
     users = {s.holder: s.workload for s in statements if s.workload}
@@ -109,6 +123,7 @@ def clues(inquiry: Inquiry) -> list[Clue]:
 
 
 def _of_trouble(trouble: ClaimedTrouble, owner: ObjectRef) -> Clue:
+    """Return the clue for a diagnosed trouble. A recovered trouble, or one that only reports log lines, has severity 1."""
     over = trouble.state == "recovered"
     text = " ".join([trouble.what, trouble.change, trouble.who, *trouble.affects])
     sure = 1 if over or trouble.what.startswith("logs ") else 2
@@ -116,6 +131,7 @@ def _of_trouble(trouble: ClaimedTrouble, owner: ObjectRef) -> Clue:
 
 
 def _changes(inquiry: Inquiry) -> Iterator[tuple[Kind, ObjectRef, str, Fact, datetime | None]]:
+    """Yield (kind, object, text, fact, time) for up to `_MOST_CHANGES` changes of the last month."""
     recent = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES)
     left = _MOST_CHANGES
     for line in recent.data.names("lines")[1:]:
@@ -131,6 +147,7 @@ def _changes(inquiry: Inquiry) -> Iterator[tuple[Kind, ObjectRef, str, Fact, dat
 def _of_statements(
     statements: Sequence[TopicStatement], owner: Callable[[ObjectRef], ObjectRef]
 ) -> Iterator[Clue]:
+    """Yield a clue for each statement, except labels, images, generated annotations and routine events."""
     for said in statements:
         held = said.workload or parse_ref(said.holder)
         if held and said.about not in ("label", "image") and not _OF_MACHINES.match(said.text):
@@ -138,6 +155,7 @@ def _of_statements(
 
 
 def _of_statement(said: TopicStatement, owner: ObjectRef) -> Clue:
+    """Convert a log line, annotation, event or setting into a clue about `owner`."""
     if said.about == "log":
         line = said.text.removeprefix("logged “").removesuffix("”")
         text = " ".join([plainly(line), *map(" ".join, details(line))])
@@ -152,7 +170,10 @@ def _of_statement(said: TopicStatement, owner: ObjectRef) -> Clue:
 
 
 def _without_repeats(every: Iterable[Clue], asked: frozenset[str]) -> Iterator[Clue]:
-    """Of lines and events that differ in a name or two one; of a talkative program its complaints, then the newest."""
+    """Yield the clues with similar log lines and events merged. `asked` holds the word stems of the question.
+
+    Each owner retains at most `_LINES_OF_ONE` log lines and events, warnings and errors first.
+    """
     groups: dict[ObjectRef, list[list[Clue]]] = {}
     for clue in every:
         if clue.kind not in ("log", "event"):
@@ -168,7 +189,10 @@ def _without_repeats(every: Iterable[Clue], asked: frozenset[str]) -> Iterator[C
 
 
 def _for_all(group: Sequence[Clue], asked: frozenset[str]) -> Clue:
-    """The one that has most words of the question, else the newest, with the count and the beginning of all."""
+    """Merge similar clues into one that has their total count and earliest time.
+
+    The clue with the most stems from `asked` represents the group. The newest clue wins a tie.
+    """
     chosen = max(group, key=lambda clue: (len(asked & clue.stems), str(clue.at or "")))
     first = min((clue.first for clue in group if clue.first), default=None)
     return replace(chosen, first=first, times=sum(clue.times for clue in group))

@@ -1,8 +1,8 @@
-"""What speaks for each clue, as numbers: how like the question it is, how its workload is, and what happened when.
+"""Computes the input of the ranking network: one row of numeric features for each clue.
 
-A clue is weighed with its surroundings. A complaint is worded like the lines of the workload that people use, and its
-cause stands in a workload which that one calls, or in a change shortly before the first error. The divisors only bring
-the columns to a like size. Whoever changes a column learns the weights anew.
+Features cover similarity to the question, the state of the workload, related workloads and timing. Related workloads matter
+because a question often describes one workload while the cause is in another that it calls, or in an earlier change.
+The constant factors only bring the columns to a similar scale. Retrain the weights after changing any column.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ _SIGNS = (
 
 
 def features(inquiry: Inquiry, meaning: Meaning, clues: Sequence[Clue]) -> Vectors:
-    """A row for each clue."""
+    """Return a float32 matrix with one row per clue and one column per feature. `meaning` embeds the texts."""
     table = Table(inquiry, meaning, clues)
     groups = (_likeness, _wording, _workload, _surroundings, _sort, _times, _ties, _question)
     columns = [np.asarray(column, np.float32) for group in groups for column in group(table)]
@@ -74,7 +74,10 @@ def features(inquiry: Inquiry, meaning: Meaning, clues: Sequence[Clue]) -> Vecto
 
 
 def _likeness(table: Table) -> Iterator[Column]:
-    """To the question, by meaning and by words: as it is, beside the best clue, and beside the best of its workload."""
+    """Yield each clue's similarity to the question, by embedding and by words.
+
+    Each measure is given as is, relative to the best clue, and relative to the best clue of the same workload.
+    """
     own = table.vectors @ table.meaning.vector(table.asked)
     words, own_words = table.held.sum(axis=1) / 4, table.holding(table.asked).sum(axis=1) / 4
     for values in (table.alike * 3, own * 3, words, own_words):
@@ -83,7 +86,7 @@ def _likeness(table: Table) -> Iterator[Column]:
 
 
 def _wording(table: Table) -> Iterator[Column]:
-    """Numbers, rare words, pairs of words and proper names of the question."""
+    """Yield columns for the numbers, rare words, word pairs and proper names that a clue shares with the question."""
     numbers = set(re.findall(r"\d{2,}", table.asked))
     pairs = {pair for pair in pairwise(stems(table.both)) if not _SMALL.issuperset(pair)}
     names = _proper(table.inquiry.text) - _SMALL
@@ -98,7 +101,7 @@ def _wording(table: Table) -> Iterator[Column]:
 
 
 def _workload(table: Table) -> Iterator[Column]:
-    """How much speaks for its workload being meant."""
+    """Yield columns that estimate whether the question is about the clue's workload."""
     unwell = table.most(table.alike * (table.bad > 0)) * 3
     for values in (
         table.most(table.alike) * 3,
@@ -113,7 +116,10 @@ def _workload(table: Table) -> Iterator[Column]:
 
 
 def _surroundings(table: Table) -> Iterator[Column]:
-    """Whether its workload calls the one that is meant, is called by it or runs beside it, and how both are."""
+    """Yield columns for the health of the clue's workload and its relation to the workload in question.
+
+    The relations are caller, callee and same namespace. A workload counts as a caller if one of its clues names the other.
+    """
     owners, meant = table.owners, table.meant
     calls = np.zeros((len(owners), len(owners)), np.float32)
     np.maximum.at(calls, table.place, table.names)
@@ -140,7 +146,7 @@ def _surroundings(table: Table) -> Iterator[Column]:
 
 
 def _sort(table: Table) -> Iterator[Column]:
-    """What sort of thing it is, and how unusual."""
+    """Yield columns that describe the clue itself: kind, severity, count, length, text patterns and rarity."""
     yield from (table.kinds == kind for kind in KINDS)
     yield from (table.bad == 1, table.bad == 2)
     yield table.each(lambda clue: math.log(clue.times) / 3)
@@ -151,7 +157,7 @@ def _sort(table: Table) -> Iterator[Column]:
 
 
 def _times(table: Table) -> Iterator[Column]:
-    """When it was, beside now, the beginning of its log, and the time that the question names."""
+    """Yield columns for the clue's time relative to now, to the start of its log, and to times in the question."""
     now, last = table.inquiry.calls.now, table.hours(lambda clue: clue.at)
     logs = (table.kinds == "log") * np.isfinite(table.age)
     age, seen = np.nan_to_num(table.age, posinf=0), np.nan_to_num(last, posinf=0)
@@ -172,7 +178,10 @@ def _times(table: Table) -> Iterator[Column]:
 
 
 def _ties(table: Table) -> Iterator[Column]:
-    """What it shares with the complaints, troubles and changes of its workload and of the one meant: words, meaning, time."""
+    """Yield columns that link a clue to errors, troubles and recent changes by words, embedding and time.
+
+    The links are measured within the clue's own workload and to the workload in question.
+    """
     own = table.place[:, None] == table.place
     other = (table.kinds[:, None] != table.kinds) | ~own
     dated, age = np.isfinite(table.age), np.nan_to_num(table.age, posinf=0)
@@ -188,7 +197,7 @@ def _ties(table: Table) -> Iterator[Column]:
 
 
 def _question(table: Table) -> Iterator[Column]:
-    """What is asked; the same for all clues."""
+    """Return columns that describe the question. Each holds a single value that applies to all clues."""
     inquiry = table.inquiry
     weights = {aspect.name: min(weight, 10) / 10 for weight, aspect in scores(inquiry).ranked}
     values = (
@@ -206,11 +215,12 @@ def _question(table: Table) -> Iterator[Column]:
 
 
 def _proper(text: str) -> set[str]:
+    """Return the stems of the capitalised words in `text` that have at least four letters."""
     return set(stems(" ".join(_PROPER.findall(text))))
 
 
 def _shared(words: Sequence[frozenset[str]]) -> Column:
-    """How much each two clues have in common of words that few others have."""
+    """Take the word stems of each clue and return a square matrix of their overlap in rare words, from 0 to 1."""
     counts = Counter(word for row in words for word in row)
     rare = [word for word, count in counts.items() if 1 < count <= _RARE and len(word) > 2]
     column = {word: number for number, word in enumerate(rare)}
@@ -221,7 +231,7 @@ def _shared(words: Sequence[frozenset[str]]) -> Column:
 
 
 def _days(text: str, now: datetime) -> set[int]:
-    """How many days ago it was, as far as a text says so."""
+    """Return the days that the lower-case `text` mentions, as days before `now`: 0 is today, 1 is yesterday."""
     days = {(now.weekday() - number) % 7 for number, day in enumerate(_DAYS) if day in text}
     days |= {0} if re.search(r"today|this (?:morning|afternoon)|tonight|lunch|last night", text) else set()
     days |= {1} if re.search(r"yesterday|last night", text) else set()

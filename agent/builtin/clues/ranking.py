@@ -1,6 +1,7 @@
-"""How likely each clue is to answer a question: a small network over its features, with one more share for "none does".
+"""Ranks clues with a small neural network that estimates how likely each clue is to answer the question.
 
-`python -m interlock.evals.clues --write` learns the weights (`weights.npz`); they hold for the local embedding model alone.
+A clue's probability is called its share. The shares add up to less than 1; the rest means "no clue answers".
+`python -m interlock.evals.clues --write` trains the weights (`weights.npz`). They are valid only for the local embedding model.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ _MOST_SUM = 40.0
 
 @dataclass(frozen=True)
 class Network:
-    """One hidden layer, and a way around it."""
+    """The weights of a network with one hidden ReLU layer and a linear skip connection (`direct`)."""
 
     hidden: Vectors
     bias: Vectors
@@ -41,7 +42,7 @@ class Network:
     direct: Vectors
 
     def powers(self, rows: Vectors) -> Vectors:
-        """The odds of each row against "none"."""
+        """Take one feature row per clue and return each clue's odds against "no clue answers"."""
         import numpy as np
 
         sums = np.maximum(rows @ self.hidden + self.bias, 0) @ self.out + rows @ self.direct
@@ -49,7 +50,7 @@ class Network:
         return powers
 
     def shares(self, rows: Vectors) -> Vectors:
-        """The share of each row; what is missing to one is that of "none"."""
+        """Take one feature row per clue and return each clue's probability. The remainder to 1 is "no clue answers"."""
         powers = self.powers(rows)
         shares: Vectors = powers / (powers.sum() + 1)
         return shares
@@ -57,7 +58,7 @@ class Network:
 
 @dataclass(frozen=True)
 class Ranking:
-    """Clues with their shares, the likeliest first."""
+    """The clues for one question as (share, clue) pairs, highest share first."""
 
     ASIDE: ClassVar[float] = 0.06
     """The share of a workload up to which its trouble has nothing to do with the question."""
@@ -66,21 +67,30 @@ class Ranking:
     clues: Sequence[tuple[float, Clue]]
 
     def of(self, *owners: ObjectRef) -> float:
-        """The share of all clues about some workloads; a Service counts as the workload of its name."""
+        """Return the total share of the clues about `owners`.
+
+        Owners match by namespace and name, so a Service counts as the workload of the same name.
+        """
         places = {(owner.namespace, owner.name) for owner in owners}
         return sum(share for share, clue in self.clues if (clue.owner.namespace, clue.owner.name) in places)
 
     @cached_property
     def owner(self) -> ObjectRef:
-        """The workload that most speaks for."""
+        """The workload with the highest total share among the owners of the ten best clues."""
         return max(dict.fromkeys(clue.owner for _, clue in self.clues[:10]), key=self.of)
 
     def sways(self, others: Sequence[ObjectRef], steps: Sequence[tuple[float, float]] = _SWAYS) -> bool:
-        """Whether that workload is meant rather than some others."""
+        """Return whether the top workload, `owner`, clearly outranks `others`.
+
+        Each step is a (minimum share, minimum ratio to the share of `others`) pair. Meeting one step is enough.
+        """
         return any(self.of(self.owner) >= max(least, times * self.of(*others)) for least, times in steps)
 
     def touches(self, what: Clue | ObjectRef) -> bool:
-        """Whether a clue, or any of a workload, has a word or the meaning of the question: the likeliest may have neither."""
+        """Return whether a clue, or any clue of a workload, matches the question by a word or by embedding.
+
+        A high rank does not imply a match: even the best clue may be unrelated to the question.
+        """
         if isinstance(what, Clue):  # a program has its own name in many lines
             own, words, least = [what], what.stems - set(stems(what.owner.name)), _ALIKE
         else:
@@ -94,11 +104,11 @@ class Ranking:
         )
 
     def told_by(self, sentence: ReplySentence) -> list[tuple[float, Clue]]:
-        """The clues that a sentence tells."""
+        """Return the (share, clue) pairs whose content `sentence` states."""
         return [pair for pair in self.clues if tells(sentence, pair[1], self.inquiry.calls.now)]
 
     def troubled(self, sentence: ReplySentence) -> list[ObjectRef]:
-        """The workloads whose troubles a sentence tells."""
+        """Return the workloads whose current or recovered troubles `sentence` states."""
         return [clue.owner for _, clue in self.told_by(sentence) if clue.kind in ("trouble", "past")]
 
     @cached_property
@@ -107,7 +117,10 @@ class Ranking:
 
 
 def ranking(inquiry: Inquiry) -> Ranking | None:
-    """The clues of the cluster in the light of a question; None without any, or without the local embedding model."""
+    """Collect and rank the clues for `inquiry`.
+
+    Return None if there are no clues, no weights, or the embedding model is not the one that the weights were trained for.
+    """
     learned = _learned() if inquiry.meaning else None
     if learned is None or inquiry.meaning is None or inquiry.meaning.embedder.id != learned[0]:
         return None
@@ -122,6 +135,7 @@ def ranking(inquiry: Inquiry) -> Ranking | None:
 
 @cache
 def _learned() -> tuple[str, Network] | None:
+    """Return the id of the embedding model and the network from `weights.npz`, or None if loading fails."""
     import numpy as np
 
     try:

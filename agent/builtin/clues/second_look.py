@@ -1,8 +1,8 @@
-"""Holds a reply against the clues that are likeliest to answer its question.
+"""Checks a rule-based reply against the ranked clues, and corrects or extends the reply.
 
-Rules know what an aspect needs, and are easily led to the wrong workload or change; the ranking knows no aspect, and finds
-both. So a reply about the wrong one is made anew, and `brief.py` puts clues in the place of what says little.
-Guarantee: every sentence is still one of a rule, or quotes a clue with its evidence.
+Rules know how to answer each aspect (type of question), but can pick the wrong workload or change. If the ranking clearly
+prefers another one, this module rebuilds the reply. `brief.py` then replaces weak sentences with clues.
+Guarantee: every statement about the cluster comes from a rule, or quotes a clue with its evidence.
 """
 
 from __future__ import annotations
@@ -64,7 +64,11 @@ _BY_DEFAULT = re.compile(r"(?:^Revision | was created at ).*\(\d+ days ago\)")
 
 
 def second_look(inquiry: Inquiry, reply: BuiltinReply) -> BuiltinReply:
-    """The reply, with what the clues add to it or put in its place."""
+    """Return `reply` corrected or extended with the clues for `inquiry`.
+
+    The reply stays unchanged if it is exact, if the question asks for a list, if the data could not be read,
+    or if no ranking is available.
+    """
     if reply.exact or not reply.brief or not (inquiry.topic or _is_of_a_node(inquiry)):
         return reply
     read = scores(inquiry)
@@ -88,7 +92,10 @@ def second_look(inquiry: Inquiry, reply: BuiltinReply) -> BuiltinReply:
 
 
 def _is_of_a_node(inquiry: Inquiry) -> bool:
-    """What happened to a node stands in notes and events, which no check reads once it is Ready again."""
+    """Return whether the question asks what happened to a node, why, or who did it.
+
+    Only annotations and events hold the answer, and no check reads them once the node is Ready again.
+    """
     return (
         inquiry.subject is not None
         and inquiry.subject.kind == "Node"
@@ -97,7 +104,7 @@ def _is_of_a_node(inquiry: Inquiry) -> bool:
 
 
 def _doubted(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking, aspect: str) -> BuiltinReply:
-    """A reply that begins with a trouble which little ties to the question says so."""
+    """Return `reply`, marked "perhaps unrelated" if it begins with a trouble that barely matches the question."""
     first, *rest = reply.brief
     troubled = ranked.troubled(first)
     if not troubled or inquiry.surely_named or inquiry.follows or first.text.startswith(("Yes", "No")):
@@ -116,7 +123,7 @@ def _doubted(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking, aspect: str
 
 
 def _is_astray(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking) -> bool:
-    """Whether far more speaks for another workload than for those which the reply begins with."""
+    """Return whether the ranking clearly prefers another workload to those that `reply` begins with."""
     first = reply.brief[0].text
     if ranked.owner.name in first or inquiry.surely_named:
         return False
@@ -128,7 +135,10 @@ def _is_astray(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking) -> bool:
 
 
 def _anew(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking, aspect: Aspect | None) -> BuiltinReply:
-    """The aspect of the likeliest workload, else its state; a trouble that was told before may still be behind it."""
+    """Build a reply about the top-ranked workload: the answer of `aspect` if given, otherwise the workload's state.
+
+    If that workload has no trouble, prefer a sentence of `reply` about a trouble that is still relevant.
+    """
     owner = ranked.owner
     if aspect:
         return aspect.reply(replace(inquiry, meant=owner))
@@ -142,7 +152,10 @@ def _anew(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking, aspect: Aspect
 
 
 def _of_another_deed(inquiry: Inquiry, reply: BuiltinReply, ranked: Ranking) -> BuiltinReply | None:
-    """The change that is asked about, where the reply begins with one that far less speaks for."""
+    """Return a reply about the top-ranked change for a follow-up that asks who made a change, or None.
+
+    This applies only if `reply` begins with a change that is days old and ranks much lower.
+    """
     if not inquiry.follows or not inquiry.has("who|whom") or not _BY_DEFAULT.search(reply.brief[0].text):
         return None
     changes = [(share, clue) for share, clue in ranked.clues if clue.kind in CHANGES]

@@ -1,4 +1,4 @@
-"""The clues of one question as columns of numbers, for what several features are worked out of."""
+"""Holds the intermediate arrays that several features in `features.py` share, computed once per question."""
 
 from __future__ import annotations
 
@@ -29,7 +29,22 @@ _PREFIX = 4
 
 
 class Table:
-    """`asked` is the question in English, `both` the same behind the one before, where it goes on with that."""
+    """Numeric arrays about the clues of one question and their workloads.
+
+    Attributes:
+        owners: The distinct workloads of the clues.
+        place: Each clue's index in `owners`. `values[place]` turns per-workload values into per-clue values.
+        vectors: The embedding of each clue.
+        asked: The question in English.
+        before: The previous question in English if this one continues it, otherwise ''.
+        both: `before` followed by `asked`.
+        alike: Each clue's embedding similarity to `both`.
+        held: The word matches of each clue with `both`; see `holding`.
+        bad: The severity of each clue.
+        kinds: The kind of each clue.
+        age: The hours since each clue was first seen.
+        fresh_changes: A weight that decays from 1 with the age of a change; 0 for other clues.
+    """
 
     def __init__(self, inquiry: Inquiry, meaning: Meaning, clues: Sequence[Clue]) -> None:
         self.inquiry, self.meaning, self.clues = inquiry, meaning, clues
@@ -48,27 +63,27 @@ class Table:
         self.fresh_changes: Column = np.isin(self.kinds, CHANGES) * np.exp(-self.age / 72)
 
     def each(self, value: Callable[[Clue], float]) -> Column:
-        """A value of each clue."""
+        """Apply `value` to every clue and return the results as an array."""
         return np.array([value(clue) for clue in self.clues], np.float32)
 
     def hours(self, time: Callable[[Clue], datetime | None]) -> Column:
-        """How long ago a time of each clue is; infinite where it has none."""
+        """Return the hours from `time(clue)` until now for each clue, or infinity where the time is None."""
         now = self.inquiry.calls.now
         return self.each(lambda c: max((now - at) / timedelta(hours=1), 0) if (at := time(c)) else math.inf)
 
     def most(self, values: Column) -> Column:
-        """The largest value of each workload, never below zero."""
+        """Take one value per clue and return the maximum per workload, at least zero."""
         best = np.zeros(len(self.owners), np.float32)
         np.maximum.at(best, self.place, values)
         return best
 
     def holding(self, text: str) -> Column:
-        """A column for each word of a text: its rarity, in the rows of the clues that hold it."""
+        """Return a matrix of matches between the clues (rows) and the words of `text`, weighted by word rarity."""
         return _held(text, [clue.stems for clue in self.clues], self.place)
 
     @cached_property
     def named(self) -> Column:
-        """How surely the question names each workload."""
+        """For each workload, the confidence that the question names it."""
         scores: dict[tuple[str, str], float] = {}
         for mention in self.inquiry.mentions:
             for rank, item in enumerate(mention.objects[:3]):
@@ -78,25 +93,25 @@ class Table:
 
     @cached_property
     def spoken_of(self) -> Column:
-        """How much the answer before was about each workload."""
+        """For each workload, its reciprocal rank among the subjects of the previous answer, or 0."""
         about = self.inquiry.earlier.about if self.inquiry.earlier else ()
         return np.array([1 / (1 + about.index(o)) if o in about else 0.0 for o in self.owners], np.float32)
 
     @cached_property
     def by_name(self) -> tuple[Column, Column]:
-        """How like the question the name of each workload is, by meaning and by words."""
+        """For each workload, the similarity of its name to the question: (by embedding, by words)."""
         names = [owner.name.replace("-", " ") for owner in self.owners]
         words = _held(self.both, [frozenset(stems(name)) for name in names], np.arange(len(names)))
         return self.meaning.vectors(names) @ self.meaning.vector(self.both), words.sum(axis=1) / 3
 
     @cached_property
     def covered(self) -> Column:
-        """How much of the question's words stands anywhere in each workload."""
+        """For each workload, a rarity-weighted score of the question's words that occur in its clues."""
         return np.asarray(np.sum([self.most(column) for column in self.held.T], axis=0) / 6)
 
     @cached_property
     def meant(self) -> Column:
-        """A first guess of the workload that the question speaks of; the shares add up to one."""
+        """For each workload, a heuristic probability that the question is about it. The values add up to 1."""
         sums = 9 * self.most(self.alike) + 3 * self.by_name[0] + self.by_name[1] + 1.5 * self.covered
         sums = sums + 4 * (self.named >= 1) + self.named + 2 * self.spoken_of
         powers = np.exp(sums - sums.max())
@@ -104,7 +119,7 @@ class Table:
 
     @cached_property
     def names(self) -> Column:
-        """Which workloads each clue names, its own apart."""
+        """A matrix of clues by workloads, with 1 where a clue names a workload other than its own."""
         words = [set(_NAME.findall(clue.text.lower())) for clue in self.clues]
         named = np.array([[owner.name in said for owner in self.owners] for said in words], np.float32)
         named[np.arange(len(words)), self.place] = 0
@@ -112,6 +127,10 @@ class Table:
 
 
 def _held(text: str, rows: Sequence[frozenset[str]], place: Column) -> Column:
+    """Return the matches of `rows` with the words of `text`: a zero column, then one column per word that matches.
+
+    `place` maps rows to workloads. A word weighs more the fewer workloads contain it.
+    """
     columns: list[Column] = [np.zeros(len(rows), np.float32)]
     for word in words_of(text):
         held = _holds(word, rows)
@@ -122,7 +141,7 @@ def _held(text: str, rows: Sequence[frozenset[str]], place: Column) -> Column:
 
 
 def _holds(word: str, rows: Sequence[frozenset[str]]) -> Column:
-    """One for the rows that have a word, less for those with a longer one or one that means the same."""
+    """Score each row of stems: 1 if it contains `word`, 0.6 for a synonym or a longer form, otherwise 0."""
     own, alike = frozenset(stems(word)), frozenset(stems(synonyms(word)))
     long = tuple(stem for stem in own if len(stem) >= _PREFIX)
 

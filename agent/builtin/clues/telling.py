@@ -1,4 +1,4 @@
-"""A clue in a sentence, and whether a sentence tells a clue already."""
+"""Writes a clue as a reply sentence, and detects whether a sentence already states a clue."""
 
 from __future__ import annotations
 
@@ -29,7 +29,10 @@ _TOLD, _WHAT = 0.75, 30
 
 
 def told(inquiry: Inquiry, clue: Clue, room: int) -> ReplySentence | None:
-    """The sentence, in at most `room` characters where it can be cut."""
+    """Return a sentence that states `clue` with its evidence, or None if no useful sentence can be written.
+
+    Quotations are shortened to suit `room` characters. The sentence may still be longer, so the caller checks its length.
+    """
     source, now = clue.source, inquiry.calls.now
     if isinstance(source, ClaimedTrouble):
         return bygone(source, now) if clue.kind == "past" else condition(source, now)
@@ -46,7 +49,7 @@ def told(inquiry: Inquiry, clue: Clue, room: int) -> ReplySentence | None:
 
 
 def by_whom(inquiry: Inquiry, clue: Clue) -> tuple[ReplySentence, ...]:
-    """A change, and who made it as far as the cluster knows."""
+    """Return sentences that state a change and, if known, who made it. Return () if `clue` is not a change."""
     if not isinstance(clue.source, Fact):
         return ()
     recent = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES)
@@ -59,7 +62,7 @@ def by_whom(inquiry: Inquiry, clue: Clue) -> tuple[ReplySentence, ...]:
 
 
 def tells(sentence: ReplySentence, clue: Clue, now: datetime) -> bool:
-    """Whether a reader of the sentence knows what the clue says."""
+    """Return whether `sentence` already states `clue`, judged by shared words, values, evidence or time."""
     source = clue.source
     if isinstance(source, ClaimedTrouble):
         return source.what[:_WHAT] in sentence.text
@@ -74,7 +77,7 @@ def tells(sentence: ReplySentence, clue: Clue, now: datetime) -> bool:
 
 
 def _logged(said: TopicStatement, who: str, now: datetime, most: int) -> ReplySentence:
-    """A line with what its other fields say, as far as they fit."""
+    """Return a sentence that quotes a log line of workload `who` and its JSON fields, in about `most` characters of log text."""
     line = said.text.removeprefix("logged “").removesuffix("”")
     words = shortened(plainly(line), most)
     fields: list[str] = []
@@ -90,7 +93,10 @@ def _logged(said: TopicStatement, who: str, now: datetime, most: int) -> ReplySe
 
 
 def _release(inquiry: Inquiry, clue: Clue, room: int) -> ReplySentence | None:
-    """The newest revision: settings before the image, and the reason that somebody gave."""
+    """Return a sentence about the newest revision of the clue's workload, or None if it has no dated changes.
+
+    Settings come before the image. The change cause is added if `room` allows.
+    """
     history = revisions(inquiry, clue.owner) if clue.owner.kind in ROLLED_OUT else []
     if not history or not history[-1].changes or history[-1].at is None:
         return None
@@ -105,7 +111,10 @@ def _release(inquiry: Inquiry, clue: Clue, room: int) -> ReplySentence | None:
 
 
 def _change(inquiry: Inquiry, fact: Fact) -> ReplySentence | None:
-    """An edit, a new object, another number of pods; of an edit that no pod has read yet, that too."""
+    """Return a sentence about the change in `fact`, such as an edit, a new object or scaling, or None.
+
+    For a ConfigMap edit, the sentence also says if the running pods have not read the edit yet.
+    """
     recent = inquiry.calls.read(RECENT, minutes=MONTH_MINUTES)
     edit = edit_in(inquiry, recent, fact.text)
     said = (not_read(inquiry, edit) if edit else ()) or of_line(inquiry, recent, fact.text)
