@@ -120,6 +120,10 @@ class Finding:
         """The same with more to say."""
         return replace(self, details=(*self.details, *details))
 
+    def with_cause(self, *causes: Statement) -> Finding:
+        """The same with what lies behind it, right after its own words: an answer shows only the first details."""
+        return replace(self, details=(*self.details[:1], *causes, *self.details[1:]))
+
     def of(self, workload: ObjectRef) -> Finding:
         """The same, about another workload."""
         return replace(self, workload=workload)

@@ -12,15 +12,18 @@ Elsewhere: k8sgpt log.go (any line with error or failure words); HolmesGPT runbo
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from difflib import get_close_matches
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Match, linear, whole_words
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.forwarders import Forwarder, failing_forwarder
 from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import LABEL, is_internal, named_hosts, peer
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.inputs.pod_logs import RESOLVERS
 from interlock.tools.diagnose.model import Brief, Finding, Statement
 from interlock.tools.diagnose.report.phrases import whose
 
@@ -58,7 +61,6 @@ _WORDS = frozenset(
         "of",
     ]
 )
-_RESOLVERS = ("coredns", "kube-dns", "node-local-dns")
 
 
 def host_in(text: str) -> str:
@@ -108,12 +110,28 @@ def _finding(scene: DiagnosisContext, group: Group) -> Finding:
             extra.append(Statement(f"No Service {host.split('.')[0]} exists in namespace {space}{but}"))
     if sick:
         extra.append(Statement(f"{sick} is not Ready"))
+    outside = host and not is_internal(host, scene, group.workload.namespace)
+    if outside and (forwarder := failing_forwarder(scene, group)):
+        failure = _with_forwarder(failure, forwarder)
     return failure.with_details(*extra)
+
+
+def _with_forwarder(failure: Finding, forwarder: Forwarder) -> Finding:
+    """The name is right, and the server that should know it does not answer."""
+    why = f"the cluster's DNS forwards it to {forwarder.address}, which {forwarder.how}"
+    step = f"restore the DNS server {forwarder.address} or the route to it"
+    if forwarder.edited:
+        why += f"; ConfigMap {forwarder.config} was edited just before"
+        step = f"check the forwarder {forwarder.address} in ConfigMap {forwarder.config}, or undo that edit"
+    elif forwarder.config:
+        step += f", or correct that address in ConfigMap {forwarder.config}"
+    failure = replace(failure, category="configuration_error" if forwarder.edited else "infrastructure")
+    return failure.with_cause(*forwarder.statements).with_facts(forwarder=why, next=step)
 
 
 def _sick_resolver(scene: DiagnosisContext) -> ObjectRef | None:
     for pod in scene.pods:
-        if any(pod.raw.name.startswith(name) for name in _RESOLVERS) and not pod.ready and not pod.done:
+        if any(pod.raw.name.startswith(name) for name in RESOLVERS) and not pod.ready and not pod.done:
             return pod.ref
     return None
 
@@ -127,6 +145,8 @@ def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
     host = finding.facts["host"]
     what = f"cannot resolve the DNS name {host}" if host else "cannot resolve names by DNS"
+    if why := finding.facts.get("forwarder"):
+        return Brief(f"{what}: {why}", finding.facts["next"])
     if target := finding.facts.get("target"):
         service = finding.facts["service"]
         return Brief(

@@ -141,6 +141,13 @@ class DiagnosisContext(ObjectGraph):
         return self._matching[pattern]
 
     @cached_property
+    def resolver_lines(self) -> tuple[WorkloadLogLine, ...]:
+        """The log of the cluster's DNS server, read when first asked for. It is no part of `lines`."""
+        from interlock.tools.diagnose.inputs.pod_logs import resolver_logs
+
+        return tuple(resolver_logs(self))
+
+    @cached_property
     def hosts_in_errors(self) -> dict[ObjectRef, list[tuple[str, str]]]:
         """What `dependencies.hosts_in_errors` has answered."""
         return {}

@@ -29,6 +29,7 @@ _TAIL, _LONG_TAIL, _QUIET = 300, 3_000, 3
 _AT_ONCE = 8
 SYSTEM = "kube-system"
 """Where the resolver of a cluster lives."""
+RESOLVERS = ("coredns", "kube-dns", "node-local-dns")
 
 
 @dataclass(frozen=True)
@@ -61,6 +62,15 @@ def pod_logs(scene: DiagnosisContext, read: set[ObjectRef]) -> Iterator[Workload
         if log.problem:
             scene.unread_logs.append(f"{log.pod} container {log.container} ({log.problem})")
         yield from log.lines
+
+
+def resolver_logs(scene: DiagnosisContext) -> Iterator[WorkloadLogLine]:
+    """The lines of a few pods of each DNS server of the cluster; none where they cannot be read."""
+    for ref in sorted(scene.workloads) if scene.cluster else ():
+        resolves = ref.namespace == SYSTEM and ref.name.startswith(RESOLVERS)
+        for pod in scene.pods_of(ref)[:_PODS_A_WORKLOAD] if resolves else ():
+            for container in pod.containers:
+                yield from read_container(scene, pod, container).lines
 
 
 def _has_log(pod: Pod, container: Container) -> bool:
