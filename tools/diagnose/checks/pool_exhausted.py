@@ -14,10 +14,12 @@ from collections.abc import Iterator
 
 from interlock.core.patterns import whole_words
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.findings.log_findings import groups, logged
+from interlock.tools.diagnose.findings.database_clients import Growth, full_database, grown_client
+from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.report.phrases import whose
+from interlock.tools.diagnose.report.trouble import place
 
 PATTERN = whole_words(
     r"too many (connections|clients|open files)|remaining connection slots|pool (is )?exhausted|EMFILE"
@@ -30,7 +32,7 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
     for group in groups(scene, PATTERN):
         said = PATTERN.search(group.sample.text)
         text = f"{group.subject} ran out of a limited resource: {said[0] if said else ''}"
-        yield logged(
+        finding = logged(
             scene,
             "pool_exhausted",
             "resource_exhaustion",
@@ -39,6 +41,38 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
             PATTERN,
             facts={"said": said[0] if said else ""},
         )
+        yield _with_database(scene, group, finding)
+
+
+def _with_database(scene: DiagnosisContext, group: Group, finding: Finding) -> Finding:
+    """The finding with the database whose slots are used up, and with the client that probably took them."""
+    database = full_database(scene, group)
+    if database is None:
+        return finding
+    near = group.workload.namespace
+    what = "has used up its connection slots"
+    if database != group.workload:
+        what = f"is refused by the database {place(database, near=near)}, whose connection slots are used up"
+    growth = grown_client(scene, database, group.first) if group.first else None
+    if growth is None:
+        step = f"close what holds the connections of {database.name}, or raise its limit"
+        return finding.with_facts(what=what, next=step)
+    did, step = _in_words(growth, place(growth.client, near=near))
+    return finding.with_cause(growth.statement).with_facts(what=f"{what}, probably because {did}", next=step)
+
+
+def _in_words(growth: Growth, client: str) -> tuple[str, str]:
+    """What the client did, and the step that undoes it."""
+    numbers = f"from {growth.old} to {growth.new}"
+    if growth.setting:
+        return (
+            f"{client} raised {growth.setting} {numbers}",
+            f"set {growth.setting} of {growth.client.name} back to {growth.old}",
+        )
+    return (
+        f"{client} was scaled {numbers} replicas",
+        f"give each pod of {growth.client.name} fewer connections, or scale it back to {growth.old}",
+    )
 
 
 def clear(scene: DiagnosisContext) -> str:
@@ -50,6 +84,8 @@ def clear(scene: DiagnosisContext) -> str:
 
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
+    if what := finding.facts.get("what"):
+        return Brief(what, finding.facts["next"])
     return Brief(
         f"runs out of a limited resource: {finding.facts['said']}", "raise the limit or close what holds it"
     )

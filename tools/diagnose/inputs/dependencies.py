@@ -153,27 +153,29 @@ _WHOLE = linear(HOST)
 
 def settings(scene: DiagnosisContext, ref: ObjectRef) -> Iterator[Setting]:
     """Environment, arguments and configuration files of a workload, from ConfigMaps too."""
-    raw = scene.workloads.get(ref)
-    spec = (
-        (raw.node("spec", "jobTemplate", "spec") or raw.node("spec")).node("template", "spec")
-        if raw
-        else JsonView({})
-    )
+    return settings_of(scene, ref, scene.workloads.get(ref) or JsonView({}))
+
+
+def settings_of(
+    scene: DiagnosisContext, ref: ObjectRef, raw: JsonView, *, with_maps: bool = True
+) -> Iterator[Setting]:
+    """The same of a workload that may be in a namespace that is not looked at."""
+    spec = (raw.node("spec", "jobTemplate", "spec") or raw.node("spec")).node("template", "spec")
     for container in spec.nodes("containers"):
         for variable in container.nodes("env"):
             source = variable.node("valueFrom", "configMapKeyRef")
-            if source:
+            if source and with_maps:
                 yield from _of_map(scene, ref, source.text("name"), source.text("key"))
             elif variable.text("value"):
                 yield Setting(
                     f"variable {variable.text('name')}", variable.text("name"), variable.text("value")
                 )
-        for group in container.nodes("envFrom"):
+        for group in container.nodes("envFrom") if with_maps else ():
             yield from _of_map(scene, ref, group.text("configMapRef", "name"))
         for part in ("args", "command"):
             for text in container.names(part):
                 yield Setting(f"its {part}", "", text)
-    for volume in spec.nodes("volumes"):
+    for volume in spec.nodes("volumes") if with_maps else ():
         yield from _of_map(scene, ref, volume.text("configMap", "name"))
 
 

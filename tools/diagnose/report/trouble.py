@@ -122,6 +122,8 @@ class Trouble:
         """The change that brought it about, or what else changed then; '' without either."""
         if named := self._named_change:
             who, what, old, new = named.groups()
+            if who in self.what and f"from {old} to {new}" in self.what:
+                return ""
             value = "" if _CROWDED.search(self.what) else " to that value"
             return f"{who} was changed{value} then: {what} from {old} to {new}."
         if not self.change:
