@@ -14,9 +14,10 @@ from collections.abc import Iterator
 
 from interlock.core.patterns import Match, linear
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.bindings import misbound
 from interlock.tools.diagnose.findings.log_findings import groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
 from interlock.tools.diagnose.report.phrases import whose
 
 _Q = r'\\?"'
@@ -35,7 +36,23 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Refused requests by workload, account and right."""
     for group in groups(scene, PATTERN, lambda _, match: _what(match)):
         text = f"The API server refuses {group.subject}: {group.key}"
-        yield logged(scene, "api_forbidden", "configuration_error", group, text, PATTERN)
+        finding = logged(scene, "api_forbidden", "configuration_error", group, text, PATTERN)
+        refusal = PATTERN.search(group.sample.text)
+        yield _with_binding(scene, finding, refusal) if refusal else finding
+
+
+def _with_binding(scene: DiagnosisContext, finding: Finding, refusal: Match) -> Finding:
+    """The finding with the RoleBinding that names the account in the wrong namespace."""
+    wrong = misbound(scene, refusal["user"], refusal["verb"], refusal["resource"], refusal["namespace"] or "")
+    if wrong is None:
+        return finding
+    binding, account = wrong.binding, wrong.account
+    names = f"names ServiceAccount {account.name} in namespace {wrong.instead}"
+    return finding.with_cause(Statement(f"{binding} {names}", (the_object(binding),))).with_facts(
+        what=f"is refused by the API server when it tries to {refusal['verb']} {refusal['resource']}: "
+        f"RoleBinding {binding.name} {names} instead of {account.namespace}",
+        next=f"correct the namespace of that subject in {binding} to {account.namespace}",
+    )
 
 
 def clear(scene: DiagnosisContext) -> str:
@@ -47,6 +64,8 @@ def clear(scene: DiagnosisContext) -> str:
 
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
+    if what := finding.facts.get("what"):
+        return Brief(what, finding.facts["next"])
     return Brief(
         f"is refused by the API server: {finding.facts['key']}",
         "give its service account a Role with that right",
