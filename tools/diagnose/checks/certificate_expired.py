@@ -12,12 +12,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import linear, whole_words
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.findings.log_findings import groups, logged
+from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
+from interlock.tools.diagnose.findings.old_certificates import old_certificate
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import is_internal, peer_in
+from interlock.tools.diagnose.inputs.hosts import peer as peer_of
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
 from interlock.tools.diagnose.report.phrases import whose
 
@@ -87,7 +90,30 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         if renewer:
             off = Statement(f"{renewer} has suspend true", (the_object(renewer),))
             finding = finding.with_details(off).with_facts(renewer=renewer.name)
+        elif "expired" in words.lower():
+            finding = _with_old_certificate(scene, group, finding)
         yield finding
+
+
+def _with_old_certificate(scene: DiagnosisContext, group: Group, finding: Finding) -> Finding:
+    """The finding with the renewed Secret that whoever shows the expired certificate has not read."""
+    host, _, port = group.key.partition(":")
+    called = peer_of(scene, host, port, group.workload.namespace).workloads if host else ()
+    holders = (group.workload,) if finding.facts["refused"] else called
+    old = next((old for holder in holders if (old := old_certificate(scene, holder))), None)
+    if old is None:
+        return finding
+    pods = "its pods" if old.workload == group.workload else f"the pods of {old.workload.name}"
+    secret = f"Secret {old.secret.name}"
+    why = (
+        f"{secret} was renewed, but {pods} mount it by subPath and still use the old one"
+        if old.certain
+        else f"{secret} was renewed after {pods} started, and they probably still use the old one"
+    )
+    text = f"{old.secret} was changed at {format_time(old.written)}, after pods of {old.workload} started"
+    return finding.with_cause(Statement(text, (the_object(old.secret),))).with_facts(
+        old=why, next=f"restart {old.workload.name}, so that its pods read the renewed certificate"
+    )
 
 
 _OF_CERTIFICATES = linear(r"cert|tls|keystore|pem")
@@ -123,6 +149,10 @@ def clear(scene: DiagnosisContext) -> str:
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
     peer, refused = finding.facts["host"], bool(finding.facts["refused"])
+    if why := finding.facts.get("old"):
+        shows = f"shows {peer or 'a peer'} an expired certificate"
+        what = shows if refused else f"gets an expired certificate from {peer}"
+        return Brief(f"{what}: {why}", finding.facts["next"])
     renewer = finding.facts.get("renewer")
     then = f"; {renewer}, which seems to renew it, is suspended" if renewer else ""
     secret = finding.facts.get("secret")
