@@ -33,7 +33,10 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         for resource in resources_of(hpa) if pods else ():
             container = _without(pods[0], resource)
             if container:
-                what = f"cannot count {resource} in percent: container {container} requests no {resource}"
+                what = (
+                    f"does not scale by {resource}: the autoscaler cannot compute the utilisation, "
+                    f"because container {container} requests no {resource}"
+                )
                 step = f"set a {resource} request for container {container} of {target.name}"
                 yield wrong(
                     "hpa_requests", ref_of(hpa), what, step, workload=target, severity="warning", key=resource

@@ -44,7 +44,13 @@ class RolloutChange:
     @property
     def rollout(self) -> Rollout:
         """The change as data, in short words."""
-        fields = tuple(ChangedField(f.path, _of_flag(f, self.template) or short(f)) for f in self.fields)
+        whole = dict(_whole_containers(self.fields))
+        fields = tuple(
+            ChangedField(
+                f.path, whole.get(f.path.partition("]")[0]) or _of_flag(f, self.template) or short(f)
+            )
+            for f in self.fields
+        )
         return Rollout(fields, self.number, self.previous, self.at, self.cause)
 
     def moments(self, ref: ObjectRef) -> tuple[Moment, ...]:
@@ -87,6 +93,19 @@ def short(field: TextChange) -> str:
         (words(match) for pattern, words in _SHORT if (match := pattern.search(field.path))), field.path
     )
     return f"{name} {str(field).removeprefix(f'{field.path}: ')}"
+
+
+_IMAGE = linear(r"^(?P<path>spec\.(?:initC|c)ontainers\[(?P<name>[^\]]*))\]\.image$")
+
+
+def _whole_containers(fields: tuple[TextChange, ...]) -> Iterator[tuple[str, str]]:
+    """The start of the paths of each container that came or went, and the words for all its fields."""
+    for change in fields:
+        image = _IMAGE.search(change.path)
+        if image and change.old is None:
+            yield image["path"], f"added container {image['name']} with image {change.new}"
+        elif image and change.new is None:
+            yield image["path"], f"removed container {image['name']}"
 
 
 _ARGUMENT = linear(r"ontainers\[([^\]]*)\]\.(args|command)\[(\d+)\]$")

@@ -195,6 +195,8 @@ def place(ref: ObjectRef, *, near: str = "") -> str:
 
 def change_in_words(change: str) -> str:
     """`memory limit 512Mi -> 128Mi` as `changed the memory limit from 512Mi to 128Mi`."""
+    if change.startswith(("added container ", "removed container ")):
+        return change
     match = _CHANGE.match(change)
     if not match:
         return f"changed {change}"
