@@ -11,7 +11,8 @@ Elsewhere: k8sgpt pod.go (quotes the status).
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from datetime import timedelta
 
 from interlock.core.clusters.objects import ObjectRef
@@ -20,7 +21,8 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.activity import fresh
 from interlock.tools.diagnose.findings.signal_findings import SignalGroup, finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.model import Brief, Finding, Moment, Statement, the_object
+from interlock.tools.diagnose.report.moments import first_signal, turned
 
 _OVER = linear(
     r"exceeded its local ephemeral storage limit \"(?P<one>\w+)\"|ephemeral local storage usage exceeds the total limit of containers (?P<all>\w+)"
@@ -33,16 +35,17 @@ _LATELY = timedelta(days=1)
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Evictions for a limit of the pod itself, by workload."""
-    told: set[object] = set()
+    groups: dict[ObjectRef, list[SignalGroup]] = {}
     for what in heard(scene, _OVER):
-        match, workload = what.match, what.first.workload
-        if what.about.kind != "Pod" or workload in told:
-            continue
-        told.add(workload)
+        if what.about.kind == "Pod":
+            groups.setdefault(what.first.workload, []).append(what)
+    for evicted in groups.values():
+        what = max(evicted, key=lambda what: str(what.first.last or ""))
+        match = what.match
         limit = match["one"] or match["all"] or match["size"]
         where = f"volume {match['volume']}" if match["volume"] else "the disk of the node"
         does = f"is evicted because it wrote more than {limit} to {where}"
-        yield finding(
+        latest = finding(
             scene,
             "ephemeral_storage",
             "resource_exhaustion",
@@ -50,7 +53,30 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
             f"{what.about} {does}",
             facts={"does": does},
         )
+        yield _since_the_first(scene, latest, evicted)
     yield from _fillers(scene)
+
+
+def _since_the_first(scene: DiagnosisContext, latest: Finding, evicted: Iterable[SignalGroup]) -> Finding:
+    """The finding, begun with the first eviction that can be seen."""
+    moments = [moment for what in evicted for moment in _eviction(scene, what)]
+    first = min(moments, key=lambda moment: moment.at, default=None)
+    if first is None:
+        return latest
+    return replace(latest, since=first.at, moments=tuple(dict.fromkeys((first, *latest.moments))))
+
+
+def _eviction(scene: DiagnosisContext, what: SignalGroup) -> tuple[Moment, ...]:
+    """When a pod was evicted. Its event is gone after an hour, and its status stays."""
+    told = first_signal(signal for signal, _ in what.signals)
+    pod = scene.pod_by_ref.get(what.about)
+    if told or pod is None:
+        return told
+    return turned(pod.ref, pod.condition("DisruptionTarget")) or tuple(
+        Moment(at, Statement(f"Container {container.name} of {pod.ref} terminated", (the_object(pod.ref),)))
+        for container in pod.containers
+        if (at := container.ended.time("finishedAt"))
+    )
 
 
 def _fillers(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -67,7 +93,7 @@ def _fillers(scene: DiagnosisContext) -> Iterator[Finding]:
             continue
         does = f"fills the disk of its node ({int(newest.match['used']) // _GIB} GiB) and is evicted, {len(pods)} times so far"
         going_on = fresh(scene, newest.first.last, _LATELY)
-        yield finding(
+        latest = finding(
             scene,
             "ephemeral_storage",
             "resource_exhaustion",
@@ -76,6 +102,7 @@ def _fillers(scene: DiagnosisContext) -> Iterator[Finding]:
             facts={"does": does, "fix": "let it write less there, or remove what it no longer needs"},
             state="active" if going_on else None,
         )
+        yield _since_the_first(scene, latest, evicted)
 
 
 def clear(scene: DiagnosisContext) -> str:
