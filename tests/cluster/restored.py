@@ -1,7 +1,7 @@
 """Puts a recorded cluster into one without controllers, with the times and uids of the recording.
 
 Each object goes through the API: the server checks every field of it and of its status, and refuses what no cluster can
-hold. Three fields of the metadata are the server's own to write. They are set in its store afterwards, as the restore of a
+hold. Four fields of the metadata are the server's own to write. They are set in its store afterwards, as the restore of a
 backup sets them.
 """
 
@@ -24,7 +24,7 @@ from interlock.core.clusters.reader import ClusterReader
 from interlock.replay.manifest import Replay
 
 Json = dict[str, Any]
-OWN = ("uid", "creationTimestamp", "deletionTimestamp")
+OWN = ("uid", "creationTimestamp", "deletionTimestamp", "managedFields")
 """What a server writes itself."""
 STRICT = "?fieldValidation=Strict"
 _ROOT, _END = b"/registry/", b"/registry0"
