@@ -236,6 +236,13 @@ def uploaded(path: str) -> Dump:
     return d.log(NS, "gateway-ccccc-bbbbb", (2, line))
 
 
+def listening(address: str) -> Dump:
+    """A server that says where it listens, behind a Service that sends requests to port 8080."""
+    return served(f"INFO:     Uvicorn running on http://{address}").service(
+        APP, NS, {"app": APP}, target=8080
+    )
+
+
 def throttled(uses: str) -> Dump:
     """A workload whose CPU limit was lowered to 150m, and what it uses."""
     d = two_nodes().well(APP, NS, H, "aaaaa")
@@ -390,6 +397,7 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "file_permission": (said("store: open /data/spool/17.part: permission denied"), said("ERROR permission denieds=0"), ("/data/spool",)),
     "hpa": (lambda: scaled("False", "FailedGetResourceMetric"), lambda: scaled("False", "ScalingDisabled"), ("FailedGetResourceMetric",)),
     "image_pull": (recorded("image_manifest_unknown"), recorded("healthy_with_scary_old_events"), ("registry.test/cart:9.9-bad", "manifest unknown")),
+    "loopback_only": (lambda: listening("127.0.0.1:8080"), lambda: listening("127.0.0.1:9090"), ("127.0.0.1:8080",)),
     "missing_reference": (recorded("missing_configmap_key"), lambda: starting(waiting("ContainerCreating"), spec={"envFrom": [{"configMapRef": {"name": "cart-env", "optional": True}}]}), ("key feature.json", "ConfigMap cart-settings")),
     "missing_setting": (said("FATAL missing required environment variable CART_DB_URL"), said("INFO environment variable CART_DB_URL is set"), ("CART_DB_URL",)),
     "monitors_firing": (lambda: watched("Alert"), lambda: watched("No Data"), ("Alert",)),

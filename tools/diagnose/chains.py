@@ -35,20 +35,21 @@ LOGGED = _LOG_CHECKS | frozenset({
     "queue_full", "switched_off", "database_refuses", "cache_full", "broker_blocked",
 })  # fmt: skip
 OF_PODS = LOGGED | frozenset({
-    "container_cannot_start", "crash_loop", "evicted_pods", "image_pull", "missing_reference", "oom_killed",
+    "container_cannot_start", "crash_loop", "evicted_pods", "image_pull", "loopback_only", "missing_reference", "oom_killed",
     "pending_placement", "pending_resources", "pending_volume", "preempted_pods", "probe_failing", "quota_exceeded", "admission_denied",
 })  # fmt: skip
+_OF_PROGRAM = LOGGED | {"loopback_only"}
 # What each part of a pod template can bring about; an image can bring about whatever a program does.
 _FIELDS: tuple[tuple[str, frozenset[str]], ...] = (
-    (".image", frozenset({"image_pull", "container_cannot_start", "crash_loop", "oom_killed", "probe_failing"}) | LOGGED),
+    (".image", frozenset({"image_pull", "container_cannot_start", "crash_loop", "oom_killed", "probe_failing"}) | _OF_PROGRAM),
     (".resources.limits.memory", frozenset({"oom_killed", "quota_exceeded", "admission_denied"})),
     (".resources", frozenset({"pending_resources", "quota_exceeded", "admission_denied", "probe_failing", "evicted_pods"})),
     ("Probe", frozenset({"probe_failing"})),
-    (".env", frozenset({"missing_reference", "crash_loop", "probe_failing"}) | LOGGED),
+    (".env", frozenset({"missing_reference", "crash_loop", "probe_failing"}) | _OF_PROGRAM),
     # By convention the checksum of a ConfigMap or Secret, so that its change brings new pods.
     (".annotations.checksum", frozenset({"missing_reference", "crash_loop", "probe_failing"}) | LOGGED),
-    (".args", frozenset({"container_cannot_start", "crash_loop", "oom_killed", "probe_failing"}) | LOGGED),
-    (".command", frozenset({"container_cannot_start", "crash_loop"}) | LOGGED),
+    (".args", frozenset({"container_cannot_start", "crash_loop", "oom_killed", "probe_failing"}) | _OF_PROGRAM),
+    (".command", frozenset({"container_cannot_start", "crash_loop"}) | _OF_PROGRAM),
     ("volume", frozenset({"missing_reference", "pending_volume", "crash_loop", "volume_readonly"}) | LOGGED),
     ("nodeSelector", frozenset({"pending_placement"})),
     ("ffinity", frozenset({"pending_placement"})),

@@ -6,11 +6,13 @@ Bounded: `_PODS` pods and `_LINES` lines of each. Where a scope has more, or a t
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import zip_longest
+from itertools import islice, zip_longest
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError
+from interlock.core.patterns import LineBlocks
 from interlock.core.stopping import side_by_side
+from interlock.tools.diagnose.checks import loopback_only
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import histories
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine, pod_lines
@@ -21,6 +23,7 @@ _BYTES, _FULL = 2_000_000, 0.98
 _FEWER = 300
 _OF_EACH = 50
 """Lines of each kind of error that the checks see, beside the newest lines of all."""
+_STARTS = 100
 _SIBLINGS = 5
 """Pods of the workload that is asked about: they do the same work, and each costs a request."""
 _NEIGHBOURS = 3
@@ -40,6 +43,9 @@ def read_histories(scene: DiagnosisContext) -> None:
     sayings = [saying for history in spoken for saying in history.sayings if saying.warns]
     # The first line of a kind tells since when it is so.
     older = [line for s in sayings for line in dict.fromkeys((s.first, *s.lines[-_OF_EACH:]))]
+    # A server says where it listens once, at its start.
+    starts = LineBlocks([line.text for line in lines]).search(loopback_only.PATTERN)
+    older += [lines[place] for place, _ in islice(starts, _STARTS) if not lines[place].warns]
     known = {(line.at, line.text, line.pod) for line in scene.lines}
     more = [line for line in older if (line.at, line.text, line.pod) not in known]
     if more:
