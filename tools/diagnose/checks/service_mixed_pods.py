@@ -1,7 +1,8 @@
 """Services that send a part of their requests to pods of another program.
 
 Detects: a selector that matches Ready pods of several workloads, some of which do not declare the port that is targeted,
-while others do, or run another version of the same image, or are named as a test and have other settings.
+while others do, or run another version of the same image, or are named as a test and have other settings, or are set
+to serve fixtures, mocks, demo or sample data, whatever their name.
 Source: Kubernetes docs, "Service", selectors.
 Severity: critical
 Fix: add a label to the selector that only the right pods have.
@@ -26,6 +27,16 @@ _OF_A_TEST = linear(
     r"\b(?:(?:load|perf|stress|smoke)?test(?:s|ing)?|bench(?:mark)?|debug|dev|staging|sandbox|mock|stub|fake|fixtures?)\b",
     ignore_case=True,
 )
+_MADE_UP = linear(
+    r"(?:^|[^a-z])(?:fixtures?|mock(?:s|ed)?|stub(?:s|bed)?|fakes?|dummy|demo|samples?[-_]?data)(?:[^a-z]|$)|^samples?$",
+    ignore_case=True,
+)
+_OF_DATA = linear(
+    r"data|source|backend|provider|store|repo|adapter|driver|mode|profile|env$", ignore_case=True
+)
+_OF_TELEMETRY = linear(r"(?:^|[^a-z])(?:log|trac|metric|otel|sentry)", ignore_case=True)
+_ON = frozenset({"true", "1", "yes", "on", "enabled"})
+_PLAIN_WORD = linear(r"[A-Za-z_-]{1,12}")
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -44,7 +55,11 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
                 yield _finding(ref, service, target, min(right), strangers[0])
                 break
         else:
-            yield from list(_of_two_versions(ref, pods)) or _of_a_test(ref, pods)
+            yield from (
+                list(_of_two_versions(ref, pods))
+                or list(_of_a_test(ref, pods))
+                or _of_made_up_data(ref, pods)
+            )
 
 
 def _of_two_versions(ref: ObjectRef, pods: Sequence[Pod]) -> Iterator[Finding]:
@@ -85,6 +100,38 @@ def _of_a_test(ref: ObjectRef, pods: Sequence[Pod]) -> Iterator[Finding]:
             )
             yield wrong("service_mixed_pods", ref, what, step, workload=main, severity="warning", key="test")
             return
+
+
+def _of_made_up_data(ref: ObjectRef, pods: Sequence[Pod]) -> Iterator[Finding]:
+    """Where one workload is set to serve made-up data and another is not. No canary or preview is meant to do that."""
+    settings = {pod.workload: _made_up(pod) for pod in pods}
+    real = [workload for workload, setting in settings.items() if not setting]
+    strangers = sorted(settings.keys() - real)
+    if not real or not strangers or _OF_A_TEST.search(ref.name) or _MADE_UP.search(ref.name):
+        return
+    main, stranger = min(real, key=lambda each: (each.name != ref.name, each.name)), strangers[0]
+    what = (
+        f"sends a part of the requests to {stranger.name}, which serves made-up data ({settings[stranger]})"
+    )
+    step = f"add a label to the selector that only the pods of {main.name} have, or delete {stranger.name}"
+    yield wrong("service_mixed_pods", ref, what, step, workload=main, severity="warning", key="data")
+
+
+def _made_up(pod: Pod) -> str:
+    """The variable or option by which a pod serves made-up data, or ''."""
+    args = [arg.partition("=") for container in pod.containers for arg in container.spec.names("args")]
+    options = {
+        name: value or "true"
+        for name, _, value in args
+        if name.startswith("--") and not name.startswith("--no-")
+    }
+    for name, value in (_settings(pod) | options).items():
+        switched_on = value.lower() in _ON and _MADE_UP.search(name)
+        chosen = _OF_DATA.search(name) and _MADE_UP.search(value) and "://" not in value
+        if (switched_on or chosen) and not _OF_TELEMETRY.search(name):
+            # A longer value may hold a credential.
+            return f"{name}={value}" if switched_on or _PLAIN_WORD.fullmatch(value) else name
+    return ""
 
 
 def _settings(pod: Pod) -> dict[str, str]:
