@@ -15,6 +15,8 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.check import all_checks
 from interlock.tools.diagnose.checks import context_length
+from interlock.tools.diagnose.findings.activity import nodes_down
+from interlock.tools.diagnose.findings.log_findings import upstreams_of
 from interlock.tools.diagnose.findings.onset import onset
 from interlock.tools.diagnose.findings.producers import STOPPED, feeds
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -217,6 +219,18 @@ def _on_node(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
     return f"a pod of {effect.workload} is on Node {node}" if node and on_it else ""
 
 
+def _lacks_pod_of_node(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
+    """A DaemonSet that lacks no more pods than there are nodes down: its pod there may still be shown as Ready."""
+    if effect.workload.kind != "DaemonSet":
+        return ""
+    down = nodes_down(scene)
+    elsewhere = [pod for pod in scene.pods_of(effect.workload) if pod.node not in down]
+    lacking = int(effect.facts["wanted"]) - int(effect.facts["ready"])
+    there = any(pod.node == cause.subject.name for pod in scene.pods_of(effect.workload))
+    only = there and lacking <= len(down) and all(pod.ready for pod in elsewhere)
+    return f"{effect.workload} lacks only pods of nodes that are NotReady" if only else ""
+
+
 def _pull_secret(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
     """A pull that was refused for want of rights, of a pod whose pull secret could not be read."""
     refused = cause.facts.get("pull") and effect.facts.get("why") in ("denied", "")
@@ -327,6 +341,7 @@ RULES: tuple[CausalRule, ...] = (
     CausalRule(LOGGED, frozenset({"server_errors", "consumer_stalled"}), _same_workload),
     CausalRule(LOGGED - {"application_errors"}, frozenset({"application_errors"}), _same_workload),
     CausalRule(frozenset({"node_not_ready", "node_pressure"}), OF_PODS | _TOP, _on_node),
+    CausalRule(frozenset({"node_not_ready"}), frozenset({"replicas_mismatch"}), _lacks_pod_of_node),
     CausalRule(frozenset({"node_pressure"}), frozenset({"node_not_ready"}), _on_node),
     CausalRule(frozenset({"pvc_filling"}), frozenset({"pvc_filling"}), _store_of),
     CausalRule(frozenset({"pvc_filling"}), frozenset({"pvc_filling"}), _store_down_first, own_order=True),

@@ -14,6 +14,7 @@ from interlock.tools.diagnose.check import all_checks
 from interlock.tools.diagnose.findings.activity import complete
 from interlock.tools.diagnose.findings.began_apart import began_apart
 from interlock.tools.diagnose.findings.collapse import collapse
+from interlock.tools.diagnose.findings.last_resort import is_last_resort, weighed
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import CausalLink, Finding, Statement, the_object
 
@@ -105,6 +106,7 @@ def examine(scene: DiagnosisContext) -> Diagnosed:
         )
         for each in all_checks()
     )
+    looked = _with_last_resorts_weighed(scene, looked)
     findings = [finding for each in looked for finding in each.findings]
     active = [f for f in findings if f.state == "active" and f.part != "context"]
     edges = tie(scene, active)
@@ -114,6 +116,17 @@ def examine(scene: DiagnosisContext) -> Diagnosed:
     over = tuple(f for f in findings if f.state in ("recovered", "expected") and concerns(scene, f))
     past = tie(scene, [f for f in findings if f.state == "recovered" and f.part != "context"])
     return Diagnosed(looked, chains, over, also, tuple(edges), _behind(scene, over, past), tuple(past))
+
+
+def _with_last_resorts_weighed(scene: DiagnosisContext, looked: tuple[Looked, ...]) -> tuple[Looked, ...]:
+    active = [f for each in looked for f in each.findings if f.state == "active" and f.part != "context"]
+    others = [f for f in active if not is_last_resort(f)]
+    if len(others) == len(active):
+        return looked
+    edges = tie(scene, others)
+    return tuple(
+        replace(each, findings=tuple(weighed(f, others, edges) for f in each.findings)) for each in looked
+    )
 
 
 def _behind(

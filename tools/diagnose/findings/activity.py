@@ -47,6 +47,15 @@ def complete(scene: DiagnosisContext, ref: ObjectRef) -> bool:
     return ready >= wanted and sum(pod.ready for pod in pods) >= (min(wanted, len(pods)) if pods else wanted)
 
 
+def nodes_down(scene: DiagnosisContext) -> set[str]:
+    """The names of the nodes that are NotReady."""
+    return {
+        raw.name
+        for raw in scene.all("nodes")
+        if raw.condition("Ready").text("status") in ("False", "Unknown")
+    }
+
+
 def ran(scene: DiagnosisContext, ref: ObjectRef) -> datetime | None:
     """When a Job completed, or a CronJob's last Job did; None where none did or nothing says so."""
     raw = scene.workloads.get(ref)
