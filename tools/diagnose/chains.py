@@ -164,6 +164,19 @@ def _is_peer(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
     return ""
 
 
+def _is_upstream(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
+    """What an ingress controller logs about a Service follows from what is wrong with that Service or its workload."""
+    if cause.workload == effect.workload:
+        return ""
+    for service in upstreams_of(effect):
+        missing = cause.check == "ingress_backend" and service == ObjectRef(
+            "Service", cause.subject.namespace, cause.facts["key"].partition(" ")[0]
+        )
+        if missing or cause.subject == service or cause.workload in scene.behind(service):
+            return f"{effect.workload} logs it of requests for {service}"
+    return ""
+
+
 def _closed(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
     """A policy that keeps this caller from this peer; a caller that it admits has another trouble."""
     peer = cause.facts.get("peer", "")
@@ -311,6 +324,11 @@ _ALL = (
 )
 _UNEXPLAINED = frozenset({"application_errors", "server_errors", "failing_requests"})
 """What a program says of its work, and not why."""
+_OF_UPSTREAM = (_ALL - {"hpa"}) | _UNEXPLAINED | {
+    "ingress_backend", "network_policy", "service_astray", "service_mixed_pods", "tag_moved",
+}  # fmt: skip
+"""What keeps a Service from answering."""
+_OF_CONTROLLER = frozenset({"application_errors", "connection_failure", "new_warning", "server_errors"})
 RULES: tuple[CausalRule, ...] = (
     CausalRule(OF_PODS | _TOP | {"near_limit"}, frozenset({"failing_requests"}), _same_workload),
     CausalRule(frozenset({"recent_rollout"}), frozenset({"failing_requests"}), _failed_since, likely=True),
@@ -335,6 +353,8 @@ RULES: tuple[CausalRule, ...] = (
     CausalRule(frozenset({"rollout_stuck"}), frozenset({"replicas_mismatch"}), _same_workload),
     CausalRule(OF_PODS | _TOP, frozenset({"service_without_endpoints"}), _backs),
     CausalRule(OF_PODS | _TOP | {"service_without_endpoints"}, frozenset({"connection_failure", "certificate_expired"}), _is_peer),
+    CausalRule(_OF_UPSTREAM, _OF_CONTROLLER, _is_upstream),
+    CausalRule(frozenset({"upload_limit"}), frozenset({"application_errors", "message_too_large", "new_warning"}), _is_upstream, own_order=True),
     CausalRule(OF_PODS | _TOP, frozenset({"dns_failure"}), _resolves_to_nothing),
     CausalRule(frozenset({"network_policy"}), frozenset({"connection_failure"}), _closed),
     CausalRule(_ALL - LOGGED, frozenset({"connection_failure"}), _some_peer, likely=True),
@@ -381,7 +401,7 @@ def tie(scene: DiagnosisContext, findings: Sequence[Finding]) -> list[CausalLink
 def _explains_nothing(edge: CausalLink, edges: Sequence[CausalLink]) -> bool:
     """Whether errors that nothing explains would stand above a fault that says what is wrong."""
     vague = edge.cause.part == "effect" and edge.cause.workload != edge.effect.workload
-    if not vague or edge.effect.part != "fault":
+    if not vague or edge.effect.part != "fault" or upstreams_of(edge.effect):
         return False
     return all(finding.part != "fault" for finding in ancestors(edge.cause, edges))
 

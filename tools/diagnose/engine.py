@@ -15,6 +15,7 @@ from interlock.tools.diagnose.findings.activity import complete
 from interlock.tools.diagnose.findings.began_apart import began_apart
 from interlock.tools.diagnose.findings.collapse import collapse
 from interlock.tools.diagnose.findings.last_resort import is_last_resort, weighed
+from interlock.tools.diagnose.findings.log_findings import upstreams_of
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import CausalLink, Finding, Statement, the_object
 
@@ -156,6 +157,8 @@ def concerns(scene: DiagnosisContext, finding: Finding) -> bool:
         return finding.subject.kind != "Node" or _hosts(scene, finding.subject.name)
     if finding.subject in scene.targets or finding.workload in scene.target_workloads:
         return True
+    if (upstreams := upstreams_of(finding)) and scene.exposed.issuperset(upstreams):
+        return True
     if finding.subject.kind == "Node":
         return any(pod.node == finding.subject.name for pod in scene.target_pods)
     nodes = {ref.name for ref in scene.targets if ref.kind == "Node"}
@@ -185,6 +188,9 @@ def _believed(scene: DiagnosisContext, finding: Finding) -> Finding:
     felt = alert is not None and alert.firing and alert.concern != "state" and concerns(scene, finding)
     firing = any(m.state == "firing" and m.concerns(finding.workload) for m in scene.monitors or ())
     sick = not complete(scene, finding.workload) or any(not p.ready for p in scene.pods_of(finding.workload))
+    sick = sick and not upstreams_of(
+        finding
+    )  # such a line is about another workload than the one that logs it
     many = int(finding.facts.get("lines", "1")) >= 3 or bool(finding.facts.get("lasts"))
     return finding if felt or firing or sick or many else replace(finding, part="context", severity="info")
 

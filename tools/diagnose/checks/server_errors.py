@@ -23,6 +23,7 @@ from interlock.tools.diagnose.findings.activity import RECENT, fresh
 from interlock.tools.diagnose.findings.log_findings import Group, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.inputs.routes import is_controller, upstream_in
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.report.moments import first_line
 from interlock.tools.diagnose.report.phrases import quoted, whose
@@ -59,7 +60,7 @@ def _answers(scene: DiagnosisContext) -> dict[tuple[ObjectRef, str], list[tuple[
     found: dict[tuple[ObjectRef, str], list[tuple[WorkloadLogLine, str]]] = defaultdict(list)
     for workload, line, match in scene.matching(PATTERN):
         if fresh(scene, line.at):
-            found[(workload, _request(match))].append((line, match["status"]))
+            found[(workload, _request(scene, line, match))].append((line, match["status"]))
     return found
 
 
@@ -86,14 +87,20 @@ def _unbroken(scene: DiagnosisContext, group: Group) -> tuple[WorkloadLogLine, .
     answers = [
         (line, match["status"])
         for workload, line, match in scene.matching(PATTERN)
-        if workload == group.workload and line.at and _request(match) == group.key
+        if workload == group.workload and line.at and _request(scene, line, match) == group.key
     ]
     newest_first = sorted(answers, key=lambda answer: answer[0].at or scene.now, reverse=True)
     return tuple(line for line, _ in takewhile(lambda answer: answer[1].startswith("5"), newest_first))[::-1]
 
 
-def _request(match: Match) -> str:
-    return f"{match['method']} {_without_ids(match['path'])}"
+def _request(scene: DiagnosisContext, line: WorkloadLogLine, match: Match) -> str:
+    """Method and path; in the log of an ingress controller the Service too, because many have the same paths."""
+    request = f"{match['method']} {_without_ids(match['path'])}"
+    if line.workload is None or not is_controller(line.workload):
+        return request
+    service = scene.routes.service_in(line.workload, line.text)
+    meant = service.name if service else upstream_in(line.text)
+    return f"{request} for {meant}" if meant else request
 
 
 def _without_ids(path: str) -> str:
@@ -117,6 +124,8 @@ def brief(finding: Finding) -> Brief:
     what = f"answers {finding.facts['key']} with {finding.facts['share']}"
     if reason := finding.facts.get("reason"):
         return Brief(f"{what}; it logs {quoted(reason, 160)}", "correct what its log names")
+    if meant := finding.facts["key"].partition(" for ")[2]:
+        return Brief(what, f"look at {meant}, to which it sends these requests")
     return Brief(what, "look at what it calls: its own log gives no reason")
 
 

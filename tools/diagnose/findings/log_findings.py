@@ -21,6 +21,7 @@ from interlock.tools.diagnose.report.phrases import clause, piece, quoted
 _NEXT_SENTENCE = linear(r"\. [A-Z]")
 _QUIET_AFTER = timedelta(minutes=10)
 _SEVERAL = 3
+_NEWEST = 20
 
 
 @dataclass(frozen=True)
@@ -109,8 +110,22 @@ def logged(
                  *(first_sign(scene, group.workload, group.first) if state == "active" else ())),
         facts={"key": group.key, "fresh": "yes" if group.last is None or fresh(scene, group.last, RECENT) else "no", "lines": str(len(group.lines)), "hash": pod.template_hash if pod else "",
                "container": line.container,
-               "node": pod.node if pod else "", "only": _only_pod(scene, group), **(facts or {})}, sure=False, moments=first_line(group.lines),
+               "node": pod.node if pod else "", "only": _only_pod(scene, group), "upstreams": _upstreams(scene, group), **(facts or {})}, sure=False, moments=first_line(group.lines),
     )  # fmt: skip
+
+
+def _upstreams(scene: DiagnosisContext, group: Group) -> str:
+    """The Services that the newest lines of an ingress controller are about; '' where one is about something else."""
+    services = {scene.routes.service_in(group.workload, line.text) for line in group.lines[-_NEWEST:]}
+    return (
+        "" if None in services else " ".join(sorted(f"{ref.namespace}/{ref.name}" for ref in services if ref))
+    )
+
+
+def upstreams_of(finding: Finding) -> list[ObjectRef]:
+    """The Services that a finding in the log of an ingress controller is about."""
+    names = (each.partition("/") for each in finding.facts.get("upstreams", "").split())
+    return [ObjectRef("Service", namespace, name) for namespace, _, name in names]
 
 
 def _only_pod(scene: DiagnosisContext, group: Group) -> str:

@@ -15,6 +15,7 @@ from interlock.core.patterns import LineBlocks, Match, Pattern, linear
 from interlock.tools.diagnose.inputs.graph import ObjectGraph, ref_of
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.monitors import MonitorView
+from interlock.tools.diagnose.inputs.routes import Routes
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.logs.backend import LogQuery
 
@@ -246,6 +247,23 @@ class DiagnosisContext(ObjectGraph):
     def services(self) -> dict[ObjectRef, KubeObject]:
         """Services."""
         return {ref_of(item): item for item in self.all("services")}
+
+    @cached_property
+    def routes(self) -> Routes:
+        """Where the Ingresses send requests."""
+        return Routes(self.some("ingresses"))
+
+    @cached_property
+    def exposed(self) -> frozenset[ObjectRef]:
+        """The Services in question that an Ingress leads to: those of the targets, else those of the namespaces named."""
+        if self.targets:
+            return frozenset(
+                ref
+                for ref in self.routes.services
+                if ref in self.targets or self.target_workloads.intersection(self.behind(ref))
+            )
+        home = self.scope.namespaces
+        return frozenset(ref for ref in self.routes.services if not home or ref.namespace in home)
 
     @cached_property
     def service_by_ip(self) -> dict[str, ObjectRef]:

@@ -5,7 +5,7 @@ Bounded: a few pods a workload, a few hundred lines a container, a few searches.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError
@@ -15,6 +15,7 @@ from interlock.tools.diagnose.checks import dns_failure, pvc_filling
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.dependencies import services_named
 from interlock.tools.diagnose.inputs.elsewhere import offer
+from interlock.tools.diagnose.inputs.ingress_logs import controller_lines, listening_lines
 from interlock.tools.diagnose.inputs.log_lines import LONGEST, WorkloadLogLine, without_copies
 from interlock.tools.diagnose.inputs.names import names_in
 from interlock.tools.diagnose.inputs.pod_logs import SYSTEM, pod_logs
@@ -36,16 +37,24 @@ def gather(scene: DiagnosisContext, context: Context) -> None:
     offer(scene)
     lines: dict[tuple[object, ...], WorkloadLogLine] = {}
     read: set[ObjectRef] = set()
-    for _ in range(_ROUNDS):
-        before = (len(scene.namespaces), len(read))
-        for line in (*pod_logs(scene, read), *_store(scene, context)):
+
+    def add(new: Iterable[WorkloadLogLine]) -> None:
+        for line in new:
             lines.setdefault((line.at, line.text, line.pod, line.container, line.previous), line)
         scene.set_lines(
             sorted(without_copies(lines.values()), key=lambda line: (line.at is None, line.at or scene.now))
         )
+
+    for _ in range(_ROUNDS):
+        before = (len(scene.namespaces), len(read))
+        add((*pod_logs(scene, read), *_store(scene, context)))
         _follow(scene)
         if (len(scene.namespaces), len(read)) == before:
-            return
+            break
+    if of_controller := controller_lines(scene, read):
+        add(of_controller)
+    if of_servers := list(listening_lines(scene)):
+        add(of_servers)
 
 
 def _follow(scene: DiagnosisContext) -> None:

@@ -18,6 +18,7 @@ from interlock.tools.diagnose.chains import brings_about, effects_of, guesses
 from interlock.tools.diagnose.check import all_checks
 from interlock.tools.diagnose.engine import Chain
 from interlock.tools.diagnose.findings.activity import counts, ran
+from interlock.tools.diagnose.findings.log_findings import upstreams_of
 from interlock.tools.diagnose.findings.onset import onset
 from interlock.tools.diagnose.findings.past import reason_of, span
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -105,7 +106,7 @@ def of_chain(
     """The facts of a chain, as its root and its changes tell them."""
     facts = of_finding(scene, chain.root, state)
     rollout = next((change.rollout for change in chain.changes if change.rollout), None)
-    hurt = {effect.workload for effect in effects_of(chain.root, edges)}
+    hurt = {effect.workload for effect in effects_of(chain.root, edges) if not upstreams_of(effect)}
     others = {ref.name for ref in hurt if ref in scene.workloads and ref != chain.root.workload}
     facts = replace(
         facts,
