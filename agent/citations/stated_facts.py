@@ -24,7 +24,7 @@ _DAY = re.compile(
     rf"|\b(?P<m3>{_MONTH})[a-z]* (?P<d3>\d{{1,2}})\b(?!:)",
     re.IGNORECASE,
 )
-_CLOCK = re.compile(r"(?<![\d:.-])([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?(?:\.\d+)?(?!\d)")
+_CLOCK = re.compile(r"(?<![\d:.+-])([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?(?:\.\d+)?(?!\d)")
 _INSTANT = re.compile(r"(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:\.\d+)?Z?")
 _QUOTE = re.compile(r"`([^`]+)`|\"([^\"]+)\"|“([^”]+)”")
 _WORD = re.compile(r"\w(?:[\w./:@-]*\w)?")

@@ -56,6 +56,12 @@ def test_a_fact_that_stands_nowhere_is_found(text: str) -> None:
     assert not facts_stand(text, [NOTE])
 
 
+def test_the_offset_of_a_time_is_no_time() -> None:
+    line = CitedText("E1", "gateway closed at 2027-05-17T15:14:27+02:00", "report")
+    assert facts_stand("The gateway closed at 15:14.", [line])
+    assert not facts_stand("The gateway closed at 02:00.", [line])
+
+
 def test_other_languages_write_nouns_large() -> None:
     said = "Seit dem 17 May um 15:14 UTC verliert das Gateway seine Verbindungen."
     assert facts_stand(said, [NOTE], english=False) and not facts_stand(said, [NOTE])
