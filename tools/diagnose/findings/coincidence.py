@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 
 from interlock.core.clusters.revisions import RESTARTED
 from interlock.tools.diagnose.engine import Diagnosed
-from interlock.tools.diagnose.model import Finding, Statement
+from interlock.tools.diagnose.model import ChangedField, Finding, Statement
 
 _BEFORE, _AFTER = timedelta(minutes=15), timedelta(minutes=2)
 _MOST = 2
@@ -21,17 +21,25 @@ def changed_then(diagnosed: Diagnosed, begun: datetime | None) -> list[Finding]:
 
 
 def as_coincidence(change: Finding) -> Statement:
-    """The sentence about one of them."""
-    return Statement(f"Changed at the same time: {change.headline.text}", change.headline.needs)
+    """The sentence about one of them, of the field that `in_short` names."""
+    field = _telling_field(change)
+    of_field = (said for said in change.details if field and f" changed {field.path} from " in said.text)
+    said = next(of_field, change.headline)
+    return Statement(f"Changed at the same time: {said.text}", said.needs)
 
 
 def in_short(change: Finding) -> str:
     """`web (image a -> b)`, or `web (restarted)`."""
-    fields = sorted(change.rollout.fields if change.rollout else (), key=lambda f: not _OPENS.search(f.words))
-    if not fields:
+    field = _telling_field(change)
+    if field is None:
         return change.workload.name
-    restarted = RESTARTED in fields[0].words
-    return f"{change.workload.name} ({'restarted' if restarted else fields[0].words})"
+    return f"{change.workload.name} ({'restarted' if RESTARTED in field.words else field.words})"
+
+
+def _telling_field(change: Finding) -> ChangedField | None:
+    """The field that others are most likely to feel, of those that the finding states."""
+    fields = change.rollout.fields[: 1 + len(change.details)] if change.rollout else ()
+    return min(fields, key=lambda field: not _OPENS.search(field.words), default=None)
 
 
 def _at(finding: Finding, begun: datetime | None) -> bool:
