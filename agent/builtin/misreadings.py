@@ -24,7 +24,7 @@ LIVE = re.compile(
 _AGAINST = re.compile(
     r"\b(?:vs|versus|against|close to|near|and|of)(?: what(?:'?s| is))? (?:the |its )?limit", re.IGNORECASE
 )
-_DO_I = re.compile(
+DO_I = re.compile(
     r"\b(?:do|must|should) (?:i|we) (?:need to|have to|worry|care|do (?:something|anything|smth|sth))\b|\b(?:am i|are we) allowed\b",
     re.IGNORECASE,
 )
@@ -60,7 +60,7 @@ def is_misread(inquiry: Inquiry, exact: Plan) -> bool:
     text = inquiry.text
     return (
         exact.why
-        or any(words.search(text) for words in (LIVE, TROUBLED, _AGAINST, _DO_I, WOULD))
+        or any(words.search(text) for words in (LIVE, TROUBLED, _AGAINST, DO_I, WOULD))
         or _WHY.search(in_english(text.lower())) is not None
         or (exact.use.tool == QUERY and _LOG.search(text) is not None)
         or (exact.use.tool == FACTS and (WHO.search(text) or _WAS.search(text)) is not None)

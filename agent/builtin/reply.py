@@ -71,6 +71,8 @@ class BuiltinReply:
         return replace(self, limits=(*self.limits, *limits))
 
 
+_VERDICT = re.compile(r"^(?:Yes|No)\b[\w, ]{0,12}: ")
+_CLAUSE = 50
 _QUOTATION = re.compile(r"[“\"]([^”\"]{20,})[”\"]")
 
 
@@ -81,6 +83,12 @@ def _quoted_before(sentence: ReplySentence, chosen: Sequence[ReplySentence]) -> 
     return bool(quoted) and all(words.rstrip("…") in said for words in quoted)
 
 
+def _repeats(sentence: ReplySentence, earlier: ReplySentence) -> bool:
+    """Whether it is the earlier sentence again, perhaps without its yes or no and with a clause more."""
+    told = _VERDICT.sub("", earlier.text).rstrip(".")
+    return sentence.text == earlier.text or (len(told) > _CLAUSE and sentence.text.startswith(told))
+
+
 def fitted(sentences: Sequence[ReplySentence]) -> tuple[ReplySentence, ...]:
     """The first sentences that fit into a brief; a sentence that does not fit is left out whole."""
     chosen: list[ReplySentence] = []
@@ -88,7 +96,7 @@ def fitted(sentences: Sequence[ReplySentence]) -> tuple[ReplySentence, ...]:
     for sentence in sentences:
         if len(chosen) == MOST_SENTENCES:
             break
-        if sentence.text in {other.text for other in chosen} or _quoted_before(sentence, chosen):
+        if any(_repeats(sentence, other) for other in chosen) or _quoted_before(sentence, chosen):
             continue
         if len(sentence.text) <= left:
             chosen.append(sentence)

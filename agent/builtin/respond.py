@@ -20,8 +20,10 @@ from interlock.agent.builtin.exact.trouble import troubled
 from interlock.agent.builtin.facts.explained import explained
 from interlock.agent.builtin.facts.service_signs import spared
 from interlock.agent.builtin.facts.statements import said_of
+from interlock.agent.builtin.guesses import true_to_the_guess
 from interlock.agent.builtin.lead import led
 from interlock.agent.builtin.misreadings import (
+    DO_I,
     LIVE,
     STORY,
     TROUBLED,
@@ -34,6 +36,7 @@ from interlock.agent.builtin.misreadings import (
 from interlock.agent.builtin.nearby import near_by
 from interlock.agent.builtin.plans import plan_reply
 from interlock.agent.builtin.question.code_question import clusterless, code_question
+from interlock.agent.builtin.question.hosts import served_at_host
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.question.language import in_english
 from interlock.agent.builtin.question.names import WORKLOADS, NameMention, parse_ref
@@ -98,9 +101,9 @@ _TOGETHER = re.compile(r"\b(?:same|related|connected|both|together)\b", re.IGNOR
 _WAS_IT = re.compile(r"^(?:and )?what (?:was|is) (?:it|that)(?: before)?\W*$", re.IGNORECASE)
 _LIST = re.compile(r"\b(?:show me the|list (?:the|all|them)|which ones)\b")
 _TOLD = re.compile(
-    r"(?:(?:we|i|they|just|only|have|had|ve) ){0,3}(?:deployed|released|shipped|upgraded|updated|restarted|merged|changed|rolled out)\b"
+    r"(?:(?:we|i|they|just|only|have|had|ve) ){0,3}(?:deployed|released|shipped|upgraded|updated|restarted|merged|changed|rolled out|saw|see|seeing|noticed)\b"
 )
-"""What somebody did before the question."""
+"""What somebody did or saw before the question."""
 _LOST = "I do not know exactly"
 UNKNOWN = (
     "I do not know: nothing here is called that or speaks of it. Which workload or namespace do you mean?"
@@ -173,10 +176,15 @@ def respond(inquiry: Inquiry) -> BuiltinReply:
     exact = with_number(inquiry.text) or plan(inquiry.text)
     if exact and code and clusterless([inquiry.calls.make(exact.use).error]):
         return all_aspects()["code"].reply(inquiry)
-    if exact and (reply := _by_its_fields(inquiry, exact)):
-        return reply
+    return (exact and _by_its_fields(inquiry, exact)) or _in_free_words(inquiry)
+
+
+def _in_free_words(inquiry: Inquiry) -> BuiltinReply:
+    """The reply by subject and aspect, corrected by the clues."""
     asked = _without_its_story(inquiry)
-    return _modest(inquiry, second_look(asked, _by_aspect(asked)))
+    if not asked.surely_named and (served := served_at_host(asked)):
+        asked = replace(asked, meant=served)
+    return true_to_the_guess(asked, _modest(inquiry, second_look(asked, _by_aspect(asked))))
 
 
 def _modest(inquiry: Inquiry, reply: BuiltinReply) -> BuiltinReply:
@@ -300,6 +308,7 @@ def _by_words(inquiry: Inquiry) -> BuiltinReply:
         and (weight < CERTAIN or of_one or read.exact or of_kinds)
         and _could_be_exact(inquiry)
         and not WOULD.search(inquiry.text)
+        and not DO_I.search(inquiry.text)
         and not WHO.search(inquiry.text)
         and not (aspects and aspects[0][1].name == "cause" and inquiry.subjects)
         and not LIVE.search(inquiry.text)

@@ -15,7 +15,8 @@ from interlock.agent.builtin.facts.diagnosis import ScopeDiagnosis, diagnose, se
 from interlock.agent.builtin.facts.felt import felt, service_beside, slowed
 from interlock.agent.builtin.facts.jobs import last_run
 from interlock.agent.builtin.facts.log_history import usual_errors
-from interlock.agent.builtin.facts.notes import note
+from interlock.agent.builtin.facts.loglines import badness
+from interlock.agent.builtin.facts.notes import why_at_rest
 from interlock.agent.builtin.facts.podlog import last_words
 from interlock.agent.builtin.facts.relief import relief
 from interlock.agent.builtin.facts.scaled import resized
@@ -289,9 +290,9 @@ def of_object(inquiry: Inquiry, item: ObjectRef) -> Situation:
     change = changed_setting(inquiry, item) if not own else None
     words: tuple[ReplySentence, ...] = (change.sentence(inquiry.calls.now),) if change else ()
     if not own and not change and not diagnosis.explained:
-        words = (*_own_words(inquiry, item), *resized(inquiry, item))
+        words = (*(() if others else _own_words(inquiry, item)), *resized(inquiry, item))
     if not own and workload.paused:
-        words = tuple(filter(None, [note(workload), *words]))
+        words = tuple(filter(None, [why_at_rest(workload), *words]))
     if item.kind in ("CronJob", "Job") and not own:
         run = last_run(inquiry, item)
         return replace(situation, reply=replace(run, sections=(*run.sections, *situation.reply.sections)))
@@ -429,6 +430,7 @@ def _own_words(inquiry: Inquiry, item: ObjectRef) -> tuple[ReplySentence, ...]:
     statements = said_of(inquiry, topic, namespace=item.namespace, name=item.name, most=3)
     telling = [s for s in statements if s.score >= TELLING and s.about not in ("image", "label")]
     telling = telling or nearest(inquiry, item, most=1)
+    telling = [s for s in telling if s.about != "event" or badness(s.text)]  # every start has events
     telling.sort(key=lambda s: s.about != "log")
     said = telling[:1]
     if said and said[0].about == "log":

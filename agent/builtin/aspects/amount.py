@@ -18,7 +18,7 @@ from interlock.core.wording import capital
 _WAIT = r"stuck|waiting|pending|queue\w*|backlog|behind|held|left|unsent|piled"
 _QUEUED = re.compile(
     r"\d[\d.,]* (?:[a-z]+ ){0,2}(?:waiting|pending|queued|stuck|held|unsent|left|behind)\b"
-    r"|\b(?:waiting|pending|queued?|backlog|unsent)(?: size| length)?[=: ]+\d[\d.,]*",
+    r"|\b(?:waiting|pending|queued?|backlog|unsent|lag)(?: size| length)?[=: ]+\d[\d.,]*",
     re.IGNORECASE,
 )
 _SPENT = r"gone|used|spent|burned|consumed|left|so far"
@@ -53,7 +53,8 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
 
 def waiting(inquiry: Inquiry) -> BuiltinReply | None:
     """What the newest line of the workload that is spoken of says of a queue: `kept, 279 waiting`."""
-    item = inquiry.workload
+    earlier = inquiry.earlier.about if inquiry.earlier and not inquiry.named else ()
+    item = inquiry.workload or next(iter(earlier), None)
     every = [*all_said(inquiry, item), *said_of(inquiry, [item.name], most=40)] if item else []
     counting = [s for s in every if s.about == "log" and _QUEUED.search(s.text)]
     newest = max(counting, key=lambda s: str(s.at), default=None)
@@ -67,7 +68,8 @@ def waiting(inquiry: Inquiry) -> BuiltinReply | None:
     match = _QUEUED.search(newest.text)
     said = quoted(newest, inquiry.calls.now)
     lead = replace(said, text=f"{capital(match[0].rstrip('.,'))}: {said.text}") if match else said
-    return BuiltinReply(brief=(lead,), about=(str(item),))
+    # The conversation stays with the consumer: an exporter only tells of its queue.
+    return BuiltinReply(brief=(lead,), about=tuple(dict.fromkeys(map(str, (*earlier, item)))))
 
 
 def _newest_alike(statements: list[TopicStatement]) -> TopicStatement:

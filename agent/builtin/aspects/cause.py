@@ -25,7 +25,7 @@ from interlock.agent.builtin.question.names import ROLLED_OUT, parse_ref
 from interlock.agent.builtin.question.polarity import COMPLAINS, asks_whether_bad
 from interlock.agent.builtin.reply import BuiltinReply, ReplySentence
 from interlock.agent.builtin.situation import everything, of_object, situation
-from interlock.agent.builtin.situation_model import Situation
+from interlock.agent.builtin.situation_model import ALL_READY, Situation
 from interlock.core.wording import shortened, when
 
 _WHY = r"why|reason|how come"
@@ -113,10 +113,8 @@ def _of_what_is_up(inquiry: Inquiry, current: Situation) -> BuiltinReply | None:
         return replace(state, brief=(*state.brief[:1], why))
     if current.well and current.past and inquiry.has(_FAILURE):
         return replace(current.reply, brief=tuple(reversed(current.reply.brief[:2])))
-    up = current.troubles and all(t.ready and t.what.startswith("logs ") for t in current.troubles)
-    if up and inquiry.subjects and inquiry.has(_WENT_DOWN) and current.reply.brief:
-        first, *rest = current.reply.brief
-        return replace(current.reply, brief=(replace(first, text=f"It is not down, but {first.text}"), *rest))
+    if denied := _false_premise(inquiry, current):
+        return denied
     if current.well and inquiry.has(_RESTARTED) and (restarted := _restarted(inquiry, current)):
         return restarted
     if current.well and inquiry.subjects and inquiry.has(_FAILURE) and current.reply.brief:
@@ -126,15 +124,49 @@ def _of_what_is_up(inquiry: Inquiry, current: Situation) -> BuiltinReply | None:
     return None
 
 
+def _false_premise(inquiry: Inquiry, current: Situation) -> BuiltinReply | None:
+    """That a workload with some trouble is not down, or has not restarted, though the question says so."""
+    if not current.troubles or not current.reply.brief or not inquiry.subjects:
+        return None
+    first, *rest = current.reply.brief
+    item = inquiry.rolled_out if inquiry.surely_named else None
+    held = WorkloadFacts(inquiry, item) if item else None
+    up = held is not None and held.well and bool(held.wanted) and not first.text.startswith(ALL_READY)
+    if inquiry.has(_WENT_DOWN) and (
+        up or all(t.ready and t.what.startswith("logs ") for t in current.troubles)
+    ):
+        return replace(current.reply, brief=(replace(first, text=f"It is not down, but {first.text}"), *rest))
+    if held and up and inquiry.has(_RESTARTED) and not any(pod.restarts for pod in held.pods):
+        lead = _rolled_out_lately(inquiry, held)
+        return current.reply.leading(
+            lead or ReplySentence(f"No pod of {held.named.name} has restarted.", held.listed)
+        )
+    return None
+
+
 def _restarted(inquiry: Inquiry, current: Situation) -> BuiltinReply | None:
     """When and why a pod of what is well now restarted last, as far as its status tells."""
     item = inquiry.rolled_out
     workload = WorkloadFacts(inquiry, item) if item else None
     last = last_restart(inquiry, workload) if workload else None
-    if workload is None or last is None:
+    if workload is None:
         return None
+    if last is None:
+        rollout = _rolled_out_lately(inquiry, workload)
+        return replace(current.reply, brief=(rollout, *current.reply.brief[:1])) if rollout else None
     first = last.sentence(inquiry.calls.now, len(workload.pods))
     return replace(current.reply, brief=(first, *current.reply.brief[:1]))
+
+
+def _rolled_out_lately(inquiry: Inquiry, workload: WorkloadFacts) -> ReplySentence | None:
+    """That its pods are new because of a rollout, which looks like a restart."""
+    newest = next(reversed(revisions(inquiry, workload.named)), None) if inquiry.has(r"restart\w*") else None
+    if newest is None or newest.at is None or inquiry.calls.now - newest.at > _NEWS:
+        return None
+    what = f", which {in_words(newest.changes)}" if newest.changes else ""
+    at = when(newest.at, inquiry.calls.now)
+    said = f"No container restarted: its pods were replaced at {at} by revision {newest.number}{what}."
+    return ReplySentence(said, (*newest.facts, *workload.listed))
 
 
 def _last_change(inquiry: Inquiry) -> ReplySentence | None:

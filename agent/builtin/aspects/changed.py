@@ -56,6 +56,10 @@ _RELEASED = re.compile(
 )
 _DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 _DAY = re.compile(rf"\b((?:{'|'.join(_DAYS)})(?:day|sday|nesday|rsday|urday)?)\b")
+_SINCE_HOUR = re.compile(
+    r"\b(?:since|after) (?:about |around )?(?P<hour>[01]?\d|2[0-3])(?::(?P<minute>[0-5]\d))? ?(?P<half>am|pm)?"
+    r"(?: o'?clock)?(?: ?(?:utc|z))?(?: today| this morning)?\W*$"
+)
 _SCALED = re.compile(r"\w+ (?P<space>[\w.-]+)/(?P<name>[\w.-]+) scaled to (?P<to>\d+) by")
 _REVISED = re.compile(r"\w+ (?P<space>[\w.-]+)/(?P<name>[\w.-]+) rolled out [^:]*: (?P<what>.+)")
 _WORKLOAD = re.compile(r" (Deployment|StatefulSet|DaemonSet) ([\w.-]+)/([\w.-]+) ")
@@ -406,6 +410,10 @@ def window(plain: str, now: datetime | None = None) -> int | None:
         count = int(match[1]) if match[1].isdigit() else 2 if match[1].startswith("couple") else 1
         unit = match[2][0]
         return count * {"m": 1, "h": 60, "d": 1440, "w": 10_080}[unit]
+    if now and (hour := _SINCE_HOUR.search(plain)):
+        afternoon = 12 if hour["half"] == "pm" else 0
+        hours = int(hour["hour"]) % 12 + afternoon if hour["half"] else int(hour["hour"])
+        return (now.hour * 60 + now.minute - hours * 60 - int(hour["minute"] or 0)) % 1440 + 1
     if day := _DAY.search(plain):
         days = (now.weekday() - _DAYS.index(day[1][:3])) % 7 if now else 7
         return max(days, 1) * 1440 + 1440

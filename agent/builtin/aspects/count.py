@@ -143,5 +143,6 @@ ASPECT = Aspect(
     reply=reply,
     certain=re.compile(
         r"\bhow many it (?:are|do|is|does|have|run|exist)\b|^(?:and )?what (?:all )?was (?:running|scheduled) on it\W*$"
+        r"|^(?:and |so )?what else (?:(?:is|was) (?:running |scheduled )?|runs |ran )on (?:(?:the |that )?node )?it\W*$"
     ),
 )

@@ -11,6 +11,7 @@ from interlock.agent.builtin.facts.went_back import TakenBack, taken_back
 from interlock.agent.builtin.facts.workload import WorkloadFacts
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.question.names import ROLLED_OUT
+from interlock.agent.builtin.question.polarity import asks_whether_bad
 from interlock.agent.builtin.reply import BuiltinReply, ReplySentence, Section
 from interlock.agent.builtin.situation import bygone, situation
 from interlock.core.clusters.objects import ObjectRef
@@ -46,8 +47,9 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     if last is None:
         said = ReplySentence(f"No: no pod of {item.name} has restarted.", workload.listed)
         return BuiltinReply(brief=(said, *current.reply.brief[:1]), about=(str(item),))
-    if current.well and inquiry.has(r"problems?|worry|issues?|bad|wrong|care|fall over|about to"):
-        state = current.answering(bad=True).brief[:1]
+    fine = inquiry.has(r"ok|okay|fine|healthy|alright|working")
+    if current.well and (fine or inquiry.has(r"problems?|worry|issues?|bad|wrong|care|fall over|about to")):
+        state = current.answering(bad=asks_whether_bad(inquiry.plain) is not False or not fine).brief[:1]
         return BuiltinReply(brief=(*state, last.sentence(now, len(workload.pods))), about=(str(item),))
     within = now - last.at <= timedelta(minutes=window(inquiry.plain) or _MINUTES)
     restart = last.sentence(now, len(workload.pods))

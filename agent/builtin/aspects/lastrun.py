@@ -12,7 +12,7 @@ from interlock.agent.builtin.reply import BuiltinReply
 from interlock.agent.builtin.situation import situation
 from interlock.core.clusters.objects import ObjectRef
 
-_WENT_OUT = r"new\b.* (?:go|went|gone|get|got) (?:out|live)"
+_WENT_OUT = r"new\b.* (?:go|went|gone|get|got) (?:out|live)|deploy(?:ment)?|rollout|release|upgrade"
 _DEEDS = {
     "paid": "pay", "payout": "pay", "payouts": "pay", "payment": "pay", "payments": "pay",
     "mailed": "mail", "mails": "mail", "mailer": "mail", "emails": "mail", "billed": "bill", "billing": "bill", "bills": "bill",
@@ -26,7 +26,8 @@ _COPIES = re.compile(r"backup|dump|snapshot|-copy\b|archive")
 
 def reply(inquiry: Inquiry) -> BuiltinReply:
     """The last run of the named job, or of the one that the topic speaks of."""
-    if inquiry.rolled_out and inquiry.has(_WENT_OUT) and any(m.sure for m in inquiry.mentions):
+    no_job = not any(o.kind in ("CronJob", "Job") for o in inquiry.subjects)
+    if inquiry.rolled_out and inquiry.has(_WENT_OUT) and no_job and any(m.sure for m in inquiry.mentions):
         return all_aspects()["release"].reply(inquiry)
     item = job_of(inquiry)
     ahead = inquiry.has("will|tonight|tomorrow|next") and not inquiry.has("did|has|ran")

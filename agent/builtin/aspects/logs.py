@@ -26,8 +26,9 @@ _QUIET, _OTHERS = 3, 4
 """A standby logs next to nothing: then the other pods are read."""
 _NUMBERS = re.compile(r"\d+")
 _IN_PASSING = (
-    r"(?:no|not any|without|zero|nothing|hardly any) (?:\w+ ){0,4}(?:in|on) (?:the |its |our |any |their )?logs?"
+    r"(?:can'?t|cannot) find (?:\w+ ){0,5}logs?|(?:no|not any|without|zero|nothing|hardly any) (?:\w+ ){0,4}(?:in|on) (?:the |its |our |any |their )?logs?"
     r"|logs? (?:is|are|looks?|seems?) (?:\w+ ){0,2}(?:clean|fine|quiet|empty|ok|green|normal|full)"
+    r"|(?:warnings?|errors?) in (?:its|the|their) logs?[,.] (?:are|is|do|does|should) (?:we|it|i|that|this)"
     r"|gives? (?:\w+ ){0,4}(?:hits|results|matches|lines)|(?:and|now) there (?:are|is) (?:\w+ ){0,3}(?:errors?|warnings?|exceptions?)"
 )
 """A log as a part of the story: its lines are known, and what they mean is asked."""
@@ -46,18 +47,21 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     contains = next(iter(inquiry.topic), "") if inquiry.has("grep|containing|for|with") else ""
     previous = inquiry.has("previous|before it (?:died|crashed)")
     found = read_log(inquiry, pod, previous=previous, contains=contains)
+    if contains and not spoken(found) and not inquiry.has("grep|containing"):
+        contains = ""  # the word was a part of the story
+        found = read_log(inquiry, pod, previous=previous, contains=contains)
     if item and pod.ready and len(spoken(found)) <= _QUIET:
         for other in WorkloadFacts(inquiry, item).pods[:_OTHERS]:
             more = read_log(inquiry, other, previous=previous, contains=contains)
             found, pod = (more, other) if len(spoken(more)) > len(spoken(found)) else (found, pod)
-    return _shown(inquiry, found, pod)
+    return _shown(inquiry, found, pod, contains)
 
 
-def _shown(inquiry: Inquiry, result: CompletedCall, pod: PodRow) -> BuiltinReply:
+def _shown(inquiry: Inquiry, result: CompletedCall, pod: PodRow, contains: str) -> BuiltinReply:
     said = spoken(result)
     about = (str(inquiry.workload),) if inquiry.workload else (f"Pod {pod.namespace}/{pod.name}",)
     if not said:
-        why = result.error or "it has written nothing"
+        why = result.error or (f"none holds {contains}" if contains else "it has written nothing")
         return BuiltinReply(
             brief=(ReplySentence(f"No log line of {pod.name} can be shown: {why}."),), about=about
         )

@@ -57,7 +57,9 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
         first = ReplySentence(f"No: {item.name} runs {running}{stuck}.", facts)
         return BuiltinReply(brief=(first,), sections=(section,), about=(str(item),))
     if workload.rolled_out:
-        whether = inquiry.has("live|out|through|deployed|released|done|finished|up|work|yet|succeed\\w*")
+        whether = inquiry.has(
+            "live|out|through|deployed|released|done|finish\\w*|complete\\w*|up|work|yet|succeed\\w*"
+        )
         first = ReplySentence(
             f"{'Yes: ' if whether else ''}{item.name} {version} is out{at}, {workload.ready} of {workload.wanted} pods ready.".replace(
                 "  ", " "

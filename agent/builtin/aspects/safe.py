@@ -15,7 +15,7 @@ from interlock.agent.builtin.facts.claimed_trouble import ClaimedTrouble
 from interlock.agent.builtin.facts.closed_nodes import closed_node
 from interlock.agent.builtin.facts.diagnosis import diagnose
 from interlock.agent.builtin.facts.disruption import blocked, kept_at_least
-from interlock.agent.builtin.facts.hopes import of_a_rollback, of_fewer_pods
+from interlock.agent.builtin.facts.hopes import of_a_rollback, of_ending_a_run, of_fewer_pods, too_large_for
 from interlock.agent.builtin.facts.jobs import last_run
 from interlock.agent.builtin.facts.log_history import usual_errors
 from interlock.agent.builtin.facts.notes import BACK_AGAIN, READ_FIRST, note
@@ -60,7 +60,7 @@ _PUT_BACK = (
     r"(?:put|set|change|switch|turn|roll)(?:ing)? (?:\w+ )?back|undo|revert|rollback|how it was|what it was"
 )
 _LOST_NODE = re.compile(r"does not go away: (Node \S+), which is NotReady")
-_RESUME = r"(?:turn|switch|put|bring)(?: [\w-]+){0,3} (?:back )?on|(?:put|bring|take|let) (?:it|that|them) back(?: in)?|uncordon|resume|enable|unsuspend|reactivate"
+_RESUME = r"(?:turn|switch|put|bring)(?: [\w-]+){0,3} (?:back )?on|(?:put|bring|take|let) (?:it|that|them) back(?: in)?|uncordon\w*|resume|enable|unsuspend|reactivate"
 _ROLL_OUT = r"roll(?:ing)? (?:\w+ )?out|(?:re-?)?releas(?:e|ing)|(?:re-?)?deploy(?:ing)?|ship(?:ping)?|try"
 _RAISE = r"raise|increase|grow|extend|more"
 _OF_MEMORY = r"memory|mem|ram|oom\w*|limits?"
@@ -70,6 +70,7 @@ _OLD = timedelta(days=1)
 _TO = re.compile(r"\b(?:to|auf|a|à) (\d{1,4})\b")
 _OTHER_KINDS = r"(?:network ?)?polic(?:y|ies)|netpol|config ?maps?|secrets?|quotas?|ingress\w*|pvcs?|volumes?|claims?|namespaces?|roles?"
 """What deleting a workload says nothing about."""
+_BUDGET = "PodDisruptionBudget"
 _POLICY = re.compile(r"\bNetworkPolicy [\w.-]*\w")
 REQUEST = {
     "roll back": "rollout-undo",
@@ -94,10 +95,14 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     node = next((o for o in inquiry.subjects if o.kind == "Node"), None)
     node = node or (closed_node(inquiry) if inquiry.has("uncordon") else None)
     current = situation(inquiry)
-    if node and inquiry.has(_RESUME) and (again := resumed(inquiry, node)):
+    if node and inquiry.has(_RESUME) and (again := too_large_for(inquiry, node) or resumed(inquiry, node)):
         return again
     if node and not (current.troubles and action in ("restart", "rerun", "roll back")):
         return _node(inquiry, node)
+    # A budget that holds up a drain is no trouble of the workload.
+    current = replace(
+        current, troubles=tuple(t for t in current.troubles if t.subject.kind != _BUDGET or action == "drain")
+    )
     active = current.troubles
     item = _meant(inquiry, action, node) or (active[0].subject if active else None)
     if item is None:
@@ -112,18 +117,31 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     ):
         return _rerun(inquiry, job.named)
     if item.kind in ("CronJob", "Job") or action == "rerun":
-        again = resumed(inquiry, item) if item.kind == "CronJob" and inquiry.has(_RESUME) else None
-        return again or _rerun(inquiry, item)
+        return _of_a_job(inquiry, action, item)
     workload = WorkloadFacts(inquiry, item)
     if workload.wanted == 0:
         return BuiltinReply(brief=tuple(_well(action, workload)), about=(str(item),))
-    own = next((t for t in diagnose(inquiry, item).active if t.subject.name == item.name), None)
+    own = next(
+        (
+            t
+            for t in diagnose(inquiry, item).active
+            if t.subject.name == item.name and t.subject.kind != _BUDGET
+        ),
+        None,
+    )
     if released := _once_more(inquiry, item):
         return released
     said = _objection(inquiry, action, workload, own, current) or _weighed(
         inquiry, action, workload, own, current
     )
     return BuiltinReply(brief=tuple(said), sections=current.reply.sections, about=(str(item),))
+
+
+def _of_a_job(inquiry: Inquiry, action: str, item: ObjectRef) -> BuiltinReply:
+    """Whether it may be resumed, whether ending a run that hangs helps, else whether a new run would succeed."""
+    again = resumed(inquiry, item) if item.kind == "CronJob" and inquiry.has(_RESUME) else None
+    ended = of_ending_a_run(inquiry, item) if action == "delete" else None
+    return again or ended or _rerun(inquiry, item)
 
 
 def _once_more(inquiry: Inquiry, item: ObjectRef) -> BuiltinReply | None:
@@ -353,8 +371,14 @@ def _in_trouble(
         first = f"Only once {lost[1]} is certainly off: else the old pod may still run beside the new one and write to its volume."
         return [ReplySentence(first, trouble.facts), condition(trouble)]
     if action == "roll back" and trouble.change:
-        first = f"It should help: {item.name} {trouble.what} since revision {trouble.revision} {change_in_words(trouble.change)}."
-        hurry = [ReplySentence(f"There is no hurry:{serving}", trouble.facts)] if serving else []
+        untouched = not for_help and trouble.wanted and (trouble.ready or 0) >= trouble.wanted and struggling
+        head = "Yes, the old pods keep serving, and it should help" if untouched else "It should help"
+        first = f"{head}: {item.name} {trouble.what} since revision {trouble.revision} {change_in_words(trouble.change)}."
+        hurry = (
+            [ReplySentence(f"There is no hurry:{serving}", trouble.facts)]
+            if serving and not untouched
+            else []
+        )
         return [ReplySentence(first, trouble.facts), *hurry, *filter(None, [advice(trouble)])]
     if trouble.next.startswith(action) or (action == "restart" and trouble.next.startswith("delete pod")):
         return [

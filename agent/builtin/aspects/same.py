@@ -40,6 +40,7 @@ _RELEASE = r"release|version|deploy\w*|update|upgrade|rollout|change"
 
 _EXPLAINED = re.compile(
     r"NetworkPolicy|quota|scaled to 0|expired|full disk|refused its login|does not exist|cannot be scheduled|killed for memory"
+    r"|limited resource|connection slots|exists only in|another processor|largest node"
 )
 """Troubles with a cause of their own: no release of another thing brought them about."""
 _LOCKED = "waits for locks"
@@ -52,6 +53,10 @@ _TWO = 2
 _TROUBLES = r"errors?|problems?|issues?|troubles?|slow\w*|fail\w*|crash\w*"
 _RELATED = r"same|related|connected|common|together|one (?:cause|reason)|to do with"
 _BECAUSE = re.compile(r"\b(?:because(?: of)?|cause|due to|bc)\b", re.IGNORECASE)
+_DID_CAUSE = re.compile(
+    r"\b(?:did|does|do|can|could|might|will|would) (?:[\w.'-]+ ){1,7}cause (?!of\b)", re.IGNORECASE
+)
+"""Here `cause` is the verb and no short `because`: the suspect stands before it."""
 
 
 def reply(inquiry: Inquiry) -> BuiltinReply:
@@ -244,7 +249,7 @@ def _suspect(inquiry: Inquiry, active: tuple[ClaimedTrouble, ...]) -> ObjectRef 
     released = with_version(inquiry, version[1]) if version else None
     if released:
         return released
-    blamed_for = _BECAUSE.search(inquiry.text)
+    blamed_for = None if _DID_CAUSE.search(inquiry.text) else _BECAUSE.search(inquiry.text)
     after = [m.objects[0] for m in inquiry.mentions if blamed_for and m.start >= blamed_for.end()]
     if after and after[0].kind != "Namespace":
         return after[0]

@@ -14,6 +14,8 @@ from interlock.agent.builtin.question.polarity import asks_whether_bad
 from interlock.agent.builtin.reply import BuiltinReply, ReplySentence
 from interlock.agent.builtin.situation import in_part, situation
 
+_OUTSIDE = "vendor|provider|supplier|partner|third party"
+"""Whether these are down, the cluster does not tell."""
 _QUEUE = re.compile(r"\b(?:queue|backlog)\b", re.IGNORECASE)
 _DOWN, _UP = "down|offline|unreachable", "up|online|reachable|alive"
 
@@ -42,6 +44,7 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     if (
         inquiry.has(f"{_DOWN}|{_UP}")
         and not inquiry.only_tells
+        and not inquiry.has(_OUTSIDE)
         and not inquiry.subjects
         and current.troubles
         and not any(map(_is_down, current.troubles))
@@ -104,5 +107,6 @@ ASPECT = Aspect(
     certain=re.compile(
         r"^(?:so |and |ok |hey |hi |morning |please )*(?:what(?:'?s| is| all is)?|is (?:any|some) ?thing|any ?thing) (?:\w+ )?(?:broken|on fire|down|wrong|failing|burning|red)"
         r"(?: (?:right now|now|today|tonight|this morning|at the moment|currently|here))?\W*$"
+        r"|[.!] is (?:there )?(?:any|some) ?thing (?:actually |really )?wrong(?: with it)?\W*$"
     ),
 )

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 from interlock.agent.builtin.aspect import Aspect, cues, lines
+from interlock.agent.builtin.facts.diagnosis import diagnose
+from interlock.agent.builtin.facts.felt import felt
 from interlock.agent.builtin.facts.loglines import badness
 from interlock.agent.builtin.facts.statements import nearest, quoted
 from interlock.agent.builtin.question.inquiry import Inquiry
+from interlock.agent.builtin.question.polarity import COMPLAINS
 from interlock.agent.builtin.reply import BuiltinReply, ReplySentence, Section
 from interlock.agent.builtin.situation import of_object, situation
 
 _SHOWN = 2
+_NOTHING, _WHICH = "Nothing here tells that.", "Which workload or namespace do you mean?"
 
 
 def reply(inquiry: Inquiry) -> BuiltinReply:
@@ -19,7 +23,16 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     own = of_object(inquiry, failing) if failing else None
     state = own.reply if own and own.troubles else situation(inquiry).reply
     if not said:
-        return state if inquiry.subjects else state.leading(ReplySentence("Nothing here tells that."))
+        if inquiry.subjects:
+            return state
+        of_a_trouble = (
+            inquiry.follows or COMPLAINS.search(inquiry.text) or felt(inquiry, diagnose(inquiry).active)
+        )
+        return (
+            state.leading(ReplySentence(_NOTHING))
+            if of_a_trouble
+            else BuiltinReply(brief=(ReplySentence(f"{_NOTHING} {_WHICH}"),))
+        )
     quotations = tuple(quoted(s, inquiry.calls.now, numbers=True) for s in said[:1])
     return BuiltinReply(
         brief=(*quotations, *state.brief[:1]),

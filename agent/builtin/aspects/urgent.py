@@ -9,6 +9,7 @@ from datetime import datetime
 from interlock.agent.builtin.aspect import Aspect, cues, lines
 from interlock.agent.builtin.facts.expected import note_on
 from interlock.agent.builtin.facts.notes import note
+from interlock.agent.builtin.facts.restarts import last_restart
 from interlock.agent.builtin.facts.workload import WorkloadFacts
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.question.polarity import asks_whether_bad
@@ -41,7 +42,10 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     if current.well:
         item = inquiry.workload
         spoken = note_on(inquiry, item, inquiry.topic) if item else None
-        told = [s for s in (spoken, *rest) if s and s.text != first.text]
+        held = WorkloadFacts(inquiry, item) if item and inquiry.has(r"restart\w*") else None
+        last = last_restart(inquiry, held) if held else None
+        restart = last.sentence(inquiry.calls.now, len(held.pods)) if last and held else None
+        told = [s for s in (restart, spoken, *rest) if s and s.text != first.text]
         return replace(current.reply, brief=(_leading("No", first), *told))
     trouble = current.troubles[0] if current.troubles else None
     held = WorkloadFacts(inquiry, trouble.subject) if trouble else None

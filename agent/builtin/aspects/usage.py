@@ -56,7 +56,11 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     spoken = note_on(inquiry, item, [resource]) if item else None
     if item and spoken is None and inquiry.has(r"crash\w*|die|kill\w*|oom\w*|leak\w*"):
         spoken = _restarts(WorkloadFacts(inquiry, item))
-    trouble = situation(inquiry).reply.brief[:1] if item is None and troubles_of(inquiry) else ()
+    trouble = (
+        situation(inquiry).reply.brief[:1]
+        if item is None and not first.facts and troubles_of(inquiry)
+        else ()
+    )
     about = (str(item),) if item else ()
     return BuiltinReply(
         brief=(first, *filter(None, [spoken]), *logged, *trouble),

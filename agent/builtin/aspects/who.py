@@ -8,6 +8,7 @@ from dataclasses import replace
 from interlock.agent.builtin.aspect import Aspect, cues, lines
 from interlock.agent.builtin.aspects import changed
 from interlock.agent.builtin.facts.disruption import autoscaler
+from interlock.agent.builtin.facts.edits import edits
 from interlock.agent.builtin.facts.notes import note, person
 from interlock.agent.builtin.facts.scaled import by_itself, last_scaled, newest_scaled
 from interlock.agent.builtin.facts.started_jobs import job_before
@@ -26,7 +27,7 @@ _OF_A_DEED = re.compile(
     r"scal|->|→|stop|switch|off\b|\bset\b|paus|cordon|clos|suspend|restart|start|chang|mov|until|since|by [A-Z]|, [A-Z]\w+|\. [A-Z]\w+ [A-Z]",
 )
 """A note on what somebody did, and no description."""
-_SIGNED = re.compile(r"[.,] [A-Z][\w'-]+ [A-Z][\w'-]+\W*$|\b(?:by|from) [A-Z]")
+_SIGNED = re.compile(r"[.,] [A-Z][\w'-]+ [A-Z][\w'-]+\W*$|\b(?:by|from) [A-Z]|\bby [a-z]+[.@][a-z]")
 """A note with the name of who wrote it."""
 _KEY = re.compile(r"\b[A-Z][A-Z0-9]*_[A-Z0-9_]+\b")
 """A setting as it is written: GEO_CACHE_HOURS set to 0 is no workload that was scaled to 0."""
@@ -66,26 +67,44 @@ def _of_an_object(inquiry: Inquiry) -> BuiltinReply:
     item = _started(inquiry) or _scaler(inquiry, item) or item
     held = WorkloadFacts(inquiry, item)
     said = person(held, inquiry.plain.split())
-    scaled = last_scaled(inquiry, item) if item.kind in ROLLED_OUT else None
     if rests and held.wanted and held.well:
         return _runs(held, found)
-    if said:
-        first = said
-    elif scaled and held.wanted == scaled.to and (itself := by_itself(inquiry, item, scaled.at)):
-        first = itself
-    elif scaled and held.wanted == scaled.to:
-        with_ = f" with {scaled.by}" if scaled.by else ""
-        text = f"It was scaled to {scaled.to} at {when(scaled.at, inquiry.calls.now)}{with_}; who did it is not recorded."
-        first = ReplySentence(text, (scaled.fact,))
-    else:
-        created = held.object.created
-        at = f"; it was created at {when(created, inquiry.calls.now)}" if created else ""
-        facts = held.facts("metadata.creationTimestamp")
-        first = ReplySentence(f"The cluster does not record who did it{at}.", facts)
+    first = said or _pausing(inquiry, held) or _without_a_name(inquiry, held)
     why = note(held, _SIGNED)
     said_there = why is not None and said is None and _OF_A_DEED.search(why.text) is not None
-    brief = (why,) if said_there else (first, *filter(None, [why]))
+    dated = (
+        [first]
+        if held.paused and item.kind == "CronJob" and why and not _SIGNED.search(why.text.rstrip("”"))
+        else []
+    )
+    brief = (why, *dated) if said_there else (first, *filter(None, [why]))
     return BuiltinReply(brief=tuple(filter(None, brief)), sections=found.sections, about=(str(item),))
+
+
+def _without_a_name(inquiry: Inquiry, held: WorkloadFacts) -> ReplySentence:
+    """What is recorded where no person is: when it was scaled or created."""
+    item = held.named
+    scaled = last_scaled(inquiry, item) if item.kind in ROLLED_OUT else None
+    if scaled and held.wanted == scaled.to:
+        with_ = f" with {scaled.by}" if scaled.by else ""
+        text = f"It was scaled to {scaled.to} at {when(scaled.at, inquiry.calls.now)}{with_}; who did it is not recorded."
+        return by_itself(inquiry, item, scaled.at) or ReplySentence(text, (scaled.fact,))
+    created = held.object.created
+    at = f"; it was created at {when(created, inquiry.calls.now)}" if created else ""
+    return ReplySentence(
+        f"The cluster does not record who did it{at}.", held.facts("metadata.creationTimestamp")
+    )
+
+
+def _pausing(inquiry: Inquiry, held: WorkloadFacts) -> ReplySentence | None:
+    """When and with which program a CronJob was suspended."""
+    every = edits(inquiry, held.named) if held.paused and held.named.kind == "CronJob" else []
+    edit = next((edit for edit in every if "suspend" in edit.keys), None)
+    if edit is None:
+        return None
+    tool = f" with {edit.by}" if edit.by else ""
+    said = f"It was suspended at {when(edit.at, inquiry.calls.now)}{tool}; who did it is not recorded."
+    return ReplySentence(said, (edit.fact,))
 
 
 def _scaler(inquiry: Inquiry, item: ObjectRef) -> ObjectRef | None:

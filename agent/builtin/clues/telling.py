@@ -35,6 +35,8 @@ def told(inquiry: Inquiry, clue: Clue, room: int) -> ReplySentence | None:
     """
     source, now = clue.source, inquiry.calls.now
     if isinstance(source, ClaimedTrouble):
+        if source.state == "healthy":
+            return None  # it ranks high where nothing is wrong, which the reply says already
         return bygone(source, now) if clue.kind == "past" else condition(source, now)
     if clue.kind in ("rollout", "reason") and (release := _release(inquiry, clue, room)):
         return release

@@ -12,7 +12,7 @@ from interlock.agent.builtin.question.names import parse_ref
 from interlock.agent.builtin.reply import BuiltinReply
 
 _ASKED = re.compile(
-    r"\W*(?:(?:are|is) )?(?:all|every|the|our)(?: of)?(?: the| our)? nodes?(?: all| still)? (?:healthy|ready|ok|okay|up|fine|good)\W*",
+    r"\W*(?:(?:are|is) )?(?:(?:all|every|the|our)(?: of)?(?: the| our)? nodes?|nodes)(?: all| still)? (?:healthy|ready|ok|okay|up|fine|good)\W*",
     re.IGNORECASE,
 )
 

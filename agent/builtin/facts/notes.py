@@ -18,6 +18,10 @@ _PERSON = re.compile(
     r"(?:^|[-_.])by$|author|deployer|requester|operator$|changed|person|user$", re.IGNORECASE
 )
 _TEAM = re.compile(r"owner|team|squad|contact|slack|on-?call|pager|maintainer", re.IGNORECASE)
+_CHANGE_CAUSE = "kubernetes.io/change-cause"
+_AT_REST = re.compile(
+    r"\b(?:scal|retir|decommission|suspend|paus|disabl|shut ?down|switched off)", re.IGNORECASE
+)
 _MOST = 150
 _NAME = 4
 """Words of a name with its team; more of them are a note."""
@@ -39,6 +43,16 @@ def note(
     meant = {key for key in found if about and about.search(f"{_own_part(key)} {found[key]}")}
     key = max(found, key=lambda name: (name in meant, bool(_WHY.search(name)), -len(name)))
     return ReplySentence(f"{lead}: “{shortened(found[key], _MOST)}”", (_fact(workload, key, found[key]),))
+
+
+def why_at_rest(workload: WorkloadFacts) -> ReplySentence | None:
+    """Why it was scaled to 0 or suspended: a note, else a change cause that speaks of it."""
+    cause = workload.object.annotations.get(_CHANGE_CAUSE, "")
+    if (wrote := note(workload)) or not _AT_REST.search(cause):
+        return wrote
+    return ReplySentence(
+        f"A note on it says: “{shortened(cause, _MOST)}”", (_fact(workload, _CHANGE_CAUSE, cause),)
+    )
 
 
 def person(workload: WorkloadFacts, words: Iterable[str] = ()) -> ReplySentence | None:

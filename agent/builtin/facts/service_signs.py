@@ -19,7 +19,7 @@ _TOLD_APART = 4
 
 def served(inquiry: Inquiry) -> ReplySentence | None:
     """The newest line that tells in the words of the question that it went well: `can people still top up?`"""
-    if any(mention.sure for mention in inquiry.mentions):
+    if inquiry.surely_named:
         return None
     now = inquiry.calls.now
     item = inquiry.workload
@@ -52,7 +52,7 @@ def spared(inquiry: Inquiry, trouble: ClaimedTrouble) -> ReplySentence | None:
 
 def refused(inquiry: Inquiry) -> ReplySentence | None:
     """The newest failure that is told in the words of the question: `can customers still order scenes?`"""
-    if any(mention.sure for mention in inquiry.mentions):
+    if inquiry.surely_named:
         return None
     now = inquiry.calls.now
     failed = (

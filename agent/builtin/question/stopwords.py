@@ -8,7 +8,7 @@ def _words(text: str) -> frozenset[str]:
 
 
 ASKED = _words("""
-    a aber about above access across active actually added after again ago alert alerts all almost already also
+    utc a aber about above access across active actually added after again ago alert alerts all almost already also
     always am an ancient and another any anybody anyone anything anyway anyways app apparently application apps
     are arent around as asap ask at atm attempts auch auf aus available away back bad basically be because been
     before behind bei being below best better between big both break breaks broke broken btw build busy but by
