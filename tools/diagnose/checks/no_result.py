@@ -27,12 +27,16 @@ from interlock.tools.diagnose.report.phrases import quoted
 from interlock.tools.logs.message import words
 
 _WANTED_ZERO = linear(
-    r"(?:^|[_.])(?:err(?:or)?s?|fail\w*|reject\w*|retr(?:y|ies|ied)|lag|backlog|pending|queue\w*|wait\w*|drop\w*|miss\w*|skip\w*"
+    r"(?:^|[_.-])(?:err(?:or)?s?|fail\w*|reject\w*|retr(?:y|ies|ied)|lag|backlog|pending|queue\w*|wait\w*|drop\w*|miss\w*|skip\w*"
     r"|bounce\w*|behind|delay\w*|warn\w*|invalid|conflicts?|stale|expired?|timeouts?|left|remain\w*|status|code|exit\w*|abort\w*"
-    r"|cancel\w*|duplicates?|usage|load|cpu|offset|id)(?:$|[_.])",
+    r"|cancel\w*|duplicates?|usage|load|cpu|offset|id|conns?|connections?|sessions?|threads?|idle|free)(?:$|[_.-])",
     ignore_case=True,
 )
 """Numbers that are best at 0, or that count no work."""
+_HELD = linear(
+    r"\bmax_connections\b|\b(?:connection|session|pool) (?:report|stat\w+|usage)\b", ignore_case=True
+)
+"""Lines that tell who holds how much at a moment, and not what work brought."""
 _LEAST_BEFORE, _LEAST_ZERO = 8, 5
 _MUCH, _FADED = 5, 0.3
 
@@ -53,9 +57,10 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         fallen = [
             collapse
             for saying in history.sayings
-            if not saying.warns
+            if not saying.warns and not _HELD.search(saying.last.text)
             for one in series(saying)
-            if (collapse := _collapse(saying, one))
+            # A number under the name of a workload is its share of something.
+            if one.name not in scene.workload_names and (collapse := _collapse(saying, one))
         ]
         if fallen:
             yield _finding(history.workload, max(fallen, key=lambda each: each.usually))

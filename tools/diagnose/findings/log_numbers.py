@@ -11,7 +11,7 @@ from interlock.core.patterns import linear
 from interlock.tools.diagnose.inputs.log_history import PARTS, LogHistory, Saying
 
 _NAMED = linear(
-    r"\b([A-Za-z][\w.]{0,40})[\"']?\s?[=:]\s?[\"']?(\d{1,15}(?:\.\d{1,9})?)(ms|s)?(?:[\s,;\"')\]}]|$)"
+    r"\b([A-Za-z][\w.-]{0,40})[\"']?\s?[=:]\s?[\"']?(\d{1,15}(?:\.\d{1,9})?)(ms|s)?(?:[\s,;\"')\]}]|$)"
 )
 _COUNTED = linear(r"(?:^|[\s(=:,])(\d{1,15}(?:\.\d{1,9})?) ?([a-z]{1,20})\b")
 _SPANS = {
