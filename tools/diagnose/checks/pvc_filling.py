@@ -15,6 +15,7 @@ from collections.abc import Iterator
 
 from interlock.core.patterns import Match, linear, whole_words
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.checks import shared_memory
 from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
@@ -50,7 +51,9 @@ def _keeps_data(scene: DiagnosisContext, group: Group) -> bool:
 
 
 def _key(scene: DiagnosisContext, line: WorkloadLogLine, match: Match) -> str | None:
-    """Whose disk is meant; None for what is full and no disk: the bin of a machine."""
+    """Whose disk is meant; None for what is full and no disk: the bin of a machine, shared memory."""
+    if shared_memory.PATTERN.search(line.text):
+        return None
     if _PERCENT.search(match[0]) and not _OF_DISK.search(line.text):
         return None
     named = _WHOSE.search(line.text)

@@ -25,10 +25,11 @@ def log_check(
     step: str,
     *,
     why: Reasons = lambda _scene, _workload: (),
+    refine: Callable[[DiagnosisContext, Finding], Finding] = lambda _scene, finding: finding,
 ) -> Check:
     """`what` follows the name of the workload and begins with a verb; the words of the line are added to it.
 
-    A line of level info or debug speaks of no trouble.
+    A line of level info or debug speaks of no trouble. `refine` may replace the facts `what` and `next` by what the objects show.
     """
 
     def key(line: WorkloadLogLine, _match: Match) -> str | None:
@@ -40,7 +41,7 @@ def log_check(
             said = quoted(match[0] if match else group.sample.body, 110)
             finding = logged(scene, check, category, group, f"{group.subject} {what}: {said}", pattern)
             finding = finding.with_facts(what=f"{what}: {said}", next=step)
-            yield finding.with_details(*why(scene, group.workload))
+            yield refine(scene, finding.with_details(*why(scene, group.workload)))
 
     def clear(scene: DiagnosisContext) -> str:
         name = check.replace("_", " ")

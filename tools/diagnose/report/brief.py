@@ -218,4 +218,6 @@ def _change(rollout: Rollout, root: Finding) -> BriefChange:
     fields = telling or list(rollout.fields)
     # A release that also cuts the memory is killed for the cut.
     first = next((f for f in fields if root.check in _OF_RESOURCES and ".resources." in f.path), fields[0])
+    if root.check == "shared_memory":
+        first = next((f for f in fields if "/dev/shm" in f.words), first)  # noqa: S108
     return BriefChange(first.words, rollout.revision, rollout.at, rollout.cause)

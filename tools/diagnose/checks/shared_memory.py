@@ -1,0 +1,48 @@
+"""Containers whose shared memory is used up: /dev/shm holds 64 MiB by default, however much room the disk has.
+
+Detects: messages of PyTorch, NCCL, Chrome and PostgreSQL about shared memory, and ENOSPC for a file in /dev/shm, in logs.
+Source: shm_overview(7); Kubernetes docs, "Volumes", emptyDir with medium Memory.
+Severity: critical
+Fix: mount a memory-backed emptyDir at /dev/shm, or raise the sizeLimit of the one that is there.
+Example: RuntimeError: unable to write to file </torch_61_163478_3>: No space left on device (28).
+Elsewhere: k8sgpt log.go (any line with error or failure words).
+"""
+
+from __future__ import annotations
+
+from interlock.core.patterns import linear
+from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.model import Finding
+
+PATTERN = linear(
+    r"(?:could not resize shared memory segment|</torch_\w+>|/dev/shm\b).{0,120}(?:No space left on device|ENOSPC)"
+    r"|(?:No space left on device|ENOSPC).{0,60}/dev/shm\b|Unexpected bus error encountered in worker"
+    r"|DataLoader worker \(pid \d+\) is killed by signal: Bus error|insufficient shared memory \(shm\)"
+    r"|Less than 64MB of free space in temporary directory for shared memory files",
+    ignore_case=True,
+)
+_STEP = "mount a memory-backed emptyDir (medium: Memory) at /dev/shm"
+
+
+def _refined(scene: DiagnosisContext, finding: Finding) -> Finding:
+    """PostgreSQL passes its error on to its clients, whose own /dev/shm is not meant."""
+    pods = scene.pods_of(finding.workload)[:1]
+    containers = [container for pod in pods for container in pod.containers]
+    of_server = "could not resize" in finding.facts["what"]
+    if of_server and not any(_runs_postgres(container.image) for container in containers):
+        what = "is told that the shared memory (/dev/shm) of PostgreSQL is used up"
+        return finding.with_facts(what=what, next=f"{_STEP} in the pods of PostgreSQL")
+    mounts = (mount for container in containers for mount in container.spec.nodes("volumeMounts"))
+    mounted = any(mount.text("mountPath").rstrip("/") == "/dev/shm" for mount in mounts)  # noqa: S108
+    step = "raise the sizeLimit of the volume at /dev/shm" if mounted else _STEP
+    return finding.with_facts(what="has used up its shared memory (/dev/shm)", next=step)
+
+
+def _runs_postgres(image: str) -> bool:
+    return any(name in image for name in ("postg", "spilo", "timescale", "pgvector"))
+
+
+CHECK = log_check(
+    "shared_memory", "resource_exhaustion", PATTERN, "runs out of shared memory", _STEP, refine=_refined
+)
