@@ -94,7 +94,7 @@ class Trouble:
                 said += (
                     f", and {listed(self.affects)} {'is' if len(self.affects) == 1 else 'are'} down with it"
                 )
-        if self.ready is not None and self.wanted:
+        if self.ready is not None and self.wanted and self.state != "healthy":
             whole = self.ready >= self.wanted
             verb = (
                 ("still serves" if whole else "is ready")
