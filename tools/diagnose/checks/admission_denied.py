@@ -17,7 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Category, Finding
-from interlock.tools.diagnose.report.phrases import whose
+from interlock.tools.diagnose.report.phrases import quoted, whose
 
 _DENIED = whole_words(
     r"admission webhook \\?\"(?P<hook>[^\"\\]+)\\?\" denied|violates PodSecurity|failed calling webhook"
@@ -27,6 +27,11 @@ _DENIED = whole_words(
 
 
 _EXPIRED = linear(r"failed calling webhook \\?\"([\w.-]+)\\?\".*certificate has expired")
+_POD_SECURITY = linear(r"violates PodSecurity \\?\"(\w+)[^\"]*\": (.+)")
+_ASIDE = linear(r" \([^)]*\)?")
+"""What follows each violated rule: the containers, and the field to set."""
+_MESSAGE = linear(r"denied (?:the )?request: (.+)")
+_MOST_RULES = 3
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -45,7 +50,18 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         text = f"{what.about} cannot create pods: {by}"
         expired = broken and _EXPIRED.search(what.first.text)
         facts = {"hook": hook or "", "range": ranged or "", "expired": expired[1] if expired else ""}
+        facts |= _reason(" ".join(what.first.text.split()))
         yield finding(scene, "admission_denied", category, what, text, facts=facts)
+
+
+def _reason(text: str) -> dict[str, str]:
+    """The level of Pod Security and the rules that are violated, or the message of whoever denies."""
+    if security := _POD_SECURITY.search(text):
+        rules = _ASIDE.sub("", security[2]).split(", ")
+        more = f" and {len(rules) - _MOST_RULES} more" if len(rules) > _MOST_RULES else ""
+        return {"level": security[1], "rules": ", ".join(rules[:_MOST_RULES]) + more}
+    message = _MESSAGE.search(text)
+    return {"message": quoted(message[1], 120)} if message else {}
 
 
 def clear(scene: DiagnosisContext) -> str:
@@ -65,9 +81,17 @@ def brief(finding: Finding) -> Brief:
         return Brief(
             "cannot create pods: the admission webhook does not answer", "restore the admission webhook"
         )
+    if level := finding.facts.get("level"):
+        return Brief(
+            f"cannot create pods: Pod Security level {level} denies them ({finding.facts['rules']})",
+            f"make the pod template meet level {level}, or lower pod-security.kubernetes.io/enforce of the namespace",
+        )
+    said = f": {message}" if (message := finding.facts.get("message")) else ""
     if hook:
-        return Brief(f"cannot create pods: admission webhook {hook} denies them", f"meet the rule of {hook}")
-    why = ranged or "admission denies them"
+        return Brief(
+            f"cannot create pods: admission webhook {hook} denies them{said}", f"meet the rule of {hook}"
+        )
+    why = ranged or f"admission denies them{said}"
     return Brief(f"cannot create pods: {why}", "change the pod template to what admission allows")
 
 
