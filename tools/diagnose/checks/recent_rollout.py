@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.patterns import whole_words
+from interlock.core.patterns import linear, whole_words
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.activity import complete
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -27,6 +27,8 @@ _LATELY = timedelta(days=7)
 _BACK = whole_words(
     r"roll(ed|ing|s)?[ -]?backs?|rollout undo|DeploymentRollback|reverted to (revision|the previous)",
 )
+_OF_DATA = linear(r"\b(?:transactions?|txn?|savepoints?|migrations?|schema|statements?)\b", ignore_case=True)
+"""A program that rolls back its own work says nothing of its pod template."""
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -66,7 +68,7 @@ def _said_back(scene: DiagnosisContext, ref: ObjectRef) -> Statement | None:
                 f"{ref} was rolled back, the rollback reports {quoted(event.message)}", (the_events(ref),)
             )
     for line, _ in scene.lines_with(ref, _BACK):
-        if complete(scene, ref):
+        if complete(scene, ref) and not _OF_DATA.search(line.text):
             said = clause(line.text, _BACK, 110)
             return Statement(
                 f"{ref} was rolled back, the rollback reports {quoted(said)}", (line.shown_by(said[:40]),)
