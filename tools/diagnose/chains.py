@@ -14,7 +14,12 @@ from datetime import timedelta
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.check import all_checks
-from interlock.tools.diagnose.checks import context_length
+from interlock.tools.diagnose.checks import (
+    certificate_not_renewed,
+    context_length,
+    cpu_default,
+    service_on_standby,
+)
 from interlock.tools.diagnose.findings.activity import nodes_down
 from interlock.tools.diagnose.findings.log_findings import upstreams_of
 from interlock.tools.diagnose.findings.onset import onset
@@ -59,7 +64,7 @@ _FIELDS: tuple[tuple[str, frozenset[str]], ...] = (
     ("topologySpread", frozenset({"pending_placement"})),
     (".ports", frozenset({"probe_failing", "service_without_endpoints", "connection_failure"})),
     ("labels", frozenset({"service_without_endpoints"})),
-    ("ecurityContext", frozenset({"admission_denied", "crash_loop", "volume_readonly"})),
+    ("ecurityContext", frozenset({"admission_denied", "crash_loop", "volume_readonly", "temp_directory"})),
     ("serviceAccount", frozenset({"missing_reference", "missing_setting", "admission_denied"})),
 )  # fmt: skip
 _BUILD = linear(r"build|image|publish|push")
@@ -374,6 +379,9 @@ RULES: tuple[CausalRule, ...] = (
     CausalRule(_ALL | {"application_errors"}, frozenset({"monitors_firing", "stale_data"}) | _UNEXPLAINED, _blamed),
     CausalRule(_ALL, _UNEXPLAINED, _set_to_reach, likely=True),
     CausalRule(frozenset({"stale_data"}), frozenset({"monitors_firing"}), _same_workload),
+    CausalRule(frozenset({"cpu_default", "cpu_cut"}), _UNEXPLAINED | {"new_warning", "connection_failure", "slower_and_slower"}, cpu_default.waits_for),
+    CausalRule(frozenset({"service_on_standby"}), frozenset({"database_refuses"}), service_on_standby.writes_through),
+    CausalRule(frozenset({"certificate_not_renewed"}), frozenset({"certificate_expired", "custom_resource"}), certificate_not_renewed.left_to_expire, own_order=True),
     CausalRule(STOPPED, frozenset({"stale_data", "monitors_firing"}), feeds, likely=True),
 )  # fmt: skip
 
