@@ -255,6 +255,59 @@ def throttled(uses: str) -> Dump:
     return d
 
 
+def defaulted(uses: str, caller: str = "WARN scoring timed out after 2000 ms") -> Dump:
+    """A workload whose pod got a CPU limit of 200m from a LimitRange, what it uses, and what its caller logs."""
+    note = {"kubernetes.io/limit-ranger": f"LimitRanger plugin set: cpu, memory limit for container {APP}"}
+    limited = {"resources": {"limits": {"cpu": "200m"}}}
+    d = two_nodes().well(APP, NS, H, "aaaaa", age=60, spec=limited, meta={"annotations": note})
+    d.deployment(APP, NS, 1)
+    d.add("LimitRange", "limitranges", "defaults", NS, {"spec": {"limits": [{"type": "Container", "default": {"cpu": "200m"}}]}})  # fmt: skip
+    measured = {"apiVersion": "metrics.k8s.io/v1beta1", "containers": [{"name": APP, "usage": {"cpu": uses}}]}
+    d.add("PodMetrics", "pods.metrics.k8s.io", POD, NS, measured)
+    d.service(APP, NS, {"app": APP}).well("till", NS, "b2", "x")
+    d.deployment("till", NS, 1, env=[{"name": "SCORING_URL", "value": f"http://{APP}:80"}])
+    return d.log(NS, "till-b2-x", (170, "INFO started"), *((at, caller) for at in range(40, 0, -4)))
+
+
+def split(canary: int, main: int = 200, weight: str = "20") -> Dump:
+    """A workload and its canary behind one host, and the status that each answers with."""
+    d, prefix = two_nodes(), "nginx.ingress.kubernetes.io/canary"
+    for name, status, notes in (
+        (APP, main, {}),
+        ("next", canary, {prefix: "true", f"{prefix}-weight": weight}),
+    ):
+        d.well(name, NS, H, "aaaaa").service(name, NS, {"app": name}).deployment(name, NS, 1)
+        path = {
+            "path": "/",
+            "pathType": "Prefix",
+            "backend": {"service": {"name": name, "port": {"number": 80}}},
+        }
+        body = {
+            "apiVersion": "networking.k8s.io/v1",
+            "spec": {"rules": [{"host": "shop.test", "http": {"paths": [path]}}]},
+        }
+        d.add("Ingress", "ingresses.networking.k8s.io", name, NS, body, annotations=notes)
+        d.log(
+            NS, f"{name}-{H}-aaaaa", *((at, f"INFO GET /api/v3/items status={status}") for at in (9, 7, 5, 3))
+        )
+    return d
+
+
+def pinned(selected: str) -> Dump:
+    """A workload whose writes are refused, and a Service of one pod of a database whose primary is db-1."""
+    d, label = two_nodes().well(APP, NS, H, "aaaaa"), "statefulset.kubernetes.io/pod-name"
+    d.deployment(APP, NS, 1, env=[{"name": "DB_HOST", "value": "db-rw"}])
+    template = d.deployment("db", NS, 2)
+    d.objects[NS, "deployments"].remove(template)
+    d.add("StatefulSet", "statefulsets", "db", NS, {key: template[key] for key in ("spec", "status")})
+    for name, role in (("db-0", "replica"), ("db-1", "primary")):
+        d.pod(name, NS, "db", "", owner_kind="StatefulSet", labels={label: name, "role": role})
+    d.service("db-rw", NS, {"app": "db", label: selected}, 5432)
+    return d.log(
+        NS, POD, *((at, "ERROR cannot execute INSERT in a read-only transaction") for at in (9, 5, 1))
+    )
+
+
 def usual(lines: int) -> Dump:
     """A workload that has logged the same errors all day long, or only for some minutes."""
     return hours(
@@ -377,6 +430,7 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "application_errors": (recorded("exception_after_rollout"), said("INFO the DefaultErrorHandler is set"), ("NoneType",)),
     "broker_blocked": (said(ALARM.format("set")), lambda: served(ALARM.format("set"), ALARM.format("cleared")), ("mq-0",)),
     "cache_full": (said("ERROR cart not kept: OOM command not allowed when used memory > 'maxmemory'."), said("WARN used memory 40 MB of maxmemory"), ("it has reached its memory limit",)),
+    "canary_failing": (lambda: split(404), lambda: split(404, 404), ("20 %", "4 of 4 with 404")),
     "certificate_expired": (said("ERROR https://auth.store.svc:8443: x509: certificate has expired or is not yet valid"), said("INFO certificate of auth.store.svc expires in 60 days"), ("auth.store.svc:8443", "expired")),
     "channel_closed": (lambda: cut_off("INFO GET /healthz 200"), lambda: cut_off("INFO lesson 17: done"), ("acknowledgement on channel 1 timed out",)),
     "config_not_read": (lambda: edited(600, 600), lambda: edited(600, 10), ("ConfigMap prices", "older than the edit")),
@@ -384,6 +438,7 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "consumer_stalled": (lambda: consumed(0, 90), lambda: consumed(1, 90), ("offset 88211", "lag grew from 10 to 280")),
     "container_cannot_start": (recorded("command_not_found"), lambda: starting(waiting("ContainerCreating"), age=0.2), ("/app/srv",)),
     "cpu_cut": (lambda: throttled("149m"), lambda: throttled("20m"), ("150m",)),
+    "cpu_default": (lambda: defaulted("199m"), lambda: defaulted("40m"), ("200m", "LimitRange defaults")),
     "crash_loop": (recorded("oom_in_a_sidecar"), recorded("flapping_now_stable"), ("log-shipper", "11 restarts")),
     "credential_refused": (said("ERROR https://api.parcel.test/v2/labels answered 401: access token expired at 2026-01-02T10:00:00Z"), said("INFO access token renewed, the next one is due at 2026-06-02T10:00:00Z"), ("api.parcel.test", "access token expired at 2026-01-02T10:00:00Z")),
     "cronjob_late": (lambda: scheduled(120), lambda: scheduled(120, schedule="0 6 * * *"), ("*/5 * * * *",)),
@@ -423,6 +478,7 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "replicas_mismatch": (recorded("pending_memory"), lambda: preempted(2), ("1 of 2",)),
     "rollout_stuck": (recorded("rollout_stuck_on_readiness"), recorded("rollout_rolled_back"), ("ProgressDeadlineExceeded",)),
     "server_errors": (said('"GET /api/basket/17 HTTP/1.1" 500 21', 3), lambda: served(*['"GET /a HTTP/1.1" 500 21'] * 3, *['"GET /a HTTP/1.1" 200 500'] * 4), ("GET /api/basket/*", "500: 3 of 3 requests failed")),
+    "service_on_standby": (lambda: pinned("db-0"), lambda: pinned("db-1"), ("db-rw", "only pod db-0", "primary is db-1")),
     "service_outside": (outside, lambda: outside(app=APP), ("no selector", "192.0.2.11")),
     "service_without_endpoints": (recorded("service_selects_nothing"), outside, ("app=cart-v2",)),
     "slower_and_slower": (lambda: HOURS["slower_and_slower"][0], lambda: hours(lambda m: f"INFO query took {900 if m > 400 else 90} ms"), ("takes longer and longer",)),
