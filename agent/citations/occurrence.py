@@ -61,10 +61,10 @@ def one_occurrence(text: str, cited: Iterable[CitedText]) -> bool:
 
 
 def _bears(occurrence: Occurrence, clause: str) -> bool:
-    rest = _KIND.sub(" ", re.sub(r"\S*\d{4}-\d\d-\d\dT\S+", " ", clause))
+    rest = re.sub(r"\S*\d{4}-\d\d-\d\dT\S+", " ", clause)
     flat = " ".join(occurrence.words.split())
     spans = (" ".join((a or b).split()) for a, b in _QUOTED.findall(rest))
-    facts = _FACTS.findall(_QUOTED.sub(" ", rest))
+    facts = _FACTS.findall(_KIND.sub(" ", _QUOTED.sub(" ", rest)))
     return all(span in flat for span in spans) and all(
         re.search(rf"(?<![\w.]){re.escape(fact)}(?!\w)", flat) for fact in facts
     )
