@@ -104,6 +104,8 @@ _TOLD = re.compile(
     r"(?:(?:we|i|they|just|only|have|had|ve) ){0,3}(?:deployed|released|shipped|upgraded|updated|restarted|merged|changed|rolled out|saw|see|seeing|noticed)\b"
 )
 """What somebody did or saw before the question."""
+_WHAT_IS_UP = re.compile(r"(?:what(?:'?s| is) (?:going on|wrong|happening|up)|any ideas?)\W*", re.IGNORECASE)
+"""After a story it asks about that story, and is no question of its own."""
 _LOST = "I do not know exactly"
 UNKNOWN = (
     "I do not know: nothing here is called that or speaks of it. Which workload or namespace do you mean?"
@@ -430,7 +432,7 @@ def _two_questions(inquiry: Inquiry) -> list[Inquiry]:
         return []
     if len(parts) != 2 or (_WAS_IT.search(parts[1]) and re.search(r"\bwho\b", parts[0], re.IGNORECASE)):
         return []  # an edit is told with its old value
-    if _TOLD.match(parts[0].lower()) or _says_why(inquiry.text, parts[1]):
+    if _TOLD.match(parts[0].lower()) or _WHAT_IS_UP.fullmatch(parts[1]) or _says_why(inquiry.text, parts[1]):
         return []
     each = [replace(inquiry, text=part) for part in parts]
     if not all(ranked(one.plain) for one in each):

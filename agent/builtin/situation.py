@@ -320,12 +320,14 @@ def _told(
     reply = BuiltinReply(
         about=tuple(dict.fromkeys(str(t.subject) for t in troubles)), sections=sections(diagnosis)
     )
+    if len(troubles) > _FEW and not inquiry.topic and not inquiry.subjects:
+        troubles = _causes(inquiry, troubles)  # whoever asks about everything wants each cause once
     if troubles and (cause := behind(inquiry, troubles[0])):
         brief = _likely(inquiry, troubles[0], cause)
         about = tuple(dict.fromkeys([str(cause.subject), *reply.about]))
         return Situation(replace(reply, brief=brief, about=about), well=False, troubles=(cause, *troubles))
     if len(troubles) > _FEW:
-        troubles = tuple(t for t in troubles if behind(inquiry, t) not in troubles) or troubles
+        troubles = _causes(inquiry, troubles)
     if troubles:
         edit = edit_behind(inquiry, troubles[0])
         troubles = (_without_a_guess(troubles[0]), *troubles[1:]) if edit else troubles
@@ -351,6 +353,11 @@ def _told(
     past = [bygone(t, inquiry.calls.now) for t in over[:1]]
     usual = usual_errors(inquiry, diagnosis)
     return Situation(replace(reply, brief=(well, *filter(None, [usual]), *past)), well=True, past=over)
+
+
+def _causes(inquiry: Inquiry, troubles: tuple[ClaimedTrouble, ...]) -> tuple[ClaimedTrouble, ...]:
+    """Without those that probably follow from another one of them."""
+    return tuple(t for t in troubles if behind(inquiry, t) not in troubles) or troubles
 
 
 def _without_a_guess(trouble: ClaimedTrouble) -> ClaimedTrouble:

@@ -25,7 +25,7 @@ from interlock.tools.logs.message import details, plainly
 LEAST_ROOM = 60
 """Characters below which no clue is told in a way that helps."""
 _LEAST_QUOTED, _MOST_QUOTED, _MOST_CAUSE, _FRAME = 100, 230, 90, 42
-_TOLD, _WHAT = 0.75, 30
+_TOLD, _WHAT, _NOTE_WORDS = 0.75, 30, 2
 
 
 def told(inquiry: Inquiry, clue: Clue, room: int) -> ReplySentence | None:
@@ -45,6 +45,8 @@ def told(inquiry: Inquiry, clue: Clue, room: int) -> ReplySentence | None:
     most = min(room - _FRAME - len(clue.owner.name), _MOST_QUOTED)
     if most < min(len(clue.text), _LEAST_QUOTED):
         return None
+    if clue.kind == "note" and len(clue.text.partition(": ")[2].split()) < _NOTE_WORDS:
+        return None  # a name or a flag that a tool wrote
     if clue.kind == "log":
         return _logged(source, clue.owner.name, now, most)
     return quoted(source, now, most=most)

@@ -22,7 +22,7 @@ _SLOW = re.compile(
     r"\b(?:slow\w*|forever|ages|latency|lag\w*|crawl\w*|sluggish|so long|seconds)\b", re.IGNORECASE
 )
 _BRAKES = re.compile(
-    r"maximum of replicas|count cpu|uses all CPU|throttled|waits for locks|takes (?:longer|\d)|used up|rate limited|429"
+    r"maximum of replicas|does not scale by|uses all CPU|throttled|waits for locks|takes (?:longer|\d)|used up|rate limited|429"
 )
 """What makes a thing slow, and does not stop it."""
 
