@@ -8,7 +8,6 @@ from datetime import timedelta
 
 from interlock.agent.builtin.aspect import Aspect, cues, lines
 from interlock.agent.builtin.aspects import changed
-from interlock.agent.builtin.facts.diagnosis import diagnose
 from interlock.agent.builtin.facts.doubled import TWICE, doubled
 from interlock.agent.builtin.facts.explained import with_reasons
 from interlock.agent.builtin.facts.jobs import moved_schedule, of_its_clock
@@ -37,8 +36,6 @@ _FEWER = r"(?:had|were|was) (?:\w+ ){0,3}(?:pods?|replicas)|what happened to the
 _CANNOT = r"(?:we|they|i|nobody|customers|people|users|guests) (?:can(?:not|'t|t| not)|could(?:n't|nt| not))"
 _GONE = r"gone|missing|vanish\w*|disappear\w*|no longer|not there|lost"
 _LATELY, _WEEKS, _NEWS = timedelta(days=7), timedelta(days=14), timedelta(days=2)
-_WHAT_IS_UP = r"what(?:'?s| is) (?:going on|wrong|happening|up)|any ideas?"
-_LISTED, _ROOM = 3, 220
 _TODAY = 24 * 60
 _FAILURE = r"why (?:\w+ ){0,4}(?:down|dead|broken|offline|crash\w*|die[ds]?|fail\w*|restart\w*|go down|went down|killed|broke\w*)"
 
@@ -73,19 +70,8 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     unexplained = current.well and reply.brief and " is well" in reply.brief[0].text
     complains = inquiry.only_tells or inquiry.has(_WHY)
     amiss = complains and (COMPLAINS.search(inquiry.text) or inquiry.has(_WHY))
-    hint = (_elsewhere(inquiry) or _last_change(inquiry)) if unexplained and amiss else None
-    hint = hint or (_elsewhere(inquiry) if unexplained and inquiry.has(_WHAT_IS_UP) else None)
+    hint = _last_change(inquiry) if unexplained and amiss else None
     return replace(reply, brief=(*reply.brief[:1], hint, *reply.brief[1:])) if hint else reply
-
-
-def _elsewhere(inquiry: Inquiry) -> ReplySentence | None:
-    """What is in trouble, where the workload that is well only shares a word with the complaint: it may not be meant."""
-    if inquiry.surely_named or inquiry.follows or not inquiry.named:
-        return None
-    active = diagnose(inquiry).active[:_LISTED]
-    each = [f"{t.subject.name} {shortened(t.what, _ROOM // len(active))}" for t in active]
-    facts = tuple(fact for trouble in active for fact in trouble.facts)
-    return ReplySentence(f"In trouble elsewhere: {'; '.join(each)}.", facts) if each else None
 
 
 def _taken_back(inquiry: Inquiry) -> tuple[ReplySentence, ...]:
