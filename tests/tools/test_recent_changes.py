@@ -153,3 +153,28 @@ def test_who_scales_by_hand_is_told_and_an_autoscaler_is_not(
     )
     lines = changes(calls, served, shop, minutes=35, what=["scaling"])[1:]
     assert lines == ["2026-03-02T11:30:00Z Deployment shop/cart scaled to 0 by kubectl"]
+
+
+def kept_template(make_object: Make, kind: str, number: int, policy: str, at: str) -> Json:
+    template = {"spec": {"containers": [{"name": "cache", "args": [policy]}]}, "$patch": "replace"}
+    owner = {"kind": kind, "name": "cache", "controller": True}
+    return make_object(
+        "ControllerRevision",
+        f"cache-{policy}",
+        metadata={"creationTimestamp": at, "ownerReferences": [owner]},
+        revision=number,
+        data={"spec": {"template": template}},
+    )
+
+
+@pytest.mark.parametrize("kind", ["StatefulSet", "DaemonSet"])
+def test_rollouts_of_stateful_sets_and_daemon_sets_are_told(
+    kind: str, shop: Tree, served: Serve, calls: MakeCalls, make_object: Make
+) -> None:
+    shop.objects("shop", f"{kind.lower()}s.apps", make_object(kind, "cache"))
+    old = kept_template(make_object, kind, 1, "lru", "2026-02-01T00:00:00Z")
+    new = kept_template(make_object, kind, 2, "keep", "2026-03-02T11:45:00Z")
+    shop.objects("shop", "controllerrevisions.apps", old, new)
+    assert changes(calls, served, shop, what=["rollout"])[1] == (
+        f"2026-03-02T11:45:00Z {kind} shop/cache rolled out revision 2: spec.containers[cache].args[0]: lru -> keep"
+    )

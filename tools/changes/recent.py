@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Literal
@@ -10,9 +10,9 @@ from typing import Literal
 from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
-from interlock.core.clusters.revisions import EARLIER, NUMBER
+from interlock.core.clusters.revisions import KEEPERS, Revision, revisions
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence import QueryLocator
 from interlock.tools.changes.applied import applied_before, written_paths
@@ -33,6 +33,7 @@ SCALED = ("deployments.apps", "statefulsets.apps")
 WHOLE = ("nodes",)
 """Read once and whole, since their conditions are asked for as well."""
 MOST_FIELDS = 3
+_REVISION_HASH = "controller-revision-hash"
 
 
 class RecentArgs(Args):
@@ -90,7 +91,7 @@ class RecentChanges(Tool[RecentArgs]):
             subject="",
             data={"count": len(changes), "lines": lines},
             locators=(QueryLocator(system="kubernetes", query=head.partition(":")[0]),),
-            limits=tuple(reads.limits),
+            limits=tuple(dict.fromkeys(reads.limits)),
             summary=f"{len(changes)} changes",
         )
 
@@ -107,7 +108,7 @@ class _RecentReads:
         self.namespace = namespace or None
         self.limits: list[str] = []
 
-    def objects(self, kind: str, *, whole: bool = True) -> Iterable[KubeObject]:
+    def objects(self, kind: str, *, whole: bool = True) -> Sequence[KubeObject]:
         """The objects of a kind, or their metadata, which tells when they were made and by whom edited."""
         read = self.cluster.list if whole or kind in WHOLE else self.cluster.metadata
         try:
@@ -118,32 +119,56 @@ class _RecentReads:
 
 
 def _rollouts(reads: _RecentReads) -> Iterator[Recent]:
-    by_owner: dict[tuple[str, str], list[KubeObject]] = {}
-    for item in reads.objects("replicasets.apps"):
-        if item.controller and item.controller[0] == "Deployment":
-            by_owner.setdefault((item.namespace, item.controller[1]), []).append(item)
-    for (space, name), sets in by_owner.items():
-        sets.sort(key=lambda s: int(s.annotations.get(NUMBER, "0") or 0))
-        newest, before = sets[-1], sets[-2] if len(sets) > 1 else None
-        back = EARLIER in newest.annotations
-        at = _went_back(reads, space, name) if back else newest.created
-        if at and before:
+    """The newest rollout of each Deployment, StatefulSet and DaemonSet."""
+    holders = [*reads.objects("replicasets.apps")]
+    if any(reads.objects(kind, whole=False) for kind in ("statefulsets.apps", "daemonsets.apps")):
+        holders += reads.objects("controllerrevisions.apps")
+    by_owner: dict[ObjectRef, list[KubeObject]] = {}
+    for item in holders:
+        if item.controller and item.controller[0] in KEEPERS:
+            kind, name = item.controller
+            by_owner.setdefault(ObjectRef(kind, item.namespace, name), []).append(item)
+    for owner, own in by_owner.items():
+        *earlier, newest = revisions(own)
+        if not earlier:
+            continue
+        before = earlier[-1]
+        back = _was_taken_up_again(newest, before)
+        at = _went_back(reads, owner, newest, before) if back else newest.created
+        if at:
             how = "went back to an earlier revision as" if back else "rolled out"
-            number = newest.annotations.get(NUMBER)
-            yield Recent(at, f"Deployment {space}/{name} {how} revision {number}{_what(before, newest)}")
+            yield Recent(at, f"{owner} {how} revision {newest.number}{_what(before, newest)}")
 
 
-def _went_back(reads: _RecentReads, space: str, name: str) -> datetime | None:
-    """A ReplicaSet that was rolled back to is older than the rollback; its Deployment says when that was done."""
-    held = (d for d in reads.objects("deployments.apps") if (d.namespace, d.name) == (space, name))
-    earlier = next(held, None)
-    conditions = earlier.nodes("status", "conditions") if earlier else []
-    return next((c.time("lastUpdateTime") for c in conditions if c.text("type") == "Progressing"), None)
+def _was_taken_up_again(newest: Revision, before: Revision) -> bool:
+    """A ReplicaSet lists its earlier numbers; a ControllerRevision only gets a new one, and stays as old as it is."""
+    if newest.holder.kind == "ReplicaSet":
+        return bool(newest.earlier)
+    return bool(newest.created and before.created and newest.created < before.created)
 
 
-def _what(before: KubeObject, after: KubeObject) -> str:
-    changes = template_diff(before.node("spec", "template").raw, after.node("spec", "template").raw)
-    said = [str(change) for change in changes]
+def _went_back(reads: _RecentReads, owner: ObjectRef, newest: Revision, before: Revision) -> datetime | None:
+    """When a rollback was done. A Deployment says so; of the others only the first pod that was made again tells.
+
+    `managedFields` do not: older servers leave their time as it is when a manager writes its own fields again.
+    """
+    if owner.kind == "Deployment":
+        deployment = next((d for d in reads.objects("deployments.apps") if str(d) == str(owner)), None)
+        conditions = deployment.nodes("status", "conditions") if deployment else []
+        return next((c.time("lastUpdateTime") for c in conditions if c.text("type") == "Progressing"), None)
+    # The pods of a StatefulSet bear the revision's name, those of a DaemonSet its hash.
+    hashes = (newest.holder.name, newest.holder.labels.get(_REVISION_HASH, ""))
+    made = (
+        pod.created
+        for pod in reads.objects("pods", whole=False)
+        if (pod.namespace, pod.controller) == (owner.namespace, (owner.kind, owner.name))
+        and pod.labels.get(_REVISION_HASH) in hashes
+    )
+    return min((at for at in made if at and before.created and at > before.created), default=None)
+
+
+def _what(before: Revision, after: Revision) -> str:
+    said = [str(change) for change in template_diff(before.template, after.template)]
     more = f" and {len(said) - MOST_FIELDS} more fields" if len(said) > MOST_FIELDS else ""
     return f": {', '.join(said[:MOST_FIELDS])}{more}" if said else ""
 
