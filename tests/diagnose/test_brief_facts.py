@@ -27,6 +27,8 @@ FIELDS = {
     "affects",
     "may_affect",
     "changed_then",
+    "changed_peer",
+    "check",
     "next",
     "state",
 }
@@ -51,6 +53,8 @@ def test_the_demo_says_who_fails_after_which_change_and_whom_it_hurts(diagnose: 
         "affects": ["checkout-api"],
         "may_affect": [],
         "changed_then": [],
+        "changed_peer": "",
+        "check": "oom_killed",
         "next": "roll back to revision 1 or raise the memory limit",
         "state": "active",
     }

@@ -55,7 +55,7 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
                           details=_note(ref, raw))  # fmt: skip
         elif last and every and scene.now - last > 2 * every + timedelta(minutes=1):
             ran = Statement(f"{ref} was last scheduled", (the_object(ref),))
-            text = f"{ref} with schedule {raw.text('spec', 'schedule')} was last scheduled at {raw.text('status', 'lastScheduleTime')}"
+            text = f"{ref} has schedule {raw.text('spec', 'schedule')}, and was last scheduled at {raw.text('status', 'lastScheduleTime')}"
             yield Finding("cronjob_late", "configuration_error", ref, ref, Statement(text, (the_object(ref),)),
                           severity="warning", since=last + every,
                           facts={"key": "late", "schedule": raw.text("spec", "schedule")},

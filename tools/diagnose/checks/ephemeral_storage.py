@@ -68,10 +68,10 @@ def _since_the_first(scene: DiagnosisContext, latest: Finding, evicted: Iterable
 
 def _eviction(scene: DiagnosisContext, what: SignalGroup) -> tuple[Moment, ...]:
     """When a pod was evicted. Its event is gone after an hour, and its status stays."""
-    told = first_signal(signal for signal, _ in what.signals)
+    first = first_signal(signal for signal, _ in what.signals)
     pod = scene.pod_by_ref.get(what.about)
-    if told or pod is None:
-        return told
+    if first or pod is None:
+        return first
     return turned(pod.ref, pod.condition("DisruptionTarget")) or tuple(
         Moment(at, Statement(f"Container {container.name} of {pod.ref} terminated", (the_object(pod.ref),)))
         for container in pod.containers

@@ -10,6 +10,8 @@ from interlock.tools.diagnose.engine import Diagnosed
 from interlock.tools.diagnose.model import ChangedField, Finding, Statement
 
 _BEFORE, _AFTER = timedelta(minutes=15), timedelta(minutes=2)
+_LONG_BEFORE = timedelta(hours=6)
+"""A new setting of a cache or a database may take so long to be felt: it has to fill first."""
 _MOST = 2
 _OPENS = re.compile(r"pool|conn|worker|thread|parallel|concurr|batch", re.IGNORECASE)
 """Settings that say how much a workload takes of what others share."""
@@ -20,12 +22,22 @@ def changed_then(diagnosed: Diagnosed, begun: datetime | None) -> list[Finding]:
     return [finding for finding in diagnosed.also if _at(finding, begun)][:_MOST]
 
 
-def as_coincidence(change: Finding) -> Statement:
+def changed_peer(diagnosed: Diagnosed, root: Finding, begun: datetime | None) -> Finding | None:
+    """The rollout of a workload that the error itself names, in the hours before the beginning."""
+    if begun is None:
+        return None
+    words = set(re.findall(r"[\w-]+", " ".join(said.text for said in (root.headline, *root.details))))
+    changes = (f for f in diagnosed.also if f.part == "change" and f.workload != root.workload)
+    named = (f for f in changes if f.workload.name in words and f.workload.name != root.workload.namespace)
+    return next((f for f in named if f.since and begun - _LONG_BEFORE <= f.since < begun - _BEFORE), None)
+
+
+def as_coincidence(change: Finding, lead: str = "Changed at the same time") -> Statement:
     """The sentence about one of them, of the field that `in_short` names."""
     field = _telling_field(change)
     of_field = (said for said in change.details if field and f" changed {field.path} from " in said.text)
     said = next(of_field, change.headline)
-    return Statement(f"Changed at the same time: {said.text}", said.needs)
+    return Statement(f"{lead}: {said.text}", said.needs)
 
 
 def in_short(change: Finding) -> str:

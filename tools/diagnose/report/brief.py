@@ -68,6 +68,10 @@ class BriefFacts:
     may_affect: tuple[str, ...] = ()
     changed_then: tuple[str, ...] = ()
     """Rollouts of others at the beginning, which may have nothing to do with it."""
+    changed_peer: str = ""
+    """The rollout, hours before, of a workload that the error names."""
+    check: str = ""
+    """The id of the check that found it, as docs/checks.md lists it."""
 
     def as_json(self) -> dict[str, JsonValue]:
         """The object as `diagnose` returns it."""
@@ -95,6 +99,8 @@ class BriefFacts:
             "affects": list(self.affects),
             "may_affect": list(self.may_affect),
             "changed_then": list(self.changed_then),
+            "changed_peer": self.changed_peer,
+            "check": self.check,
             "next": self.next,
             "state": self.state,
         }
@@ -143,7 +149,9 @@ def of_finding(scene: DiagnosisContext, finding: Finding, state: VerdictState) -
         step = f"delete that pod; if the new one fails too, {brief.next}" if brief.next else "delete that pod"
         brief = replace(brief, what=f"{brief.what}, only in pod {only}", next=step)
     ready, wanted = counts(scene, subject) or (None, None)
-    return BriefFacts(subject, brief.what, state, ready, wanted, _occurred(finding), next=brief.next)
+    return BriefFacts(
+        subject, brief.what, state, ready, wanted, _occurred(finding), next=brief.next, check=finding.check
+    )
 
 
 def of_past(scene: DiagnosisContext, finding: Finding, edges: Sequence[CausalLink]) -> BriefFacts:

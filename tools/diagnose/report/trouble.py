@@ -22,6 +22,7 @@ _WHO = 70
 _AT_ONCE = timedelta(minutes=5)
 _BY_EVENTS = ("cannot create pods",)
 _KEPT = (timedelta(minutes=45), timedelta(minutes=75))
+_OF_SCHEDULING = ("pending_resources", "pending_placement", "node_label", "device_not_offered", "volume_zone")
 _BY_NAME = frozenset({
     "", "Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "CronJob", "Pod", "Service", "Node",
     "PersistentVolumeClaim", "HorizontalPodAutoscaler",
@@ -48,6 +49,8 @@ class Trouble:
     next: str
     may_affect: tuple[str, ...] = ()
     changed_then: tuple[str, ...] = ()
+    changed_peer: str = ""
+    check: str = ""
 
     @classmethod
     def read(cls, node: JsonView) -> Trouble:
@@ -69,12 +72,19 @@ class Trouble:
             next=node.text("next"),
             may_affect=tuple(node.names("may_affect")),
             changed_then=tuple(node.names("changed_then")),
+            changed_peer=node.text("changed_peer"),
+            check=node.text("check"),
         )
 
     @property
     def active(self) -> bool:
         """Whether it still goes on."""
         return self.state == "active"
+
+    @property
+    def waits_for_a_node(self) -> bool:
+        """Whether its pods are Pending because the scheduler finds no place for them."""
+        return self.check in _OF_SCHEDULING
 
     @property
     def start(self) -> datetime | None:
@@ -126,6 +136,8 @@ class Trouble:
                 return ""
             value = "" if _CROWDED.search(self.what) else " to that value"
             return f"{who} was changed{value} then: {what} from {old} to {new}."
+        if not self.change and self.changed_peer:
+            return f"Changed before, and named by the error: {self.changed_peer}."
         if not self.change:
             return f"Changed at the same time: {listed(self.changed_then)}." if self.changed_then else ""
         who = f" (“{cut_at_word(self.who, _WHO)}”)" if self.who else ""

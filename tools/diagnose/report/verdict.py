@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Literal
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.diagnose.chains import guesses
 from interlock.tools.diagnose.engine import Chain, Diagnosed, beside
 from interlock.tools.diagnose.findings.activity import complete, counts, fresh, is_superseded, ran
-from interlock.tools.diagnose.findings.coincidence import as_coincidence, changed_then, in_short
+from interlock.tools.diagnose.findings.coincidence import as_coincidence, changed_peer, changed_then, in_short
 from interlock.tools.diagnose.findings.onset import onset
 from interlock.tools.diagnose.findings.past import ready_again
 from interlock.tools.diagnose.inputs.alerted import about_alert, always_fires
@@ -113,20 +113,33 @@ def _active(scene: DiagnosisContext, diagnosed: Diagnosed) -> Diagnosis:
     )
 
 
+def _begun(chain: Chain, brief: BriefFacts) -> datetime | None:
+    return min((at for at in (brief.since, chain.root.since) if at), default=None)
+
+
 def _changed_then(diagnosed: Diagnosed, chain: Chain, brief: BriefFacts) -> list[Finding]:
     """What changed elsewhere when a chain began that no change of its own explains."""
-    begun = min((at for at in (brief.since, chain.root.since) if at), default=None)
-    return [] if chain.changes else changed_then(diagnosed, begun)
+    return [] if chain.changes else changed_then(diagnosed, _begun(chain, brief))
 
 
 def _with_changes(
     diagnosed: Diagnosed, chains: Sequence[Chain], briefs: Sequence[BriefFacts]
 ) -> tuple[tuple[BriefFacts, ...], list[Claim]]:
-    """The briefs of the chains with what changed elsewhere when each began, and the claims that say so."""
-    then = [_changed_then(diagnosed, chain, brief) for chain, brief in zip(chains, briefs, strict=True)]
-    told = [as_coincidence(change) for changes in then for change in changes]
-    shown = (replace(b, changed_then=tuple(map(in_short, c))) for b, c in zip(briefs, then, strict=True))
-    return tuple(shown), [Claim(s.text, "context", s.needs) for s in told]
+    """The briefs of the chains with what changed elsewhere when or before each began, and the claims that say so."""
+    shown: list[BriefFacts] = []
+    statements: list[Statement] = []
+    for chain, brief in zip(chains, briefs, strict=True):
+        then = _changed_then(diagnosed, chain, brief)
+        peer = None if chain.changes else changed_peer(diagnosed, chain.root, _begun(chain, brief))
+        statements += map(as_coincidence, then)
+        if peer:
+            statements.append(as_coincidence(peer, "Changed before, and named by the error"))
+        shown.append(
+            replace(
+                brief, changed_then=tuple(map(in_short, then)), changed_peer=in_short(peer) if peer else ""
+            )
+        )
+    return tuple(shown), [Claim(s.text, "context", s.needs) for s in statements]
 
 
 def _likely(edges: Sequence[CausalLink]) -> Iterator[Statement]:
