@@ -6,11 +6,10 @@ import re
 from dataclasses import replace
 
 from interlock.agent.builtin.question.inquiry import Inquiry
-from interlock.agent.builtin.reply import BuiltinReply
+from interlock.agent.builtin.reply import VERDICT, BuiltinReply
 from interlock.agent.builtin.situation import situation
 from interlock.agent.builtin.situation_model import continued, opened
 
-_VERDICT = re.compile(r"^(?:Yes(?:, still)?|No): ")
 _ALTERNATIVES = re.compile(
     r"\b(?:is|was) (?:it|that|this) (?:on )?(?:(?:us|our \w+) or\b|(?:\S+ ){1,3}or (?:is it |was it )?(?:on )?(?:us|our \w+)\b)",
     re.IGNORECASE,
@@ -44,7 +43,7 @@ def true_to_the_guess(inquiry: Inquiry, reply: BuiltinReply) -> BuiltinReply:
         return reply
     first, *rest = reply.brief
     if _ALTERNATIVES.search(inquiry.text):
-        return replace(reply, brief=(replace(first, text=opened(_VERDICT.sub("", first.text))), *rest))
+        return replace(reply, brief=(replace(first, text=opened(VERDICT.sub("", first.text))), *rest))
     guess = _GUESS.search(inquiry.text)
     return _judged(inquiry, reply, guess["guess"]) if guess and guess.start() else reply
 
@@ -59,5 +58,5 @@ def _judged(inquiry: Inquiry, reply: BuiltinReply, guess: str) -> BuiltinReply:
         return reply
     first, *rest = telling.brief
     right = any(sign in cause.lower() for sign in _SIGNS[guess[:3].lower()])
-    said = f"{'Yes' if right else 'No'}: {continued(_VERDICT.sub('', first.text))}"
+    said = f"{'Yes' if right else 'No'}: {continued(VERDICT.sub('', first.text))}"
     return replace(telling, brief=(replace(first, text=said), *rest))

@@ -16,14 +16,13 @@ from interlock.agent.builtin.facts.statements import ANSWERS, OF_NUMBERS, TopicS
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.question.polarity import asks_whether_bad
 from interlock.agent.builtin.question.stopwords import ASKED, KIND_WORDS
-from interlock.agent.builtin.reply import BuiltinReply
+from interlock.agent.builtin.reply import VERDICT, BuiltinReply
 from interlock.agent.builtin.situation_model import opened
 from interlock.tools.kubernetes.relevance import stem, stems
 from interlock.tools.logs.message import message
 
 _YES_OR_NO = re.compile(r"(?:Yes|No)\b")
-_HEAD = re.compile(r"^(?:Yes|No): ")
-_HAVE_TO = r"(?:do|must|should|have) (?:i|we) (?:have to|need to|must|do|worry)|need to do (?:any|some)thing"
+_HAVE_TO = r"(?:do|must|should|have) (?:i|we) (?:have to|need to|must|do|worry)|need to do (?:any|some)thing|(?:do|does|will) (?:\w+ ){1,3}(?:have|need) to"
 """A yes or no to it is no yes or no to how something is."""
 _CHANGED = re.compile(r" (?:was|were) changed at ")
 _COUNTED = re.compile(r"^\S+ has \d+ pods?\b")
@@ -125,10 +124,10 @@ def _ordered(inquiry: Inquiry, reply: BuiltinReply) -> BuiltinReply:
     aspects = scores(inquiry).ranked
     of_deeds = inquiry.has(_HAVE_TO) and not (aspects and aspects[0][1].name in ("urgent", "reload"))
     if of_deeds or not inquiry.whether:
-        said = (replace(s, text=opened(_HEAD.sub("", s.text))) for s in reply.brief)
+        said = (replace(s, text=opened(VERDICT.sub("", s.text))) for s in reply.brief)
         return replace(reply, brief=tuple(said))
     answers = sorted(reply.brief, key=lambda s: not _YES_OR_NO.match(s.text))
-    rest = (replace(s, text=opened(_HEAD.sub("", s.text))) for s in answers[1:])
+    rest = (replace(s, text=opened(VERDICT.sub("", s.text))) for s in answers[1:])
     return replace(reply, brief=(*answers[:1], *rest))
 
 

@@ -75,6 +75,11 @@ def names_nothing(inquiry: Inquiry, exact: Plan) -> bool:
     return _half_named(inquiry, exact) or _only_logged(inquiry, exact) or _misread(inquiry, exact)
 
 
+def tells_of_waiting(text: str) -> bool:
+    """Whether pods that wait are spoken of, and no list or count of them is asked for."""
+    return _WAITS.search(text) is not None and not _ASKS_FIRST.match(text)
+
+
 def tells_of_a_trouble(inquiry: Inquiry) -> bool:
     """Whether a text tells at length what fails with a workload that is in trouble: then its cause is wanted, whatever is asked last."""
     complains = COMPLAINS.search(inquiry.text) or _WAITS.search(inquiry.text)

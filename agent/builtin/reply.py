@@ -71,7 +71,8 @@ class BuiltinReply:
         return replace(self, limits=(*self.limits, *limits))
 
 
-_VERDICT = re.compile(r"^(?:Yes|No)\b[\w, ]{0,12}: ")
+VERDICT = re.compile(r"^(?:Yes|No)(?:, [\w ]{1,10})?: ")
+"""The yes or no before a sentence."""
 _CLAUSE = 50
 _QUOTATION = re.compile(r"[“\"]([^”\"]{20,})[”\"]")
 
@@ -85,8 +86,8 @@ def _quoted_before(sentence: ReplySentence, chosen: Sequence[ReplySentence]) -> 
 
 def _repeats(sentence: ReplySentence, earlier: ReplySentence) -> bool:
     """Whether it is the earlier sentence again, perhaps without its yes or no and with a clause more."""
-    told = _VERDICT.sub("", earlier.text).rstrip(".")
-    return sentence.text == earlier.text or (len(told) > _CLAUSE and sentence.text.startswith(told))
+    bare = VERDICT.sub("", earlier.text).rstrip(".")
+    return sentence.text == earlier.text or (len(bare) > _CLAUSE and sentence.text.startswith(bare))
 
 
 def fitted(sentences: Sequence[ReplySentence]) -> tuple[ReplySentence, ...]:

@@ -17,6 +17,7 @@ from interlock.agent.builtin.exact.lexicon import KINDS, PROBES, RESOURCES, join
 from interlock.agent.builtin.exact.normalize_text import plain
 from interlock.agent.builtin.exact.plans import Plan, plan
 from interlock.agent.builtin.exact.trouble import troubled
+from interlock.agent.builtin.facts.diagnosis import diagnose
 from interlock.agent.builtin.facts.explained import explained
 from interlock.agent.builtin.facts.service_signs import spared
 from interlock.agent.builtin.facts.statements import said_of
@@ -32,6 +33,7 @@ from interlock.agent.builtin.misreadings import (
     is_misread,
     names_nothing,
     tells_of_a_trouble,
+    tells_of_waiting,
 )
 from interlock.agent.builtin.nearby import near_by
 from interlock.agent.builtin.plans import plan_reply
@@ -43,8 +45,8 @@ from interlock.agent.builtin.question.names import WORKLOADS, NameMention, parse
 from interlock.agent.builtin.question.plan_question import plan_question
 from interlock.agent.builtin.question.polarity import COMPLAINS, asks_whether_bad
 from interlock.agent.builtin.question.stopwords import ASKED, FUNCTION_WORDS
-from interlock.agent.builtin.reply import BuiltinReply, ReplySentence, Section
-from interlock.agent.builtin.situation import situation
+from interlock.agent.builtin.reply import VERDICT, BuiltinReply, ReplySentence, Section
+from interlock.agent.builtin.situation import of_object, situation
 from interlock.agent.builtin.situation_model import opened
 from interlock.core.patterns import stands_in
 
@@ -137,7 +139,6 @@ _ASKS_WITHIN = re.compile(
     re.IGNORECASE,
 )
 _ASKS_IF = re.compile(r"(?:and |so |but )?(?:do|does|can|are|is) \w+")
-_YES = re.compile(r"^(?:Yes|No): ")
 _IS_WELL = re.compile(r"^(\S+(?: \(\S+\))?) is well: (?=\d+ of \d+)")
 _NUMBERED = re.compile(r"(?<=[a-z]{4})-\d{1,2}$")
 _OF_STATE = re.compile(
@@ -271,10 +272,20 @@ def _without_a_wrong_yes(inquiry: Inquiry, reply: BuiltinReply) -> BuiltinReply:
     """After a story the question may be about a guess: `do we need a bigger cluster?` is answered by no state."""
     last = _LAST_QUESTION.search(inquiry.text)
     story = len(inquiry.text.split()) >= STORY and last is not None
-    if not reply.brief or not story or (last and _OF_STATE.search(last[0])):
+    if (
+        not reply.brief
+        or not (story or _is_unclear(inquiry))
+        or _OF_STATE.search(last[0] if last else inquiry.text)
+    ):
         return reply
     first, *rest = reply.brief
-    return replace(reply, brief=(replace(first, text=_YES.sub("", first.text)), *rest))
+    return replace(reply, brief=(replace(first, text=VERDICT.sub("", first.text)), *rest))
+
+
+def _is_unclear(inquiry: Inquiry) -> bool:
+    """Whether neither an aspect nor a good or bad word tells what a yes would mean."""
+    aspects = scores(inquiry).ranked
+    return (not aspects or aspects[0][0] < SURE) and asks_whether_bad(inquiry.plain) is None
 
 
 def _chosen(inquiry: Inquiry) -> BuiltinReply:
@@ -282,7 +293,7 @@ def _chosen(inquiry: Inquiry) -> BuiltinReply:
     if _ASKS_IF.match(inquiry.plain) and asks_whether_bad(inquiry.plain) is not True and not inquiry.follows:
         troubles = [t for t in situation(inquiry).troubles[:1] if t.ready and str(t.subject) in reply.about]
         works = spared(inquiry, troubles[0]) if troubles else None
-        rest = (replace(s, text=opened(_YES.sub("", s.text))) for s in reply.brief)
+        rest = (replace(s, text=opened(VERDICT.sub("", s.text))) for s in reply.brief)
         reply = replace(reply, brief=(works, *rest)) if works else reply
     return reply if reply.about else replace(reply, about=tuple(map(str, inquiry.subjects[:2])))
 
@@ -325,7 +336,7 @@ def _by_words(inquiry: Inquiry) -> BuiltinReply:
     if reply:
         return reply
     if compared and (learned <= SURE or of_one) and of_kinds:
-        return by_key(inquiry) or _offered(inquiry)
+        return by_key(inquiry) or _of_waiting_pods(inquiry) or _offered(inquiry)
     if learned < SURE and meant and isinstance(meant.target, Aspect) and meant.target.allowed(inquiry.plain):
         return meant.target.reply(inquiry)
     if aspects and aspects[0][0] < _BARELY and any(m.sure for m in inquiry.mentions):
@@ -336,6 +347,14 @@ def _by_words(inquiry: Inquiry) -> BuiltinReply:
         state = situation(inquiry)
         return (near_by(inquiry, state) if state.well else None) or state.reply
     return _not_understood(inquiry)
+
+
+def _of_waiting_pods(inquiry: Inquiry) -> BuiltinReply | None:
+    """Why pods wait, where somebody saw them and asks for no list: `are we full? seeing pending pods`."""
+    if not tells_of_waiting(inquiry.text):
+        return None
+    waiting = next((t for t in diagnose(inquiry).active if t.waits_for_a_node), None)
+    return of_object(inquiry, waiting.subject).reply if waiting else None
 
 
 def _of_a_trouble(inquiry: Inquiry) -> bool:
@@ -471,7 +490,7 @@ def _each_once(sentences: Iterable[ReplySentence]) -> Iterator[ReplySentence]:
     """Two questions about one thing are told the same of it, once with a yes or no."""
     seen: set[str] = set()
     for sentence in sentences:
-        told = sentence.text.removeprefix("Yes: ").removeprefix("No: ")
-        if told not in seen:
+        bare = VERDICT.sub("", sentence.text)
+        if bare not in seen:
             yield sentence
-        seen.add(told)
+        seen.add(bare)

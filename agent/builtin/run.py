@@ -110,7 +110,7 @@ def _checked(sentence: ReplySentence, evidence: EvidenceList, now: datetime) -> 
     if not sentence.facts:
         return sentence
     items = [item for name in sentence.evidence if (item := evidence.find(name))]
-    sources = [*(fact.text for fact in sentence.facts), *(f"{item.subject} {item.text}" for item in items)]
+    sources = [*(fact.text for fact in sentence.facts), *(f"{item.subject} {item.whole}" for item in items)]
     spoken = (words for item in items for words in _strings(item.data))
     if grounded(sentence.text, [*sources, *map(_computed, sentence.counts)], now, spoken):
         return sentence

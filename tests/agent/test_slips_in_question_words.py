@@ -29,6 +29,8 @@ def test_a_missing_letter(question: str, held: str, brief: Brief) -> None:
     assert held in brief(cluster, question)
 
 
-@pytest.mark.parametrize("word", ["broker", "wheat", "cash", "sale", "case", "exit", "spend"])
+@pytest.mark.parametrize(
+    "word", ["broker", "wheat", "cash", "sale", "case", "exit", "spend", "paste", "filing"]
+)
 def test_a_word_of_its_own_is_no_slip(word: str) -> None:
     assert words_of(f"the {word} list") == (word, "list")

@@ -30,7 +30,7 @@ from interlock.core.wording import shortened, when
 
 _WHY = r"why|reason|how come"
 _DOWN = r"down|dead|broken|offline|unreachable|failing|crash\w*"
-_RESTARTED = r"why (?:\w+ ){0,5}(?:restart\w*|crash\w*|die[ds]?|killed)"
+_RESTARTED = r"why (?:\w+ ){0,5}(?:restart\w*|crash\w*|die[ds]?|killed|oom\w*)"
 _WENT_DOWN = r"why (?:\w+ ){0,4}(?:down|dead|offline|unreachable)"
 _FEWER = r"(?:had|were|was) (?:\w+ ){0,3}(?:pods?|replicas)|what happened to the (?:other|rest)|(?:pods?|replicas) (?:\w+ )?(?:vanish\w*|gone|missing|disappear\w*)"
 _CANNOT = r"(?:we|they|i|nobody|customers|people|users|guests) (?:can(?:not|'t|t| not)|could(?:n't|nt| not))"

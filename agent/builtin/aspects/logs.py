@@ -161,5 +161,7 @@ ASPECT = Aspect(
         """
     ),
     reply=reply,
-    certain=re.compile(r"^(?:the |show (?:me )?(?:the )?)?(?:last|latest) (?:\w+ )?(?:lines|logs)\b"),
+    certain=re.compile(
+        r"^(?:the |show (?:me )?(?:the )?)?(?:last|latest) (?:\w+ )?(?:lines|logs)\b|^(?:pls |please )?(?:paste|quote|dump|print) .*\b(?:errors?|exceptions?)\b"
+    ),
 )

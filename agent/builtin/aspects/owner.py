@@ -45,13 +45,10 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     ]
     said = [wrote] if wrote else []
     if people:
-        own = WorkloadFacts(inquiry, item).call
-        said.append(
-            ReplySentence(
-                f"{item.name} belongs to {listed(people)}.",
-                (*facts, *([own.fact(own.lines[0])] if own.lines else [])),
-            )
-        )
+        named = WorkloadFacts(inquiry, item).facts(
+            "metadata.creationTimestamp"
+        )  # the team may be its namespace's
+        said.append(ReplySentence(f"{item.name} belongs to {listed(people)}.", (*facts, *named)))
     if owned:
         said.append(ReplySentence(f"Its code: {owned[0].text}.", (owned[0],)))
     if not people:

@@ -29,11 +29,14 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.wording import listed, when
 from interlock.tools.kubernetes.relevance import stems
 
-_THAT = r"(?:that|this|it|eso|das|ça) (?:broke|break|cause[ds]?|kill(?:ed)?|trigger\w*)"
+_THAT = r"(?:that|this|it|eso|das|ça) (?:broke|break|cause[ds]?(?! of)|kill(?:ed)?|trigger\w*)"
 
 _CAUSED = re.compile(r"\b(?:caus\w*|broke|break\w*|kill\w*|trigger\w*|affect\w*|make|made)\b")
 _IS_IT = re.compile(r"\b(?:is|was) (?:it|that|this) (?:because of )?(?:the|our|a)\b", re.IGNORECASE)
 """After it stands what is suspected."""
+_NODE = re.compile(r"\bnode\b", re.IGNORECASE)
+_OF_EARLIER = re.compile(r"\b(?:is|was) (?:it|that|this) (?:because|cause|due|bc)\b", re.IGNORECASE)
+"""The victim is what the conversation was about."""
 _OLD = timedelta(days=2)
 _PAST = r"outage|this morning|last night|tonight|earlier|yesterday|was|were|around \d+"
 _RELEASE = r"release|version|deploy\w*|update|upgrade|rollout|change"
@@ -133,10 +136,11 @@ def _of_guilty(
         if not guilty.revision:
             first = blamed(inquiry, suspect, guilty) or _of_unknown_begin(inquiry, suspect, guilty)
             return replace(status, brief=(first, condition(guilty), *filter(None, [advice(guilty)])))
-    victim = next((o for o in inquiry.named if o != suspect), None)
+    spoken_of = inquiry.earlier.about[:1] if inquiry.earlier and _OF_EARLIER.search(inquiry.text) else ()
+    victim = next((o for o in (*inquiry.named, *spoken_of) if o != suspect), None)
     if victim and not _linked(inquiry, guilty, victim):
         state = of_object(inquiry, victim).reply
-        if not _CAUSED.search(inquiry.text.lower()):  # only what is wrong with it is asked
+        if not _CAUSED.search(inquiry.text.lower()) and not spoken_of:  # only what is wrong with it is asked
             return replace(
                 state, brief=(condition(guilty), *filter(None, [advice(guilty)]), *state.brief[:1])
             )
@@ -254,6 +258,9 @@ def _suspect(inquiry: Inquiry, active: tuple[ClaimedTrouble, ...]) -> ObjectRef 
     if after and after[0].kind != "Namespace":
         return after[0]
     asked = _IS_IT.search(inquiry.text)
+    guess = blamed_for or asked
+    if guess and _NODE.search(inquiry.text, guess.end()) and (lost := _lost_node(active)):
+        return lost
     meant = [m.objects[0] for m in inquiry.mentions if asked and m.start >= asked.end()]
     if meant and meant[0].kind != "Namespace":
         return meant[0]
@@ -272,8 +279,12 @@ def _suspect(inquiry: Inquiry, active: tuple[ClaimedTrouble, ...]) -> ObjectRef 
     if named or verb is None:
         return named[0] if named else next(iter(inquiry.named), None)
     if "node" in inquiry.text.lower()[: verb.start()]:
-        return next((t.subject for t in active if t.subject.kind == "Node"), None)
+        return _lost_node(active)
     return next(iter(inquiry.named), None)
+
+
+def _lost_node(active: tuple[ClaimedTrouble, ...]) -> ObjectRef | None:
+    return next((t.subject for t in active if t.subject.kind == "Node"), None)
 
 
 def _released(inquiry: Inquiry) -> ObjectRef | None:

@@ -45,8 +45,8 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
         held = WorkloadFacts(inquiry, item) if item and inquiry.has(r"restart\w*") else None
         last = last_restart(inquiry, held) if held else None
         restart = last.sentence(inquiry.calls.now, len(held.pods)) if last and held else None
-        told = [s for s in (restart, spoken, *rest) if s and s.text != first.text]
-        return replace(current.reply, brief=(_leading("No", first), *told))
+        more = [s for s in (restart, spoken, *rest) if s and s.text != first.text]
+        return replace(current.reply, brief=(_leading("No", first), *more))
     trouble = current.troubles[0] if current.troubles else None
     held = WorkloadFacts(inquiry, trouble.subject) if trouble else None
     said = note(held) if held else None

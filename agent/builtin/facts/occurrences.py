@@ -9,6 +9,7 @@ from interlock.agent.builtin.facts.calls import MONTH_MINUTES
 from interlock.agent.builtin.facts.statements import TopicStatement
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.reply import ReplySentence
+from interlock.agent.citations.sentences import quoted_line
 from interlock.core.wording import clock, moment, shortened
 from interlock.tools.logs.message import message
 
@@ -72,7 +73,7 @@ def newest_like(inquiry: Inquiry, statement: TopicStatement) -> TopicStatement:
     at, text = (moment(newest.text("at")), search.data.text("text")) if newest else (None, "")
     if at is None or not text or (statement.at and at <= statement.at):
         return statement
-    return replace(statement, text=f"logged “{text}”", at=at, fact=search.fact(search.lines[0]))
+    return replace(statement, text=f"logged “{text}”", at=at, fact=search.fact(quoted_line(search.lines[0])))
 
 
 def _line(statement: TopicStatement) -> str:

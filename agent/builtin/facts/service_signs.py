@@ -33,12 +33,13 @@ def served(inquiry: Inquiry) -> ReplySentence | None:
 
 def spared(inquiry: Inquiry, trouble: ClaimedTrouble) -> ReplySentence | None:
     """That a part which the question tells apart works while the rest fails: `do Brevio parcels get labels at least?`"""
+    item, now = trouble.subject, inquiry.calls.now
+    no_part = {*ASKED, *item.name.split("-")}  # a word of its name stands for the whole
     words = [
         word
         for word in inquiry.topic
-        if word.isalpha() and len(word) >= _TOLD_APART and word.lower() not in ASKED
+        if word.isalpha() and len(word) >= _TOLD_APART and word.lower() not in no_part
     ]
-    item, now = trouble.subject, inquiry.calls.now
     said = said_of(inquiry, words, name=item.name, namespace=item.namespace, most=80) if words else []
     logged = [s for s in said if s.about == "log" and s.at]
     for word in words:

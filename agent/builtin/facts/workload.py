@@ -159,7 +159,8 @@ class WorkloadFacts:
     def fact(self, path: str) -> Fact | None:
         """The line of the object that begins with this path."""
         line = next((line for line in self.call.lines if line.startswith(f"{path}: ")), None)
-        return self.call.fact(f"{self.named}: {line}") if line else None
+        subject = self.call.evidence.subject if self.call.evidence else ""
+        return self.call.fact(f"{subject or self.named}: {line}") if line else None
 
     def facts(self, *paths: str) -> tuple[Fact, ...]:
         """Those lines that exist."""

@@ -49,7 +49,7 @@ _SENTENCE = 4
 _QUESTION = re.compile(
     r"(?:^|[,;.!:] *|\b(?:and|so|but|or|then) )(?:(?:hey|hi|ok|so|and|but|please|pls|then) )*"
     r"(?:is|are|was|were|am|do|does|did|has|have|had|can|could|may|must|should|shall|will|would|whose"
-    r"|what\w*|which|who|whos|whom|why|when(?! (?:they|i|we|you)\b)|where|how\w*|since when|any(?:thing|body|one)?|show|list|tell|give|print|count|check|find|get|explain|restart|scale"
+    r"|what\w*|which|who|whos|whom|why|when(?! (?:they|i|we|you)\b)|where|how\w*|since when|any(?:thing|body|one)?|show|list|tell|give|print|paste|quote|dump|count|check|find|get|explain|restart|scale"
     r"|roll|delete|drain|number|last|next|names?"
     r"|(?:(?:i|we) )?need (?:(?:the |a )?list|all the|to know)|i (?:would|want to|wanna) know)\b"
 )

@@ -74,6 +74,7 @@ NO_SLIPS = _words("""
     drone east exit exits feast filed flies form fund grade heard heath ideal issuer latter launch lies linen liner liver
     maker modes moist noting older pace pager palace party place rally realm rest robot ruins sale scaler scent serves
     settling spend spent star stars stated stats statue stranger struck surge tank tanks theme thin thought ties
-    tough vale waist wheat width
+    tough vale waist wheat width comet dose doses drown fibre filing fined finnish lotus makers mourning notch ounce
+    outrage paste ponds seize spoon statues stray thorough tires tribes tying usher wired
 """)
 """Words of their own that are a letter or two away from one that people ask with."""
