@@ -43,6 +43,7 @@ NEAR = {
     "replica_broken": "LOG:  checkpoint complete: 0 WAL file(s) added, 1 removed, 1 recycled",
     "search_heap_full": "WARN circuit breaker for pricing is half open",
     "sequence_exhausted": "WARN reached maximum value of retries",
+    "service_link": "ERROR dial tcp://10.96.4.15:8080: connection refused",
     "shared_memory": "ERROR write /data/shm.db: No space left on device",
     "snapshot_failing": "WARN misconfigured Redis client name is ignored",
     "temp_directory": "WARN could not remove the temporary directory /tmp/a1",

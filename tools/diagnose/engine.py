@@ -275,11 +275,9 @@ def _chain(
 ) -> Chain:
     wanted = {goal.key for goal in goals}
     path = _linked(scene, path_down(root, edges, lambda f: f.key in wanted))
-    changes = [
-        edge.cause
-        for edge in edges
-        if edge.cause.part == "change" and edge.effect.key in {f.key for f in path[:3]}
-    ]
+    # A release of who merely suffers from the root did not bring the root about.
+    own = {f.key for f in path[:3] if f.workload == root.workload or root.workload not in scene.workloads}
+    changes = [edge.cause for edge in edges if edge.cause.part == "change" and edge.effect.key in own]
     unique = {change.key: change for change in changes}
     return Chain(root, tuple(path), tuple(unique.values()), len(wanted))
 

@@ -15,6 +15,7 @@ from dataclasses import replace
 
 from interlock.core.patterns import Match, whole_words
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.checks import service_link
 from interlock.tools.diagnose.findings.log_findings import groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
@@ -53,6 +54,8 @@ def _telling(line: WorkloadLogLine) -> int:
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Input errors by workload."""
     for every in groups(scene, PATTERN, _key):
+        if any(scene.lines_with(every.workload, service_link.PATTERN)):
+            continue  # what it cannot read is a variable, and no input
         # The line that is shown is the last one.
         group = replace(every, lines=tuple(sorted(every.lines, key=_telling)))
         said = telling(group.sample.body, PATTERN)

@@ -23,12 +23,13 @@ def changed_then(diagnosed: Diagnosed, begun: datetime | None) -> list[Finding]:
 
 
 def changed_peer(diagnosed: Diagnosed, root: Finding, begun: datetime | None) -> Finding | None:
-    """The rollout of a workload that the error itself names, in the hours before the beginning."""
+    """The rollout of a workload that the logged error itself names, in the hours before the beginning."""
     if begun is None:
         return None
-    words = set(re.findall(r"[\w-]+", " ".join(said.text for said in (root.headline, *root.details))))
+    words = set(root.facts.get("names", "").split())
     changes = (f for f in diagnosed.also if f.part == "change" and f.workload != root.workload)
-    named = (f for f in changes if f.workload.name in words and f.workload.name != root.workload.namespace)
+    # A short name may be any word of the line: `payments`, `search`.
+    named = (f for f in changes if f.workload.name in words and "-" in f.workload.name)
     return next((f for f in named if f.since and begun - _LONG_BEFORE <= f.since < begun - _BEFORE), None)
 
 

@@ -19,6 +19,7 @@ from interlock.tools.diagnose.report.moments import first_line
 from interlock.tools.diagnose.report.phrases import clause, piece, quoted
 
 _NEXT_SENTENCE = linear(r"\. [A-Z]")
+_NAME = linear(r"[a-z][a-z0-9-]{2,62}")
 _QUIET_AFTER = timedelta(minutes=10)
 _SEVERAL = 3
 _NEWEST = 20
@@ -110,7 +111,8 @@ def logged(
                  *(first_sign(scene, group.workload, group.first) if state == "active" else ())),
         facts={"key": group.key, "fresh": "yes" if group.last is None or fresh(scene, group.last, RECENT) else "no", "lines": str(len(group.lines)), "hash": pod.template_hash if pod else "",
                "container": line.container,
-               "node": pod.node if pod else "", "only": _only_pod(scene, group), "upstreams": _upstreams(scene, group), **(facts or {})}, sure=False, moments=first_line(group.lines),
+               "node": pod.node if pod else "", "only": _only_pod(scene, group), "upstreams": _upstreams(scene, group),
+               "names": " ".join(match[0] for match in _NAME.finditer(line.text)), **(facts or {})}, sure=False, moments=first_line(group.lines),
     )  # fmt: skip
 
 

@@ -136,7 +136,7 @@ class Trouble:
                 return ""
             value = "" if _CROWDED.search(self.what) else " to that value"
             return f"{who} was changed{value} then: {what} from {old} to {new}."
-        if not self.change and self.changed_peer:
+        if self.peer:
             return f"Changed before, and named by the error: {self.changed_peer}."
         if not self.change:
             return f"Changed at the same time: {listed(self.changed_then)}." if self.changed_then else ""
@@ -155,7 +155,13 @@ class Trouble:
         """The next step; '' without one."""
         if named := self._named_change:
             return f"Next: set {named['what']} of {named['who']} back to {named['old']}."
-        return f"Next: {self.next.rstrip('.')}." if self.next else ""
+        back = f"take back the change of {self.peer} or " if self.peer else ""
+        return f"Next: {back}{self.next.rstrip('.')}." if self.next else ""
+
+    @property
+    def peer(self) -> str:
+        """The workload that the error names and that was changed before; '' without one."""
+        return "" if self.change else self.changed_peer.partition(" ")[0]
 
     @property
     def culprit(self) -> str:
