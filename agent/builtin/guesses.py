@@ -16,16 +16,17 @@ _ALTERNATIVES = re.compile(
 )
 _GUESS = re.compile(
     r"(?:^|[.,;!?] +)(?:(?:is|was|are|were|did) (?:it|we|that|this|they) )?(?:the |an? |(?:r[au]n(?:ning)? )?out of )?"
-    r"(?P<guess>memory|ram|oom|gpus?|disk(?: space)?|cpu|quota)(?: again| maybe)?\?\s*$",
+    r"(?P<guess>memory|ram|oom|gpus?|disk(?: space)?|cpu|quota|bug(?: in (?:[\w-]+ ?){1,4})?)(?: again| maybe)?\?\s*$",
     re.IGNORECASE,
 )
-"""A last question that only names a resource: `it keeps restarting. Out of memory?`"""
+"""A last question that only names a resource or a bug: `it keeps restarting. Out of memory?`"""
 _SIGNS = {
     "mem": ("memory", "heap", "evict"),
     "ram": ("memory", "heap", "evict"),
     "oom": ("memory", "heap", "evict"),
     "gpu": ("gpu", "cuda"),
     "dis": ("disk", "volume", "storage", "space"),
+    "bug": ("own code",),
     "cpu": ("cpu",),
     "quo": ("quota",),
 }

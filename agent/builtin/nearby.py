@@ -91,7 +91,7 @@ def concerns(inquiry: Inquiry, trouble: ClaimedTrouble, item: ObjectRef) -> bool
     sure = inquiry.follows or any(mention.sure and item in mention.objects for mention in inquiry.mentions)
     return (
         not sure
-        or item.name in f"{trouble.subject.name} {trouble.what}"
+        or item.name in f"{trouble.subject.name} {trouble.what} {trouble.peer}"
         or trouble.subject.name in _named_by(inquiry, item)
         or felt(inquiry, [trouble]) is not None
     )
@@ -121,7 +121,9 @@ def related(inquiry: Inquiry, item: ObjectRef, *, beside: bool = True) -> Claime
     active = [t for t in every if t.subject.name != item.name]
     named = _named_by(inquiry, item)
     relied = [
-        t for t in active if re.search(rf"\b{re.escape(t.subject.name)}\b", named) or item.name in t.what
+        t
+        for t in active
+        if re.search(rf"\b{re.escape(t.subject.name)}\b", named) or item.name in f"{t.what} {t.peer}"
     ]
     own_space = diagnose(inquiry, namespace=item.namespace).active if item.namespace else ()
     here = [

@@ -151,6 +151,8 @@ _GUESS = 4
 """Up to this weight an exact form is a guess."""
 _WRITTEN = frozenset({"runbook", "code"})
 """What people wrote down, whichever objects it is about."""
+_WHO_USES = r"(?:what|who)(?:'?s| is)? (?:us(?:es|ing)|eat\w+) (?:up )?(?:all|so much)"
+_CONTENTS = r"what(?:'?s| is) in|contents? of"
 _OF_ONE = frozenset({"where", "count", "version"})
 """Aspects of one object: without one, a list is asked for."""
 _FIRST = ("outside", "act")
@@ -314,7 +316,10 @@ def _by_words(inquiry: Inquiry) -> BuiltinReply:
     of_one = bool(aspects) and aspects[0][1].name in _OF_ONE
     named = {each[0][1].name for each in (aspects, cued) if each}
     plainly = len(named) == 1 and (
-        bool(named & _WRITTEN) or (inquiry.workload is not None and _is_plain(inquiry, aspects[0][1].name))
+        bool(named & _WRITTEN)
+        or ("usage" in named and inquiry.has(_WHO_USES))
+        or (named == {"setting"} and inquiry.has(_CONTENTS))
+        or (inquiry.workload is not None and _is_plain(inquiry, aspects[0][1].name))
     )
     compared = (
         not plainly

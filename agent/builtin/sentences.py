@@ -49,7 +49,8 @@ def told(
         found = [*(condition(trouble, now) for trouble in active[:2]), *(advice(t) for t in active[:1])]
     else:
         first = active[0]
-        # A known reason tells more than what merely changed at the same time.
+        # A known reason tells more than what merely changed at the same time, and less than the change of a peer.
+        reason = None if first.peer else reason
         cause = first.cause() if first.change or not reason else ""
         found = [condition(first, now), reason, _said(cause, first), advice(first), impact(first)]
     return [sentence for sentence in found if sentence]

@@ -335,6 +335,9 @@ def _told(
         undo = edit.undo if edit and troubles[0].next.startswith("read ") else ""
         advised = (replace(troubles[0], next=undo), *troubles[1:]) if undo else troubles
         brief = tuple(told(advised, inquiry.calls.now, reason))
+        if edit and len(troubles) == 1 and _CRASHED in troubles[0].what:
+            words = last_words(inquiry, troubles[0].subject)  # they go before what is only a guess
+            brief = (brief[0], *filter(None, [words]), *brief[1:])
         return Situation(replace(reply, brief=brief), well=False, troubles=troubles)
     if diagnosis.explained:
         of_one = (error.sentence() for error in diagnosis.explained[:1] if active is not None)

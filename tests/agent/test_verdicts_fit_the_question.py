@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from fakes.small_cluster import DAY, HOUR, SmallCluster, ago, crashing, pod_name
+from fakes.small_cluster import DAY, HOUR, SmallCluster, ago, crashing, from_secret, pod_name
 
 Brief = Callable[..., str]
 REFUSED = "ERROR redis berth-cache:6379 HSET: OOM command not allowed when used memory > 'maxmemory'"
@@ -34,6 +34,7 @@ def test_the_change_of_a_peer_that_the_error_names_goes_before_a_coincidence(
 ) -> None:
     said = brief(with_a_full_cache(harbour, 2 * HOUR), "why does berth-api fail?")
     assert "berth-cache (--maxmemory-policy allkeys-lru -> noeviction)" in said and "pilot-web" not in said
+    assert "Next: take back the change of berth-cache or " in said
 
 
 def test_a_peer_that_was_changed_days_ago_is_not_blamed(harbour: SmallCluster, brief: Brief) -> None:
@@ -78,3 +79,61 @@ def test_measured_memory_is_a_verified_claim(harbour: SmallCluster, brief: Brief
 def test_a_job_that_is_late_is_a_verified_claim(harbour: SmallCluster, brief: Brief) -> None:
     harbour.cron_job("ferry-import", "harbour", "0 * * * *", ran=DAY, succeeded=DAY - 10)
     assert "ferry-import" in brief(harbour, "what is wrong with ferry-import?")
+
+
+def test_the_release_of_who_only_passes_errors_on_is_not_the_cause(
+    harbour: SmallCluster, brief: Brief
+) -> None:
+    cluster = with_a_full_cache(harbour, DAY).service("berth-api", "harbour", {"app": "berth-api"})
+    passed_on = (
+        'level=error msg="upstream error" status=502 upstream=berth-api.harbour.svc:80 upstream_status=500'
+    )
+    cluster.log("harbour", pod_name("pilot-web"), *((m, passed_on) for m in range(30, 0, -2)))
+    said = brief(cluster, "anything on fire in harbour?")
+    assert "cannot write to its Redis" in said and "It began when" not in said and "roll back" not in said
+
+
+def test_a_crash_after_an_edit_shows_the_last_line_of_the_log(harbour: SmallCluster, brief: Brief) -> None:
+    harbour.secret("relay", "harbour", edit_age=51)
+    harbour.workload("pager", "harbour", 1, container=from_secret("relay"), **crashing("Error"))
+    harbour.log("harbour", pod_name("pager"), (3, "FATAL the relay sent us away"))
+    said = brief(harbour, "why does pager crash?")
+    assert 0 < said.index("the relay sent us away") < said.index("Secret relay")
+
+
+def test_a_mail_server_that_refuses_the_login(harbour: SmallCluster, brief: Brief) -> None:
+    harbour.workload("pager", "harbour", 1, **crashing("Error"))
+    harbour.log(
+        "harbour",
+        pod_name("pager"),
+        (3, 'FATAL login failed: "535 5.7.8 Authentication credentials invalid"'),
+    )
+    assert "has a credential that" in brief(harbour, "why does pager crash?")
+
+
+def test_the_variable_of_a_service_link_is_named(harbour: SmallCluster, brief: Brief) -> None:
+    harbour.service("tug-mail", "harbour", {"app": "tug-mail"}, ip="10.96.4.15")
+    harbour.workload("tug-mail", "harbour", 1, **crashing("Error"))
+    refused = "ValueError: invalid literal for int() with base 10: 'tcp://10.96.4.15:80'"
+    harbour.log("harbour", pod_name("tug-mail"), (3, refused))
+    assert "expects a number in TUG_MAIL_PORT" in brief(harbour, "why does tug-mail crash?")
+
+
+@pytest.mark.parametrize(("ready", "answer"), [("True", "No: "), ("Unknown", "Yes: ")])
+@pytest.mark.parametrize("question", ["did we lose a node?", "any nodes down?"])
+def test_whether_a_node_is_lost(
+    question: str, ready: str, answer: str, harbour: SmallCluster, brief: Brief
+) -> None:
+    harbour.node("node-b", ready)
+    assert brief(harbour, question).startswith(answer)
+
+
+def test_what_a_config_map_holds(harbour: SmallCluster, brief: Brief) -> None:
+    harbour.settings("quay", "harbour", {"BERTHS": "12", "NIGHT_SHIFT": "off"})
+    said = brief(harbour, "whats in the quay configmap")
+    assert "BERTHS=12" in said and "NIGHT_SHIFT=off" in said
+
+
+def test_a_guessed_bug_is_denied_where_the_cause_is_another(harbour: SmallCluster, brief: Brief) -> None:
+    harbour.workload("crane-plan", "harbour", 2, **crashing())
+    assert brief(harbour, "crane-plan keeps dying. Is it a bug in the new crane-plan?").startswith("No: ")

@@ -51,7 +51,10 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
         nothing = replace(found.brief[0], text=f"Nothing now: {found.brief[0].text}")
         return replace(found, brief=(nothing, *found.brief[1:]))
     if other and other.next:
-        said = (ReplySentence(f"{capital(other.next.rstrip('.'))}."), condition(other, inquiry.calls.now))
+        said = (
+            ReplySentence(capital(other.advice().removeprefix("Next: "))),
+            condition(other, inquiry.calls.now),
+        )
         return replace(found, brief=said, about=(str(other.subject),)).with_sections(steps)
     if not active or not active[0].next:
         return found.with_sections(steps)

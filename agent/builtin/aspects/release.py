@@ -9,7 +9,9 @@ from interlock.agent.builtin.aspect import Aspect, cues, lines
 from interlock.agent.builtin.aspects import lastrun
 from interlock.agent.builtin.facts.beginnings import edit_behind, reason
 from interlock.agent.builtin.facts.diagnosis import diagnose
+from interlock.agent.builtin.facts.podlog import last_words
 from interlock.agent.builtin.facts.rollouts import revisions
+from interlock.agent.builtin.facts.suspects import behind
 from interlock.agent.builtin.facts.workload import WorkloadFacts
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.question.names import ROLLED_OUT
@@ -82,7 +84,10 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     )
     rest = situation(inquiry).reply
     why = reason(inquiry, own[0], edit_behind(inquiry, own[0])) if own else None
-    brief = (first, *(condition(t) for t in own[:1]), *([why] if why else []))
+    awaited = behind(inquiry, own[0]) if own else None
+    troubles = [awaited] if awaited else own[:1]
+    why = last_words(inquiry, awaited.subject) if awaited else why
+    brief = (first, *map(condition, troubles), *([why] if why else []))
     return replace(rest, brief=brief, about=(str(item),)).with_sections(section)
 
 

@@ -211,6 +211,7 @@ def _acquitted(
         return replace(status, brief=(_innocent(inquiry, suspect),))
     edit = edit_behind(inquiry, culprit)
     explained = culprit.change or _EXPLAINED.search(culprit.what) or (edit and suspect.name not in edit.place)
+    explained = explained or suspect.name in culprit.affects or culprit.peer not in ("", suspect.name)
     order = None if explained else blamed(inquiry, suspect, culprit)
     about = (str(culprit.subject), str(suspect)) if spoken_of else status.about
     return replace(

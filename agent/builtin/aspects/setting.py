@@ -28,6 +28,8 @@ _SHOWN, _ALMOST, _TWO = 6, 0.8, 2
 def reply(inquiry: Inquiry) -> BuiltinReply:
     """The setting that answers best; without a topic the settings that the workload has."""
     item = inquiry.workload
+    if not inquiry.topic and (held := _of_config_map(inquiry)):
+        return held
     if inquiry.has(_OF_TIME) and (timed := _timed(inquiry, item)):
         return timed
     if (
@@ -72,6 +74,16 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
         sections=(Section("Settings", facts),),
         about=about,
     )
+
+
+def _of_config_map(inquiry: Inquiry) -> BuiltinReply | None:
+    """What a ConfigMap holds that is named as such."""
+    item = inquiry.subject
+    if item is None or item.kind != "ConfigMap":
+        return None
+    said = said_of(inquiry, [item.name], namespace=item.namespace, most=200)
+    settings = [s for s in said if s.key and s.holder == str(item)]
+    return _all(settings, str(item)) if settings else None
 
 
 def _timed(inquiry: Inquiry, item: ObjectRef | None) -> BuiltinReply | None:

@@ -148,7 +148,17 @@ def _awaited(inquiry: Inquiry, trouble: ClaimedTrouble) -> ClaimedTrouble | None
     pod = speaker(inquiry, trouble.subject)
     logged = " ".join(spoken(read_log(inquiry, pod))) if pod else ""
     others = (t for t in diagnose(inquiry).active if t.subject != trouble.subject)
-    return next((t for t in others if re.search(rf"\b{re.escape(t.subject.name)}\b", logged)), None)
+    return next((t for t in others if _is_awaited(t.subject, trouble.subject, logged)), None)
+
+
+def _is_awaited(other: ObjectRef, waiting: ObjectRef, logged: str) -> bool:
+    """Whether the log names it, or says that it waits and the other one is a Job of its own: `plans-migrate-7`."""
+    own_job = (other.kind, other.namespace) == ("Job", waiting.namespace) and other.name.startswith(
+        f"{waiting.name}-"
+    )
+    return re.search(rf"\b{re.escape(other.name)}\b", logged) is not None or (
+        own_job and "waiting" in logged.lower()
+    )
 
 
 def _in_time(felt: datetime, start: datetime) -> bool:

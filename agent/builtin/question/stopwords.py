@@ -33,7 +33,7 @@ ASKED = _words("""
     oder of off offline ok okay old oldest on once one ones only onto open or order other others our ours out
     outage output over overall own owner owns page paged para part pas past people per percent performance
     person place please pls plz point por possible pour ppl present previous probably problem problems
-    production pull put que question qui quick quicker quickest quickly ram ran rate read ready real really reason recent
+    prod production pull put que question qui quick quicker quickest quickly ram ran rate read ready real really reason recent
     recently red related release released remove report request requested requests required reset resource
     resources respond response restart restarted restarting restarts result return returns revert right rn roll
     rollback rolled rolling rollout root run running runs safe safest same saturday say says scale scaled schon see
