@@ -7,7 +7,8 @@ BIN := $(VENV)/bin
 PIP := $(BIN)/pip --disable-pip-version-check
 # Editable without build isolation: the build back end is in the lock, so nothing unlocked is fetched.
 EDITABLE := $(PIP) install -q --no-compile --no-deps --no-build-isolation -e .
-WORKERS ?= 2
+# One more than two cores: many tests wait for a server or a child process.
+WORKERS ?= 3
 # Packages are installed without bytecode and compiled at their first use. Many container images forbid keeping it, and
 # every start would then take twice as long.
 unexport PYTHONDONTWRITEBYTECODE
@@ -44,7 +45,7 @@ layers: $(VENV)/dev.done ## The floors of docs/architecture.md
 	$(BIN)/lint-imports
 
 unit: $(VENV)/dev.done ## The tests
-	$(BIN)/pytest -n $(WORKERS) --dist loadgroup
+	OPENBLAS_NUM_THREADS=1 $(BIN)/pytest -n $(WORKERS) --dist loadgroup
 
 format: $(VENV)/dev.done ## Format and fix what can be fixed
 	$(BIN)/ruff format .

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import signal
 import sys
@@ -16,7 +17,7 @@ if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     # A shell starts what runs in its background so, and every program of a test would inherit it: none could be interrupted.
     signal.signal(signal.SIGINT, signal.default_int_handler)
 
-from browser.plugin import browser  # noqa: E402, F401
+from browser.plugin import browser, chromium  # noqa: E402, F401
 from cluster.plugin import kube_cluster, kube_namespace, kube_programs  # noqa: E402, F401  fixtures; the path is set above
 from database.plugin import (  # noqa: E402, F401
     either_store,
@@ -27,6 +28,12 @@ from database.plugin import (  # noqa: E402, F401
     store_kind,
     store_url,
 )
+
+
+def pytest_collection_finish() -> None:
+    """Keep the collector off the modules and the ten thousand tests, which stay to the end."""
+    gc.freeze()
+    gc.set_threshold(20_000)
 
 
 @pytest.fixture(scope="session")

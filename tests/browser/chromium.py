@@ -159,6 +159,12 @@ class Browser:
         while not holds():
             self._next()
 
+    def close_tabs(self) -> None:
+        """Close every page, with the cookies of its person."""
+        for context in {tab.person for tab in self._tabs.values()}:
+            self.send("Target.disposeBrowserContext", {"browserContextId": context})
+        self._tabs.clear()
+
     def close(self) -> None:
         """Hang up."""
         self._socket.close()

@@ -11,8 +11,15 @@ import pytest
 from browser.chromium import Browser, NotHere, running
 
 
+@pytest.fixture
+def browser(chromium: Browser) -> Iterator[Browser]:
+    """A browser whose pages end with the test: one that is left with an animation takes a third of a core for good."""
+    yield chromium
+    chromium.close_tabs()
+
+
 @pytest.fixture(scope="session")
-def browser() -> Iterator[Browser]:
+def chromium() -> Iterator[Browser]:
     """A running browser."""
     with tempfile.TemporaryDirectory(prefix="interlock-browser-", ignore_cleanup_errors=True) as folder:
         try:
