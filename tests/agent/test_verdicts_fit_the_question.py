@@ -137,3 +137,10 @@ def test_what_a_config_map_holds(harbour: SmallCluster, brief: Brief) -> None:
 def test_a_guessed_bug_is_denied_where_the_cause_is_another(harbour: SmallCluster, brief: Brief) -> None:
     harbour.workload("crane-plan", "harbour", 2, **crashing())
     assert brief(harbour, "crane-plan keeps dying. Is it a bug in the new crane-plan?").startswith("No: ")
+
+
+def test_the_crash_of_a_pod_without_an_owner_shows_its_last_line(harbour: SmallCluster, brief: Brief) -> None:
+    harbour.pod("sonar-probe", "harbour", "sonar-probe", restarts=5, **crashing("Error"))
+    del harbour.objects["harbour", "pods"][-1]["metadata"]["ownerReferences"]
+    harbour.log("harbour", "sonar-probe", (3, "FATAL the transducer is silent"))
+    assert "Its log says: “the transducer is silent”" in brief(harbour, "what is broken?")

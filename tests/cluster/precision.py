@@ -3,7 +3,7 @@
 `python tests/cluster/precision.py [--logs FOLDER] FOLDER...`: every folder with plain YAML becomes a namespace. A container
 logs what NAME.log in the folder of logs holds, where its image has that name in it. Controllers and scheduler are real. This
 program stands in for what a working cluster has besides: the kubelet, a provisioner of volumes, the IngressClasses and TLS
-Secrets that the manifests name. Workloads that do not get all their pods are not counted, and neither is that autoscalers
+Secrets that the manifests name, and a backend that examples share from the folder above. Workloads that do not get all their pods are not counted, and neither is that autoscalers
 read no metrics, because no metrics server runs here.
 Ends with 1 when a check finds more than a note.
 """
@@ -32,6 +32,7 @@ from cluster.scenario import reader_of  # noqa: E402
 from interlock.core.clock import format_time  # noqa: E402
 from interlock.core.clusters.objects import KubeObject  # noqa: E402
 from interlock.evals.scenarios.kubelet import Kubelets  # noqa: E402
+from interlock.tools.diagnose.checks.ingress_backend import services_of  # noqa: E402
 from interlock.tools.diagnose.engine import examine  # noqa: E402
 from interlock.tools.diagnose.findings.activity import complete  # noqa: E402
 from interlock.tools.diagnose.inputs.context import DiagnosisContext  # noqa: E402
@@ -68,6 +69,15 @@ def manifests(folder: Path) -> list[Json]:
                 )
                 found += [item for item in items or [] if _is_served(item)]
     return list({(item["kind"], item["metadata"]["name"]): item for item in reversed(found)}.values())[::-1]
+
+
+def with_what_they_lead_to(folder: Path) -> list[Json]:
+    """The manifests of a folder, and those of the folder above that are named like a backend which it lacks."""
+    own = manifests(folder)
+    ingresses = [KubeObject(item, "ingresses") for item in own if item["kind"] == "Ingress"]
+    named = {service.text("name") for ingress in ingresses for service in services_of(ingress)}
+    lacking = named - {item["metadata"]["name"] for item in own if item["kind"] == "Service"}
+    return [*own, *(item for item in manifests(folder.parent) if item["metadata"]["name"] in lacking)]
 
 
 def _is_served(item: object) -> bool:
@@ -218,7 +228,7 @@ def main() -> int:
             cluster.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}})
         for namespace, folder in spaces.items():
             cluster.wait_for(lambda space=namespace: _has_account(cluster, space), "accounts", seconds=120)
-            put(cluster, namespace, manifests(folder))
+            put(cluster, namespace, with_what_they_lead_to(folder))
         run_pods(cluster, datetime.now(UTC) - timedelta(hours=3), logs)
         for namespace, folder in spaces.items():
             cluster.must("DELETE", f"/api/v1/namespaces/{namespace}/events")

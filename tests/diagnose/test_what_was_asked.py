@@ -69,6 +69,14 @@ def test_watchdog_is_said_to_fire_always_beside_the_state_of_the_cluster(
     assert {claim["role"] for claim in told.data["claims"]} <= {"context", "ruled_out"}
 
 
+def test_an_alert_about_an_empty_namespace_is_not_answered_with_another_s_monitor(
+    diagnose: Any, tmp_path: Path
+) -> None:
+    cluster = broken().monitor("export finished", "Alert").recorded("idle", "pods", "deployments")
+    alert = {"name": "PodsRestarting", "labels": {"alertname": "PodsRestarting", "namespace": "idle"}}
+    assert "export finished" not in diagnose(cluster.write(tmp_path / "x"), alert=alert).verdict["summary"]
+
+
 @pytest.mark.parametrize(("over", "cause"), [(True, "is over"), (False, "is not over")])
 def test_a_resolved_alert_is_called_resolved_and_its_cause_over_or_not(
     over: bool, cause: str, diagnose: Any, tmp_path: Path

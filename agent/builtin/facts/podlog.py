@@ -22,7 +22,9 @@ TAIL, _QUOTED = 60, 190
 def speaker(inquiry: Inquiry, item: ObjectRef) -> PodRow | None:
     """The pod to read: the named one, else the least well of the workload's, else the newest of a job's."""
     if item.kind == "Pod":
-        return PodRow(item.name, item.namespace, "", True, 0, "", "")
+        conditions = WorkloadFacts(inquiry, item).object.nodes("status", "conditions")
+        unready = any((c.text("type"), c.text("status")) == ("Ready", "False") for c in conditions)
+        return PodRow(item.name, item.namespace, "", not unready, 0, "", "")
     pods = sorted(WorkloadFacts(inquiry, item).pods, key=lambda pod: (pod.ready, -pod.restarts))
     return pods[0] if pods else _of_job(inquiry, item)
 

@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.patterns import stands_in
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement
@@ -20,9 +21,18 @@ from interlock.tools.tool import ToolCall
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
-    """Firing monitors."""
+    """Firing monitors; where the namespaces asked about run nothing, only those that name one of them."""
+    spaces = scene.scope.namespaces
+    empty = (
+        bool(spaces)
+        and all(scene.seen("pods", space) for space in spaces)
+        and not scene.pods
+        and not scene.workloads
+    )
     for monitor in scene.monitors or ():
-        if monitor.state == "firing":
+        if monitor.state == "firing" and (
+            not empty or any(stands_in(monitor.about, space) for space in spaces)
+        ):
             ref = ObjectRef("Monitor", "", monitor.name)
             about = next((w for w in sorted(scene.target_workloads) if monitor.concerns(w)), None)
             about = about or next((w for w in scene.workloads if monitor.concerns(w)), ref)
