@@ -140,7 +140,14 @@ def test_a_guessed_bug_is_denied_where_the_cause_is_another(harbour: SmallCluste
 
 
 def test_the_crash_of_a_pod_without_an_owner_shows_its_last_line(harbour: SmallCluster, brief: Brief) -> None:
-    harbour.pod("sonar-probe", "harbour", "sonar-probe", restarts=5, **crashing("Error"))
+    harbour.pod("sonar-probe", "harbour", "sonar-probe", "", restarts=5, **crashing("Error"))
     del harbour.objects["harbour", "pods"][-1]["metadata"]["ownerReferences"]
     harbour.log("harbour", "sonar-probe", (3, "FATAL the transducer is silent"))
     assert "Its log says: “the transducer is silent”" in brief(harbour, "what is broken?")
+
+
+def test_lunch_is_none_of_ours_and_no_reason_to_refuse(harbour: SmallCluster, brief: Brief) -> None:
+    assert brief(harbour, "any good lunch ideas for the team").startswith("That is nothing I can look up")
+    assert (
+        "nothing is wrong" in brief(harbour, "does anything need my attention before I go to lunch").lower()
+    )
