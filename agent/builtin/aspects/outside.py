@@ -29,7 +29,7 @@ ASPECT = Aspect(
         r"""
         9 joke|poem|weather (?:in|like|today|tomorrow|tonight|forecast for)|the weather(?: tmrw| tmr)?\W*$|song|translate|capital of|recipe|football|world cup|politics|restaurant|essay|story
         9 (?:can|could|would|will) (?:you|u) (?:please )?(?:order|buy|cook|sing|draw|play|book)(?: me| us| a| an| the| some)|(?:order|buy|get|bring|make) (?:\w+ ){0,3}(?:pizza|coffee|lunch|dinner|beer)
-        9 (?:lunch|dinner|gift|holiday|vacation|party|movie) (?:ideas?|tips?|suggestions?|places?|spots?)|where (?:should|can|shall) (?:i|we) eat
+        9 (?:lunch|dinner) (?:ideas?|tips?|places?|spots?)|where (?:should|can|shall) (?:i|we) eat
         9 (?:can|could|would) you recommend (?:me |us )?(?:a|an|some)|^recommend
         9 ^(?:pls |please |can you |could you )?(?:write|draft|compose|make) (?:me |us |up )?(?:a|an|the|some|our) (?:[\w-]+ ){0,2}(?:post|article|blog|letter|speech|slogan|tweet|announcement|haiku|novel|cv|resume|advert)
         9 ^(?:pls |please )?(?:book|order|cook|sing|buy|write|draw|compose) (?:me|us)

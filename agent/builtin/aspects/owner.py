@@ -45,9 +45,8 @@ def reply(inquiry: Inquiry) -> BuiltinReply:
     ]
     said = [wrote] if wrote else []
     if people:
-        named = WorkloadFacts(inquiry, item).facts(
-            "metadata.creationTimestamp"
-        )  # the team may be its namespace's
+        # The facts may be of its namespace alone; one of its own bears its name.
+        named = WorkloadFacts(inquiry, item).facts("metadata.creationTimestamp")
         said.append(ReplySentence(f"{item.name} belongs to {listed(people)}.", (*facts, *named)))
     if owned:
         said.append(ReplySentence(f"Its code: {owned[0].text}.", (owned[0],)))

@@ -153,12 +153,10 @@ def _awaited(inquiry: Inquiry, trouble: ClaimedTrouble) -> ClaimedTrouble | None
 
 def _is_awaited(other: ObjectRef, waiting: ObjectRef, logged: str) -> bool:
     """Whether the log names it, or says that it waits and the other one is a Job of its own: `plans-migrate-7`."""
-    own_job = (other.kind, other.namespace) == ("Job", waiting.namespace) and other.name.startswith(
-        f"{waiting.name}-"
-    )
-    return re.search(rf"\b{re.escape(other.name)}\b", logged) is not None or (
-        own_job and "waiting" in logged.lower()
-    )
+    if re.search(rf"\b{re.escape(other.name)}\b", logged):
+        return True
+    beside = other.kind == "Job" and other.namespace == waiting.namespace
+    return beside and other.name.startswith(f"{waiting.name}-") and "waiting" in logged.lower()
 
 
 def _in_time(felt: datetime, start: datetime) -> bool:

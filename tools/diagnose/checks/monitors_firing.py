@@ -22,23 +22,23 @@ from interlock.tools.tool import ToolCall
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Firing monitors; where the namespaces asked about run nothing, only those that name one of them."""
-    spaces = scene.scope.namespaces
-    empty = (
-        bool(spaces)
-        and all(scene.seen("pods", space) for space in spaces)
-        and not scene.pods
-        and not scene.workloads
-    )
+    idle = _idle_namespaces(scene)
     for monitor in scene.monitors or ():
-        if monitor.state == "firing" and (
-            not empty or any(stands_in(monitor.about, space) for space in spaces)
-        ):
+        of_another = bool(idle) and not any(stands_in(monitor.about, space) for space in idle)
+        if monitor.state == "firing" and not of_another:
             ref = ObjectRef("Monitor", "", monitor.name)
             about = next((w for w in sorted(scene.target_workloads) if monitor.concerns(w)), None)
             about = about or next((w for w in scene.workloads if monitor.concerns(w)), ref)
             text = f'"{monitor.name}" is in state {monitor.said}'
             yield Finding("monitors_firing", "unknown", ref, about, Statement(text, (ToolCall.of("monitors_list"),)),
                           severity="warning", part="effect", facts={"said": monitor.about})  # fmt: skip
+
+
+def _idle_namespaces(scene: DiagnosisContext) -> tuple[str, ...]:
+    """The namespaces asked about, where it is known that nothing runs in any of them."""
+    spaces = tuple(scene.scope.namespaces)
+    known = all(scene.seen("pods", space) for space in spaces)
+    return spaces if known and not scene.pods and not scene.workloads else ()
 
 
 def clear(scene: DiagnosisContext) -> str:
