@@ -81,18 +81,6 @@ def test_a_job_that_is_late_is_a_verified_claim(harbour: SmallCluster, brief: Br
     assert "ferry-import" in brief(harbour, "what is wrong with ferry-import?")
 
 
-def test_the_release_of_who_only_passes_errors_on_is_not_the_cause(
-    harbour: SmallCluster, brief: Brief
-) -> None:
-    cluster = with_a_full_cache(harbour, DAY).service("berth-api", "harbour", {"app": "berth-api"})
-    passed_on = (
-        'level=error msg="upstream error" status=502 upstream=berth-api.harbour.svc:80 upstream_status=500'
-    )
-    cluster.log("harbour", pod_name("pilot-web"), *((m, passed_on) for m in range(30, 0, -2)))
-    said = brief(cluster, "anything on fire in harbour?")
-    assert "cannot write to its Redis" in said and "It began when" not in said and "roll back" not in said
-
-
 def test_a_crash_after_an_edit_shows_the_last_line_of_the_log(harbour: SmallCluster, brief: Brief) -> None:
     harbour.secret("relay", "harbour", edit_age=51)
     harbour.workload("pager", "harbour", 1, container=from_secret("relay"), **crashing("Error"))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
+import tarfile
 from pathlib import Path
 from typing import Any
 
@@ -94,3 +95,15 @@ def test_every_clause_begins_with_a_verb_and_holds_no_pod_namespace_or_time(
 
 def test_every_check_supplies_its_own_clause() -> None:
     assert not [check.id for check in all_checks() if check.check.brief is None]
+
+
+def test_the_release_of_who_only_passes_errors_on_is_not_what_the_trouble_began_with(
+    diagnose: Any, repo_root: Path, tmp_path: Path
+) -> None:
+    """shop-web was released twelve minutes before basket-api, which it calls, began to fail for a full cache."""
+    with tarfile.open(repo_root / "evals" / "asked" / "clusters" / "zerbulona.tar.xz") as packed:
+        packed.extractall(tmp_path, filter="data")
+    brief = diagnose(tmp_path / "zerbulona", namespace="shop").verdict["brief_facts"][0]
+    assert (brief["subject"]["name"], brief["change"]) == ("basket-api", None)
+    assert "roll back" not in brief["next"]
+    assert brief["changed_peer"] == "basket-cache (--maxmemory 1gb -> 128mb)"
