@@ -55,9 +55,12 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
                           details=_note(ref, raw))  # fmt: skip
         elif last and every and scene.now - last > 2 * every + timedelta(minutes=1):
             ran = Statement(f"{ref} was last scheduled", (the_object(ref),))
-            text = f"{ref} has schedule {raw.text('spec', 'schedule')}, and was last scheduled at {raw.text('status', 'lastScheduleTime')}"
+            text = f"{ref} was last scheduled at {raw.text('status', 'lastScheduleTime')}"
+            due = Statement(
+                f"{ref} has spec.schedule {quoted(raw.text('spec', 'schedule'))}", (the_object(ref),)
+            )
             yield Finding("cronjob_late", "configuration_error", ref, ref, Statement(text, (the_object(ref),)),
-                          severity="warning", since=last + every,
+                          severity="warning", since=last + every, details=(due,),
                           facts={"key": "late", "schedule": raw.text("spec", "schedule")},
                           moments=(Moment(last, ran),))  # fmt: skip
 
