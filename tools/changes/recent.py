@@ -121,7 +121,8 @@ class _RecentReads:
 def _rollouts(reads: _RecentReads) -> Iterator[Recent]:
     """The newest rollout of each Deployment, StatefulSet and DaemonSet."""
     holders = [*reads.objects("replicasets.apps")]
-    if any(reads.objects(kind, whole=False) for kind in ("statefulsets.apps", "daemonsets.apps")):
+    # Each kind as the other finders read it, so that no list is asked for twice.
+    if any(reads.objects(kind, whole=kind in SCALED) for kind in ("statefulsets.apps", "daemonsets.apps")):
         holders += reads.objects("controllerrevisions.apps")
     by_owner: dict[ObjectRef, list[KubeObject]] = {}
     for item in holders:
