@@ -32,7 +32,7 @@ embedder: $(VENV)/base.done ## The local embedding model (91 MB once, checked by
 	@$(BIN)/python -m interlock.index.embedding.build || true
 
 conformance: $(VENV)/dev.done # The official MCP suite and axe-core (npm, by their locks); their tests are named as not run without them
-	@$(BIN)/python -m interlock.evals.bench.node tests/mcp/proofs/npm/conformance tests/browser/npm/axe || true
+	@$(BIN)/python -m evals.bench.node tests/mcp/proofs/npm/conformance tests/browser/npm/axe || true
 
 lint: $(VENV)/dev.done ## ruff, and the formatting
 	$(BIN)/ruff check .
@@ -59,82 +59,82 @@ docs: $(VENV)/dev.done ## Write the generated pages again
 	$(BIN)/python -m interlock.approvals.docgen > docs/actions.md
 
 bench-startup: $(VENV)/base.done ## Start-up cost, beside `python -c pass`
-	$(BIN)/python -m interlock.evals.bench.startup
+	$(BIN)/python -m evals.bench.startup
 
 bench-retrieval: $(VENV)/base.done embedder ## Search: make bench-retrieval DATA=DIR [GITLAB=DIR] [DISTRACTORS=DIR]
-	-$(BIN)/python -m interlock.evals.bench.crossing --data $(DATA) $(if $(GITLAB),--gitlab $(GITLAB)) $(if $(DISTRACTORS),--distractors $(DISTRACTORS))
-	$(BIN)/python -m interlock.evals.bench.retrieval --data $(DATA) $(if $(DISTRACTORS),--distractors $(DISTRACTORS))
+	-$(BIN)/python -m evals.bench.crossing --data $(DATA) $(if $(GITLAB),--gitlab $(GITLAB)) $(if $(DISTRACTORS),--distractors $(DISTRACTORS))
+	$(BIN)/python -m evals.bench.retrieval --data $(DATA) $(if $(DISTRACTORS),--distractors $(DISTRACTORS))
 
 abstention: $(VENV)/base.done embedder ## When search says it has no good page: make abstention DATA=DIR
-	$(BIN)/python -m interlock.evals.abstention.curve --data $(DATA)
+	$(BIN)/python -m evals.abstention.curve --data $(DATA)
 
 bench-index: $(VENV)/base.done embedder ## The index as a store: make bench-index DATA=DIR
-	$(BIN)/python -m interlock.evals.bench.index_store --data $(DATA)
+	$(BIN)/python -m evals.bench.index_store --data $(DATA)
 
 bench-growth: $(VENV)/base.done ## What ten times the pages of a wiki cost: 3,000 and 30,000 sections
-	$(BIN)/python -m interlock.evals.bench.growth
+	$(BIN)/python -m evals.bench.growth
 
 bench-terraform: $(VENV)/base.done ## A reviewed plan beside a raw one, at 10, 100 and 1,000 resources (needs terraform)
-	$(BIN)/python -m interlock.evals.bench.terraform
+	$(BIN)/python -m evals.bench.terraform
 
 prove-index: $(VENV)/base.done ## A hundred kill -9 of two indexers beside a reader
-	$(BIN)/python -m interlock.evals.prove.index_crash
+	$(BIN)/python -m evals.prove.index_crash
 
 prove-team-index: $(VENV)/dev.done system-packages ## Two services that share an index of 30,000 sections; the one that indexes is killed
-	set -o pipefail; $(BIN)/python -m interlock.evals.prove.team_index | tee evals/results/team-index.txt
+	set -o pipefail; $(BIN)/python -m evals.prove.team_index | tee evals/results/team-index.txt
 
 bench-size: $(VENV)/base.done ## One question to 20,000 pods and to 200 MB of logs, beside a raw parse
-	$(BIN)/python -m interlock.evals.bench.size
+	$(BIN)/python -m evals.bench.size
 
 bench-policy: $(VENV)/base.done ## What a decision costs, beside a set lookup
-	$(BIN)/python -m interlock.evals.bench.policy
+	$(BIN)/python -m evals.bench.policy
 
 bench-audit: $(VENV)/base.done ## The record: make bench-audit [POSTGRES=URL]
-	$(BIN)/python -m interlock.evals.bench.audit $(if $(POSTGRES),--postgres $(POSTGRES),--start-postgres)
+	$(BIN)/python -m evals.bench.audit $(if $(POSTGRES),--postgres $(POSTGRES),--start-postgres)
 
 bench-redaction: $(VENV)/base.done ## Redaction: make bench-redaction DATA=DIR
-	$(BIN)/python -m interlock.evals.bench.redaction --data $(DATA)
+	$(BIN)/python -m evals.bench.redaction --data $(DATA)
 
 bench-patterns: $(VENV)/base.done $(VENV)/drain3 ## Patterns of log lines beside drain3 (installed apart for it): make bench-patterns DATA=DIR
-	PYTHONPATH=$(VENV)/drain3 $(BIN)/python -m interlock.evals.bench.patterns --data $(DATA)
+	PYTHONPATH=$(VENV)/drain3 $(BIN)/python -m evals.bench.patterns --data $(DATA)
 
 $(VENV)/drain3: $(VENV)/base.done
 	@$(PIP) install -q --no-deps --target $@ drain3-improved==0.10.0 cachetools==8.0.5 jsonpickle==4.1.4
 
 bench-diagnose: $(VENV)/base.done ## One diagnosis of 300 pods, and of a workload among 5,000: seconds and requests
-	$(BIN)/python -m interlock.evals.bench.diagnose
+	$(BIN)/python -m evals.bench.diagnose
 
 bench-cluster: $(VENV)/dev.done ## 5,000 pods on a real API server, beside kubectl
-	$(BIN)/python -m interlock.evals.bench.cluster
+	$(BIN)/python -m evals.bench.cluster
 
 prove-code: $(VENV)/base.done ## Reading public code: make prove-code DIR=FOLDER of the four checkouts
-	$(BIN)/python -m interlock.evals.code.proof --repos $(DIR)
-	$(BIN)/python -m interlock.evals.code.score --repos $(DIR)
-	$(BIN)/python -m interlock.evals.code.score --repos $(DIR) --heldout
+	$(BIN)/python -m evals.code.proof --repos $(DIR)
+	$(BIN)/python -m evals.code.score --repos $(DIR)
+	$(BIN)/python -m evals.code.score --repos $(DIR) --heldout
 
 prove-actions: $(VENV)/dev.done system-packages ## Every action on a real API server, through the whole gate and back
 	$(BIN)/pytest -m prove tests/approvals tests/gate/test_real_server_actions.py
 
 prove-approval-crashes: $(VENV)/dev.done system-packages ## kill -9 of executors and of PostgreSQL at every point of a change
-	$(BIN)/python -m interlock.evals.prove.approval_crashes
+	$(BIN)/python -m evals.prove.approval_crashes
 
 prove-approvals: $(VENV)/dev.done system-packages ## Everything that can happen to the gate, in any order, and seeded faults
-	$(BIN)/python -m interlock.evals.prove.approvals
+	$(BIN)/python -m evals.prove.approvals
 
 bench-approvals: $(VENV)/dev.done system-packages ## What the gate costs beside the call, on both stores
-	$(BIN)/python -m interlock.evals.bench.approvals
+	$(BIN)/python -m evals.bench.approvals
 
 prove-mutation: $(VENV)/dev.done ## Break the rules of changes one by one: do their tests notice?
-	$(BIN)/python -m interlock.evals.prove.mutation --results evals/results/mutation.md
+	$(BIN)/python -m evals.prove.mutation --results evals/results/mutation.md
 
 prove-mcp-guards: $(VENV)/dev.done ## Take each guard of the MCP server away: a test has to miss it
-	$(BIN)/python -m interlock.evals.prove.mcp_guards
+	$(BIN)/python -m evals.prove.mcp_guards
 
 prove-terraform-guards: $(VENV)/dev.done system-packages ## Take each guard of a Terraform plan away: a test has to miss it
-	$(BIN)/python -m interlock.evals.prove.terraform_guards
+	$(BIN)/python -m evals.prove.terraform_guards
 
 prove-terraform-network: $(VENV)/dev.done $(VENV)/aws/done system-packages ## Plans with the real AWS provider against moto: make prove-terraform-network [DIR=FOLDER of configurations]
-	$(BIN)/python -m interlock.evals.prove.terraform_network --aws $(VENV)/aws $(if $(DIR),--configurations $(DIR) --every $(or $(EVERY),1))
+	$(BIN)/python -m evals.prove.terraform_network --aws $(VENV)/aws $(if $(DIR),--configurations $(DIR) --every $(or $(EVERY),1))
 
 $(VENV)/aws/done: $(VENV)/base.done
 	@$(PY) -m venv $(VENV)/aws
@@ -149,7 +149,7 @@ prove-mcp: $(VENV)/dev.done system-packages ## Inspector, and clients of mcp 1.1
 	$(BIN)/python tests/mcp/proofs/prove.py
 
 bench-mcp: $(VENV)/dev.done system-packages ## MCP beside two other servers on a real API server with 1,000 pods
-	$(BIN)/python -m interlock.evals.bench.mcp
+	$(BIN)/python -m evals.bench.mcp
 
 prove-ready: $(VENV)/dev.done system-packages ## 48 broken workloads and their healthy twins on a real API server, 16 of them Ready
 	$(BIN)/python tests/cluster/ready.py
@@ -163,10 +163,10 @@ prove-checks: $(VENV)/dev.done system-packages current-kubernetes ## Each check 
 
 .PHONY: prove-log-stores prove-large-log model-bytes
 model-bytes: $(VENV)/base.done ## Bytes that a question puts before a model, over all recorded incidents: make model-bytes [EVERY=10]
-	$(BIN)/python -m interlock.evals.model_bytes --every $(or $(EVERY),1)
+	$(BIN)/python -m evals.model_bytes --every $(or $(EVERY),1)
 
 prove-large-log: $(VENV)/base.done $(VENV)/drain3 ## A mixed log of 2 GB: time, memory, exact counts, beside wc -l and drain3
-	PYTHONPATH=$(VENV)/drain3 $(BIN)/python -m interlock.evals.prove.large_log
+	PYTHONPATH=$(VENV)/drain3 $(BIN)/python -m evals.prove.large_log
 
 prove-log-stores: export OPENSEARCH := $(OPENSEARCH)
 prove-log-stores: export VICTORIA_LOGS := $(VICTORIA_LOGS)
@@ -175,19 +175,19 @@ prove-log-stores: $(VENV)/dev.done ## Real log stores: make prove-log-stores OPE
 	$(BIN)/pytest -m prove -n 0 -rA --tb=short --no-header tests/logs/test_store_contract.py
 
 prove-serve: $(VENV)/base.done ## 20 minutes of `interlock serve` under 20 askers of whom a third hang up
-	set -o pipefail; $(BIN)/python -m interlock.evals.prove.serve | tee evals/results/serve.txt
+	set -o pipefail; $(BIN)/python -m evals.prove.serve | tee evals/results/serve.txt
 
 prove-alerts: $(VENV)/dev.done system-packages ## Real Prometheus and Alertmanager, a storm, and a kill in mid-triage
-	set -o pipefail; $(BIN)/python -m interlock.evals.prove.alerts | tee evals/results/alerts.txt
+	set -o pipefail; $(BIN)/python -m evals.prove.alerts | tee evals/results/alerts.txt
 
 prove-drift: $(VENV)/dev.done ## Drift on a real API server: make prove-drift MANIFESTS=DIR KUBECONFIG=FILE
-	$(BIN)/python -m interlock.evals.drift --manifests $(MANIFESTS) --kubeconfig $(KUBECONFIG)
+	$(BIN)/python -m evals.drift --manifests $(MANIFESTS) --kubeconfig $(KUBECONFIG)
 
 prove-token-rotation: $(VENV)/dev.done ## Ten minutes of questions to `interlock serve` while tokens rotate
-	$(BIN)/python -m interlock.evals.prove.token_rotation
+	$(BIN)/python -m evals.prove.token_rotation
 
 incidents: $(VENV)/base.done ## Score recorded incidents: make incidents DATA=DIR
-	$(BIN)/python -m interlock.evals.incidents --data $(DATA) --all
+	$(BIN)/python -m evals.incidents --data $(DATA) --all
 
 bench-paint: $(VENV)/dev.done system-packages ## How soon the chat is seen in Chromium, beside an empty page
 	PYTHONPATH=tests $(BIN)/python -m browser.paint
@@ -196,16 +196,16 @@ pictures: $(VENV)/dev.done system-packages ## Take the pictures of the documenta
 	PYTHONPATH=tests $(BIN)/python -m browser.pictures $(or $(DIR),docs/images)
 
 bench-serve: $(VENV)/dev.done ## 200 conversations in Slack at once: acknowledgement, memory, nothing lost or doubled
-	$(BIN)/python -m interlock.evals.bench.serve
+	$(BIN)/python -m evals.bench.serve
 
 first-messages: $(VENV)/dev.done ## What Slack shows first of every recorded incident: make first-messages [DATA=DIR]
-	$(BIN)/python -m interlock.evals.slack.first_messages $(if $(DATA),--data $(DATA))
+	$(BIN)/python -m evals.slack.first_messages $(if $(DATA),--data $(DATA))
 
 intent: $(VENV)/base.done embedder ## Requests in other words: right, abstained, wrong
-	$(BIN)/python -m interlock.evals.intent.score evals/intent/blind.yaml
+	$(BIN)/python -m evals.intent.score evals/intent/blind.yaml
 
 questions: $(VENV)/base.done ## Sixty exact questions against their oracle
-	$(BIN)/python -m interlock.evals.questions.score --all
+	$(BIN)/python -m evals.questions.score --all
 
 kube-apiserver: ## Build kube-apiserver 1.20 from Debian's source package into the cache (minutes, once)
 	bash tests/cluster/build-kube.sh

@@ -1,7 +1,7 @@
 """Learns which aspect a question asks about, and measures it on questions kept apart.
 
-    python -m interlock.evals.aspects            cross-validated, a fifth of the sets of questions at a time
-    python -m interlock.evals.aspects --write    writes what the product loads
+    python -m evals.aspects            cross-validated, a fifth of the sets of questions at a time
+    python -m evals.aspects --write    writes what the product loads
 
 `evals/asked/aspects.tsv` has the questions that people typed, `phrases.tsv` more wordings; names stand as `it`. All
 labels are model-labelled.

@@ -1,7 +1,7 @@
 """Learns which clue of a cluster answers a question, and measures it on sets of questions kept apart.
 
-    python -m interlock.evals.clues --cache DIR            a fifth of the sets kept apart in turn
-    python -m interlock.evals.clues --cache DIR --write    writes what the product loads
+    python -m evals.clues --cache DIR            a fifth of the sets kept apart in turn
+    python -m evals.clues --cache DIR --write    writes what the product loads
 
 Nobody labelled the clues: one counts as an answer by how much it has of the true answer in `evals/asked`, which is
 model-labelled. Reading the clusters takes an hour on one core; DIR keeps what was read until the features change.
@@ -22,6 +22,8 @@ from typing import TYPE_CHECKING
 import click
 import numpy as np
 
+from evals.everyday import EverydayQuestion, conversations_of, folder_of
+from evals.runner import ASKER, opened, read_cases
 from interlock.agent.builtin.clues.clue import Clue, clues
 from interlock.agent.builtin.clues.features import features
 from interlock.agent.builtin.clues.ranking import WEIGHTS, Network
@@ -39,8 +41,6 @@ from interlock.agent.spend import Spend
 from interlock.core.errors import BadInput
 from interlock.core.patterns import stands_in
 from interlock.core.settings.load import cache_dir
-from interlock.evals.everyday import EverydayQuestion, conversations_of, folder_of
-from interlock.evals.runner import ASKER, opened, read_cases
 from interlock.index.embedding.local import LocalEmbedder, open_local
 from interlock.tools.kubernetes.relevance import stems
 

@@ -18,13 +18,13 @@ from pathlib import Path
 import click
 from pydantic import JsonValue
 
+from evals.runner import ASKER, Outcome, Scored, answered, opened, read_cases, scored
 from interlock.agent.question import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.settings import Settings
 from interlock.core.settings.load import cache_dir
 from interlock.core.store.conversations import new_conversation_id
 from interlock.core.strict_model import StrictModel
-from interlock.evals.runner import ASKER, Outcome, Scored, answered, opened, read_cases, scored
 
 OURS = Path(__file__).parent.parent / "replay" / "incidents"
 FIRST_CHARACTERS = 400

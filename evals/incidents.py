@@ -15,9 +15,9 @@ from pathlib import Path
 import click
 from pydantic import JsonValue
 
+from evals.rename import expected, rename
+from evals.runner import Outcome, Scored, opened, scored
 from interlock.core.clusters.objects import JsonView
-from interlock.evals.rename import expected, rename
-from interlock.evals.runner import Outcome, Scored, opened, scored
 
 Triage = Callable[[Path], Mapping[str, JsonValue]]
 """From an incident folder to the answer that `triage --json` gives."""

@@ -14,14 +14,14 @@ from pathlib import Path
 
 import click
 
+from evals.bench.report import Figure, report
+from evals.everyday import EverydayQuestion, folder_of
+from evals.runner import ASKER, answered, opened, read_cases
 from interlock.agent.llm.guard import for_model
 from interlock.agent.question import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence import Evidence
-from interlock.evals.bench.report import Figure, report
-from interlock.evals.everyday import EverydayQuestion, folder_of
-from interlock.evals.runner import ASKER, answered, opened, read_cases
 
 ASKED = Path(__file__).parent / "asked"
 

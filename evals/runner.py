@@ -21,13 +21,13 @@ import click
 import yaml
 from pydantic import JsonValue, TypeAdapter
 
+from evals.bench.report import circumstances
 from interlock.agent.question import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.events import AnswerEvent
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.core.strict_model import StrictModel
-from interlock.evals.bench.report import circumstances
 
 Outcome = Literal["right", "abstained", "wrong", "unjudged"]
 COUNTED: tuple[Outcome, ...] = ("right", "abstained", "wrong")

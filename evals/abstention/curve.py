@@ -1,6 +1,6 @@
 """When search says that it has no good page: real questions lost against unrelated ones answered, floor by floor.
 
-    python -m interlock.evals.abstention.curve --data DIR
+    python -m evals.abstention.curve --data DIR
 
 DIR is the runbook benchmark: `corpus/` and `queries-dev.jsonl`. The `measuring` questions set nothing: the floor in
 use was settled by the `setting` ones and the development queries.
@@ -17,11 +17,11 @@ from typing import TYPE_CHECKING
 import click
 import yaml
 
+from evals.bench import unrelated
+from evals.bench.ranking import read_queries
+from evals.bench.retrieval import open_bench
+from evals.runner import Outcome, Scored, scored
 from interlock.core.settings.load import cache_dir
-from interlock.evals.bench import unrelated
-from interlock.evals.bench.ranking import read_queries
-from interlock.evals.bench.retrieval import open_bench
-from interlock.evals.runner import Outcome, Scored, scored
 from interlock.index.chunks import Corpus
 from interlock.index.ranking import fusion
 from interlock.index.search import Index

@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import astuple, replace
 from typing import TYPE_CHECKING
 
-from interlock.evals.bench.ranking import FORMS, Quality, Query, Ranker, quality
+from evals.bench.ranking import FORMS, Quality, Query, Ranker, quality
 from interlock.index.ranking import fusion
 from interlock.index.ranking.fusion import RankingFeatures
 from interlock.index.search import Index

@@ -20,8 +20,8 @@ from types import ModuleType
 import click
 from sqlalchemy import text
 
+from evals.bench.report import Figure, report
 from interlock.core.store import Store, open_store
-from interlock.evals.bench.report import Figure, report
 
 TESTS = Path(__file__).resolve().parents[2] / "tests"
 PARTS = ("request", "decision", "execution")
@@ -46,7 +46,7 @@ def main(changes: int, postgres: bool) -> None:
             with _postgres(folder) as url:
                 figures += _measured("postgresql", url, folder / "postgresql", changes)
     more = "" if postgres else " --no-postgres"
-    report(f"python -m interlock.evals.bench.approvals --changes {changes}{more}", figures)
+    report(f"python -m evals.bench.approvals --changes {changes}{more}", figures)
 
 
 def _measured(name: str, url: str, folder: Path, changes: int) -> list[Figure]:

@@ -22,12 +22,12 @@ import click
 from pydantic import JsonValue
 from sqlalchemy import insert, text
 
+from evals.bench.report import Figure, report
 from interlock.core.audit import GENESIS, AuditLog, link
 from interlock.core.audit.chain import content_of
 from interlock.core.clock import SystemClock
 from interlock.core.store import Store, open_store
 from interlock.core.store.tables import audit
-from interlock.evals.bench.report import Figure, report
 
 _PAGE = 20_000
 BODY: dict[str, JsonValue] = {
@@ -61,7 +61,7 @@ def main(records: int, appends: int, postgres: str | None, start_postgres: bool)
             figures.append(_verifying(name, store, records))
             store.close()
     started = " --start-postgres" if start_postgres else ""
-    report(f"python -m interlock.evals.bench.audit --records {records} --appends {appends}{started}", figures)
+    report(f"python -m evals.bench.audit --records {records} --appends {appends}{started}", figures)
 
 
 @contextmanager

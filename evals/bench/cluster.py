@@ -1,7 +1,7 @@
 """5,000 pods and 500 nodes on a real API server: what a diagnosis and a count cost, beside `kubectl get pods -A`.
 
 Starts the test cluster, fills it over HTTP, stops its controllers (they would tidy up), and measures through a proxy that
-counts. `python -m interlock.evals.bench.cluster [--pods N --nodes N] [--root DIR of a filled one]`.
+counts. `python -m evals.bench.cluster [--pods N --nodes N] [--root DIR of a filled one]`.
 """
 
 from __future__ import annotations
@@ -23,10 +23,7 @@ from pathlib import Path
 
 import click
 
-from interlock.agent.runtime import open_runtime
-from interlock.core.identity import Principal
-from interlock.core.settings import Settings
-from interlock.evals.bench.crowd import (
+from evals.bench.crowd import (
     BROKEN,
     Crowd,
     node_writes,
@@ -35,8 +32,11 @@ from interlock.evals.bench.crowd import (
     workload_writes,
     write_all,
 )
-from interlock.evals.bench.proxy import Traffic, counting_proxy
-from interlock.evals.bench.report import Figure, report
+from evals.bench.proxy import Traffic, counting_proxy
+from evals.bench.report import Figure, report
+from interlock.agent.runtime import open_runtime
+from interlock.core.identity import Principal
+from interlock.core.settings import Settings
 
 RUNNER = Path(__file__).resolve().parents[2] / "tests" / "cluster" / "run.py"
 START_SECONDS = 120.0

@@ -1,6 +1,6 @@
 """Ranking chosen on some corpora and measured on another: the weight of phrases, by leaving each corpus out in turn.
 
-    python -m interlock.evals.bench.crossing --data DIR [--gitlab DIR] [--distractors DIR]
+    python -m evals.bench.crossing --data DIR [--gitlab DIR] [--distractors DIR]
 
 Words alone: on alert texts nearness in meaning changes nothing beyond noise, and a haystack takes minutes to embed.
 GitLab's runbooks are a checkout of gitlab-com/runbooks. The last line is `RESULT {json}`.
@@ -18,9 +18,9 @@ from pathlib import Path
 
 import click
 
-from interlock.evals.bench.folds import ALERT, UNNAMED, Fold, folds, with_rules
-from interlock.evals.bench.ranking import FORMS as APART
-from interlock.evals.bench.report import Figure, report
+from evals.bench.folds import ALERT, UNNAMED, Fold, folds, with_rules
+from evals.bench.ranking import FORMS as APART
+from evals.bench.report import Figure, report
 from interlock.index.chunks import Chunk, Kind
 from interlock.index.ranking import analysis, fusion
 from interlock.index.search import Index
@@ -158,7 +158,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     measured = figures_of(corpora, [], "")
     if given.distractors:
         measured += figures_of(corpora, load_folder(given.distractors, clean=str).chunks, ", haystack")
-    report("python -m interlock.evals.bench.crossing --data DIR [--gitlab DIR] [--distractors DIR]", measured)
+    report("python -m evals.bench.crossing --data DIR [--gitlab DIR] [--distractors DIR]", measured)
     return 0 if all(figure.holds for figure in measured) else 1
 
 

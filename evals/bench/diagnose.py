@@ -1,6 +1,6 @@
 """What one diagnosis costs: a namespace of 300 pods, and one workload among 5,000 pods, read over HTTP.
 
-`python -m interlock.evals.bench.diagnose [--paths]`. The replay server answers in a process of its own, as a cluster
+`python -m evals.bench.diagnose [--paths]`. The replay server answers in a process of its own, as a cluster
 would. Medians of five in a process that is up; requests are those of the first diagnosis, discovery included.
 """
 
@@ -20,13 +20,13 @@ from pathlib import Path
 import click
 from pydantic import JsonValue
 
+from evals.bench.crowd import BROKEN, Crowd
+from evals.bench.recording import record
+from evals.bench.report import Figure, report
+from evals.questions.traffic import SentRequest, counted
+from evals.runner import ASKER
 from interlock.agent.runtime import open_runtime
 from interlock.core.settings import Settings
-from interlock.evals.bench.crowd import BROKEN, Crowd
-from interlock.evals.bench.recording import record
-from interlock.evals.bench.report import Figure, report
-from interlock.evals.questions.traffic import SentRequest, counted
-from interlock.evals.runner import ASKER
 
 RUNS = 5
 START_SECONDS = 60.0

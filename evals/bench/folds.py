@@ -18,7 +18,7 @@ from pathlib import Path, PurePosixPath
 
 import yaml
 
-from interlock.evals.bench.ranking import Query, read_queries
+from evals.bench.ranking import Query, read_queries
 from interlock.index.chunks import Chunk
 from interlock.index.sources import load_folder
 

@@ -1,6 +1,6 @@
 """What ten times the pages of a wiki cost: to read, to index, to look for news, to open, to ask.
 
-    python -m interlock.evals.bench.growth [--pages 600]
+    python -m evals.bench.growth [--pages 600]
 
 Each page has five sections; a stand-in embeds them. Times are CPU of this process. The last line is `RESULT {json}`.
 """
@@ -16,8 +16,8 @@ from pathlib import Path
 
 import click
 
-from interlock.evals.bench.index_store import SECTIONS, CountingEmbedder, cpu
-from interlock.evals.bench.report import Figure, report
+from evals.bench.index_store import SECTIONS, CountingEmbedder, cpu
+from evals.bench.report import Figure, report
 from interlock.index import building
 from interlock.index.documents.mirror import synced
 from interlock.index.documents.model import RemotePage
@@ -102,7 +102,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         )
         for work in few
     ]
-    report("python -m interlock.evals.bench.growth", figures)
+    report("python -m evals.bench.growth", figures)
     return 0 if all(figure.holds for figure in figures) else 1
 
 

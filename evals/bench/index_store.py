@@ -1,6 +1,6 @@
 """The index as a store: full build, unchanged run, an edited page, and 100,000 chunks.
 
-    python -m interlock.evals.bench.index_store --data DIR [--chunks 100000]
+    python -m evals.bench.index_store --data DIR [--chunks 100000]
 
 DIR holds `corpus/`. The public pages are embedded by the local model where it is set up; the 100,000 chunks by a
 deterministic stand-in, since what is measured there is the store. Times are CPU-seconds of this process, its imports
@@ -23,9 +23,9 @@ from typing import TYPE_CHECKING
 
 import click
 
+from evals.bench.report import Figure, report
 from interlock.core.redaction import Redactor
 from interlock.core.settings.load import cache_dir
-from interlock.evals.bench.report import Figure, report
 from interlock.index import building
 from interlock.index.embedding.local import LocalEmbedder, open_local
 from interlock.index.library import IndexOptions, Library, Source
@@ -164,7 +164,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     said = parser.parse_args(arguments)
     with tempfile.TemporaryDirectory() as home:
         figures = [*public(said.data, Path(home)), *many(said.chunks, Path(home))]
-    report("python -m interlock.evals.bench.index_store --data DIR", figures)
+    report("python -m evals.bench.index_store --data DIR", figures)
     return 0 if all(figure.holds for figure in figures) else 1
 
 

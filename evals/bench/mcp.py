@@ -1,6 +1,6 @@
 """MCP beside two other servers, on one real API server with 1,000 pods: bytes, time, and what the answers contain.
 
-`python -m interlock.evals.bench.mcp`. Each server is started on standard input and output with the same kubeconfig and
+`python -m evals.bench.mcp`. Each server is started on standard input and output with the same kubeconfig and
 asked the same four things, in turns, by a client that only counts. Targets are those of issue 7; where we lose, it says so.
 """
 
@@ -20,13 +20,13 @@ from pathlib import Path
 
 import click
 
+from evals.bench.cluster import control_plane, fill
+from evals.bench.crowd import BROKEN, HOME, Crowd, pod_name, state_of
+from evals.bench.mcp_servers import McpServer, TestScene, facts, go_server, kubectl_server, ours
+from evals.bench.mcp_wire import Wire, WireAnswer, started
+from evals.bench.node import install
+from evals.bench.report import Figure, report
 from interlock.core.process import run
-from interlock.evals.bench.cluster import control_plane, fill
-from interlock.evals.bench.crowd import BROKEN, HOME, Crowd, pod_name, state_of
-from interlock.evals.bench.mcp_servers import McpServer, TestScene, facts, go_server, kubectl_server, ours
-from interlock.evals.bench.mcp_wire import Wire, WireAnswer, started
-from interlock.evals.bench.node import install
-from interlock.evals.bench.report import Figure, report
 
 LOCKED = Path(__file__).resolve().parents[2] / "tests" / "mcp" / "proofs" / "npm" / "peer"
 GO = "kubernetes-mcp-server-linux-amd64"

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from interlock.evals.bench.crowd import BROKEN, HOME
+from evals.bench.crowd import BROKEN, HOME
 
 Call = tuple[str, dict[str, Any]]
 LINES = 200

@@ -1,6 +1,6 @@
 """Node and locked npm packages, for the official suites and the peers: in the virtual environment, by hash, no scripts.
 
-`python -m interlock.evals.bench.node FOLDER...` installs what the lock files in these folders name. Each lock has a folder
+`python -m evals.bench.node FOLDER...` installs what the lock files in these folders name. Each lock has a folder
 of its own under the virtual environment, complete once its mark is there. Nothing of the product needs Node.
 """
 
@@ -51,7 +51,7 @@ def installed(locked: Path) -> Path:
     if not (target / "done").is_file():
         raise NotFound(
             f"the npm packages of {locked.name} are not installed",
-            hint=f"python -m interlock.evals.bench.node {locked}",
+            hint=f"python -m evals.bench.node {locked}",
         )
     return target / "node_modules"
 

@@ -21,7 +21,7 @@ from typing import Any
 
 import click
 
-from interlock.evals.bench.report import Figure, report
+from evals.bench.report import Figure, report
 from interlock.tools.logs.backend import LogLine
 from interlock.tools.logs.patterns.fingerprint import Fingerprints
 from interlock.tools.logs.patterns.mining import mine

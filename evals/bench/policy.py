@@ -16,11 +16,11 @@ from typing import Any
 
 import click
 
+from evals.bench.report import Figure, report
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest
 from interlock.core.policy.bundle import load
 from interlock.core.policy.cedar import CedarPolicy
-from interlock.evals.bench.report import Figure, report
 
 SIZES = (10, 100, 1000)
 TARGETS = {10: 500.0, 100: 1500.0, 1000: 15000.0}
@@ -36,7 +36,7 @@ def main(calls: int) -> None:
     figures: list[Figure] = []
     for size in SIZES:
         figures.append(_figure(size, calls))
-    report(f"python -m interlock.evals.bench.policy --calls {calls}", figures)
+    report(f"python -m evals.bench.policy --calls {calls}", figures)
 
 
 def _figure(size: int, calls: int) -> Figure:

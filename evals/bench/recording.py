@@ -11,8 +11,8 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
+from evals.bench.crowd import Crowd, Write, node_writes, pod_writes, set_writes, workload_writes
 from interlock.core.clock import format_time
-from interlock.evals.bench.crowd import Crowd, Write, node_writes, pod_writes, set_writes, workload_writes
 from interlock.replay.files.recorded import RECORDED
 
 Json = dict[str, Any]

@@ -1,6 +1,6 @@
 """Recall, false positives and speed of the redactor, on the labelled corpus and on ordinary ops text.
 
-`python -m interlock.evals.bench.redaction --data DIR` where DIR holds `secrets/make_secrets.py` and ordinary text
+`python -m evals.bench.redaction --data DIR` where DIR holds `secrets/make_secrets.py` and ordinary text
 (`loghub/`, `incidents-dev/`, `runbooks/`). Covered means: at least 80 % of the secret's characters are hidden. Two
 measures: what has to go (of `cvv=123` the digits), and the whole of what the corpus labels. `held_out` makes kinds and
 places that the corpus does not. CPU seconds throughout, one thread.
@@ -24,10 +24,10 @@ from itertools import pairwise
 from pathlib import Path
 from time import process_time
 
+from evals.bench.held_out import negatives, positives
+from evals.bench.report import Figure, report
 from interlock.core.redaction import Redactor, Span
 from interlock.core.untrusted import Untrusted
-from interlock.evals.bench.held_out import negatives, positives
-from interlock.evals.bench.report import Figure, report
 
 _CHUNK = 4_096
 _PIECE = 65_536

@@ -1,6 +1,6 @@
 """Retrieval on real alert queries over public runbooks: quality part by part, a haystack, and the cost of a query.
 
-    python -m interlock.evals.bench.retrieval --data DIR [--distractors DIR] [--cache DIR]
+    python -m evals.bench.retrieval --data DIR [--distractors DIR] [--cache DIR]
 
 DIR holds `corpus/` and `queries-dev.jsonl` (lines of id, form, query, gold_paths). Only development queries are
 read; nothing here tunes anything. `--distractors` is a folder of other documentation to search among; the chunks'
@@ -21,9 +21,8 @@ from typing import TYPE_CHECKING
 
 import click
 
-from interlock.core.settings.load import cache_dir
-from interlock.evals.bench import ablation, unrelated
-from interlock.evals.bench.ranking import (
+from evals.bench import ablation, unrelated
+from evals.bench.ranking import (
     FORMS,
     Quality,
     Query,
@@ -33,8 +32,9 @@ from interlock.evals.bench.ranking import (
     quality,
     read_queries,
 )
-from interlock.evals.bench.report import Figure, report
-from interlock.evals.bench.vectors import vectors_of
+from evals.bench.report import Figure, report
+from evals.bench.vectors import vectors_of
+from interlock.core.settings.load import cache_dir
 from interlock.index.chunks import Chunk
 from interlock.index.embedding.local import LocalEmbedder, open_local
 from interlock.index.ranking import analysis
@@ -220,7 +220,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--cache", type=Path, help="where vectors are kept")
     given = parser.parse_args(arguments)
     figures = measure(given.data, given.distractors, given.cache or cache_dir(os.environ) / "bench")
-    report("python -m interlock.evals.bench.retrieval --data DIR [--distractors DIR]", figures)
+    report("python -m evals.bench.retrieval --data DIR [--distractors DIR]", figures)
     return 0 if all(figure.holds for figure in figures) else 1
 
 

@@ -23,7 +23,7 @@ from typing import Any
 
 import click
 
-from interlock.evals.bench.report import Figure, report
+from evals.bench.report import Figure, report
 from interlock.surfaces.slack.manifest import manifest
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -1,6 +1,6 @@
 """A question to a cluster and to a log store of one and of ten times the size, beside parsing the same bytes as JSON.
 
-`python -m interlock.evals.bench.size`. The recordings are made of the ones that ship: a workload killed for memory among
+`python -m evals.bench.size`. The recordings are made of the ones that ship: a workload killed for memory among
 2,000 and 20,000 healthy pods, and a refused file among 20 and 200 MB of debug lines. Each question runs in a process of
 its own, the replay server included. CPU seconds, so that a busy machine does not count; an answer must name the cause.
 """
@@ -18,8 +18,8 @@ from contextlib import redirect_stderr, redirect_stdout
 from dataclasses import dataclass
 from pathlib import Path
 
+from evals.bench.report import Figure, report
 from interlock.core.process import run
-from interlock.evals.bench.report import Figure, report
 
 REPLAYS = Path(__file__).resolve().parents[2] / "replay" / "incidents"
 SIBLINGS = 20

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import click
 
-from interlock.evals.bench.report import Figure, report
+from evals.bench.report import Figure, report
 
 RUNS = 5
 DEMO = Path(__file__).resolve().parents[2] / "replay" / "incidents" / "demo"

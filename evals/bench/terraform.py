@@ -19,10 +19,10 @@ from pathlib import Path
 
 import click
 
+from evals.bench.report import Figure, report
 from interlock.core import largejson
 from interlock.core.errors import NotFound
 from interlock.core.process import run
-from interlock.evals.bench.report import Figure, report
 from interlock.tools.terraform.plan.document import read_plan
 from interlock.tools.terraform.report.text import text_of
 from interlock.tools.terraform.review.assemble import review
@@ -48,7 +48,7 @@ def main(runs: int) -> None:
         with tempfile.TemporaryDirectory() as name:
             Path(name).chmod(0o755)
             figures.append(_figure(Path(name), size, runs))
-    report(f"python -m interlock.evals.bench.terraform --runs {runs}", figures)
+    report(f"python -m evals.bench.terraform --runs {runs}", figures)
 
 
 def _figure(folder: Path, size: int, runs: int) -> Figure:

@@ -15,6 +15,7 @@ from pathlib import Path
 import click
 from langchain_core.messages import HumanMessage, SystemMessage
 
+from evals.runner import Scored, read_cases, scored
 from interlock.agent.builtin.question.language import language_of
 from interlock.agent.citations import CitedText
 from interlock.agent.citations.stated_facts import facts_stand
@@ -22,7 +23,6 @@ from interlock.agent.llm.models import open_model
 from interlock.agent.llm.second_reading import SYSTEM, Doubt, Reader, held
 from interlock.agent.settings import AgentSettings
 from interlock.core.strict_model import StrictModel
-from interlock.evals.runner import Scored, read_cases, scored
 
 SENTENCES = Path(__file__).parent / "sentences.jsonl"
 AT_ONCE = 3

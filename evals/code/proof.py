@@ -1,6 +1,6 @@
 """What reading public code comes to: parse rate, files a CPU-second, and whether every citation opens to what it cites.
 
-`python -m interlock.evals.code.proof --repos DIR`; DIR holds the four checkouts of questions.yaml.
+`python -m evals.code.proof --repos DIR`; DIR holds the four checkouts of questions.yaml.
 """
 
 from __future__ import annotations

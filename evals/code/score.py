@@ -1,7 +1,7 @@
 """Asks the product the forty questions about public code and holds its verified claims against the answers.
 
 Right is an answer whose verified claims name the places and words that answers.yaml lists, and no other place where it
-says so. `python -m interlock.evals.code.score --repos DIR` prints each miss; DIR holds the four checkouts.
+says so. `python -m evals.code.score --repos DIR` prints each miss; DIR holds the four checkouts.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from pathlib import Path
 import click
 import yaml
 
+from evals.code import cluster
+from evals.runner import Outcome, Scored, answered, opened, read_cases, scored, verified
 from interlock.core.strict_model import StrictModel
-from interlock.evals.code import cluster
-from interlock.evals.runner import Outcome, Scored, answered, opened, read_cases, scored, verified
 
 HERE = Path(__file__).parent
 TARGET = 0.9

@@ -1,4 +1,4 @@
-"""`python -m interlock.evals.drift --manifests DIR --kubeconfig FILE`: recall and false drift on a real API server.
+"""`python -m evals.drift --manifests DIR --kubeconfig FILE`: recall and false drift on a real API server.
 
 Applies the manifests, changes objects by hand with kubectl, applies twenty others again unchanged, restarts workloads,
 and compares. Writes only to a server on this machine's loopback: `python tests/cluster/run.py --root DIR` starts one.
@@ -18,12 +18,12 @@ from urllib.parse import urlsplit
 import click
 import yaml
 
+from evals.drift.planted import ROUNDS, Planted
+from evals.runner import Scored, opened, scored
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.evidence import Evidence
 from interlock.core.process import Finished, run
-from interlock.evals.drift.planted import ROUNDS, Planted
-from interlock.evals.runner import Scored, opened, scored
 
 UNTOUCHED = 20
 RESTARTED = ("deployment/kube-state-metrics", "deployment/grafana", "daemonset/node-exporter")

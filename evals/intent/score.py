@@ -1,6 +1,6 @@
 """Asks requests in other words and judges what came of them, with and without the embedder.
 
-    python -m interlock.evals.intent.score FILE [--no-embedder]
+    python -m evals.intent.score FILE [--no-embedder]
 
 An exact question (`of` is its id): evals/questions' oracle decides right or wrong. Triage (`triage:SCOPE`, or `triage`, and
 the scope is what the request names: objects, else namespaces, else the cluster): right when a diagnosis of that scope, no
@@ -23,15 +23,15 @@ from pathlib import Path
 
 import click
 
+from evals.questions import cluster, paraphrases
+from evals.questions.oracle import Expected, expected, universe
+from evals.questions.raw import Files, Raw, app, is_ready, says, space, word
+from evals.questions.score import CHECKS, questions, tokens
+from evals.runner import Outcome, Scored, opened, read_cases, scored, verified
 from interlock.agent.runtime import Runtime
 from interlock.core.events import AnswerEvent, ToolStarted
 from interlock.core.settings.load import cache_dir
 from interlock.core.strict_model import StrictModel
-from interlock.evals.questions import cluster, paraphrases
-from interlock.evals.questions.oracle import Expected, expected, universe
-from interlock.evals.questions.raw import Files, Raw, app, is_ready, says, space, word
-from interlock.evals.questions.score import CHECKS, questions, tokens
-from interlock.evals.runner import Outcome, Scored, opened, read_cases, scored, verified
 from interlock.index.embedding.local import open_local
 
 TOOLS = {

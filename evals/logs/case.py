@@ -9,7 +9,7 @@ from datetime import datetime
 from importlib import import_module
 from pathlib import Path
 
-from interlock.evals.logs.cluster import RecordedCluster
+from evals.logs.cluster import RecordedCluster
 
 HERE = Path(__file__).parent
 
@@ -46,4 +46,4 @@ class LogCase:
 def cases(folder: str = "cases") -> dict[str, LogCase]:
     """Every case of a folder by its name, which is that of its file."""
     names = sorted(path.stem for path in (HERE / folder).glob("[a-z]*.py"))
-    return {name: import_module(f"interlock.evals.logs.{folder}.{name}").CASE for name in names}
+    return {name: import_module(f"evals.logs.{folder}.{name}").CASE for name in names}

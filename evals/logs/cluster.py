@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from pathlib import Path
 
-from interlock.evals.logs.objects import (
+from evals.logs.objects import (
     DeploymentFacts,
     JsonObject,
     deployment_objects,

@@ -13,10 +13,10 @@ from pathlib import Path
 
 import click
 
+from evals.everyday import FIRST_CHARACTERS
+from evals.logs.case import LogCase, cases
+from evals.runner import Outcome, Scored, answered, opened, scored
 from interlock.core.settings.load import cache_dir
-from interlock.evals.everyday import FIRST_CHARACTERS
-from interlock.evals.logs.case import LogCase, cases
-from interlock.evals.runner import Outcome, Scored, answered, opened, scored
 
 
 def asked(name: str, case: LogCase, scratch: Path, *, cache: Path | None = None) -> Scored:

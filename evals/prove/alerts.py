@@ -1,6 +1,6 @@
 """From a firing alert to a cause in a thread, with real senders; a storm; and a service that is killed in mid-triage.
 
-    python -m interlock.evals.prove.alerts
+    python -m evals.prove.alerts
 
 Starts Debian's Prometheus and Alertmanager, the tests' stand-in for Slack, and `interlock serve` on the demo recording: one on
 SQLite, then two on one PostgreSQL database. The last line is `RESULT {json}`.
@@ -27,11 +27,8 @@ from database.postgres import running  # type: ignore[import-not-found]
 from fakes.slack_rules import shown  # type: ignore[import-not-found]
 from fakes.slack_server import running_slack  # type: ignore[import-not-found]
 
-from interlock.core.clock import parse_time
-from interlock.core.store import open_store
-from interlock.core.store.tables import job
-from interlock.evals.bench.report import Figure, report
-from interlock.evals.prove.alerting import (
+from evals.bench.report import Figure, report
+from evals.prove.alerting import (
     GROUP_WAIT,
     alertmanager,
     asked,
@@ -40,6 +37,9 @@ from interlock.evals.prove.alerting import (
     prometheus,
     until,
 )
+from interlock.core.clock import parse_time
+from interlock.core.store import open_store
+from interlock.core.store.tables import job
 from interlock.surfaces.slack.manifest import manifest
 
 CHANNEL = "COPS"
@@ -176,7 +176,7 @@ def main() -> int:
         Figure("finished by the other after", taken_over, "s", "<=60", two, taken_over <= 60),
         Figure("messages of it", told, "", "1", two, told == 1),
     ]
-    report("python -m interlock.evals.prove.alerts", results)
+    report("python -m evals.prove.alerts", results)
     return 0 if all(figure.holds for figure in results) else 1
 
 

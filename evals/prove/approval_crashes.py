@@ -1,6 +1,6 @@
 """kill -9 at every point of an approved change's execution, of the executor and of PostgreSQL, before a real API server.
 
-    python -m interlock.evals.prove.approval_crashes [--each 25] [--seed 1]
+    python -m evals.prove.approval_crashes [--each 25] [--seed 1]
 
 Shows that a change is made once or not at all, is on record before it is sent, and that what died is told as it is. The
 last line is `RESULT {json}`. The trials are those of `tests/crash/approvals`; this counts them by the dozen.
@@ -23,7 +23,7 @@ from typing import Protocol, cast
 
 import click
 
-from interlock.evals.bench.report import Figure, report
+from evals.bench.report import Figure, report
 
 TESTS = Path(__file__).resolve().parents[2] / "tests"
 FAULTS: Mapping[str, str] = {
@@ -173,7 +173,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     chosen = Choice(said.each, said.seed, victims, said.store or STORES, said.point or ())
     seen = prove(lane, chosen)
     results = figures(seen, said.each)
-    report("python -m interlock.evals.prove.approval_crashes", results)
+    report("python -m evals.prove.approval_crashes", results)
     return 0 if all(figure.holds for figure in results) else 1
 
 

@@ -1,6 +1,6 @@
 """The gate against everything that can happen to it, in any order: 57,000 steps on each store, and seeded faults.
 
-    python -m interlock.evals.prove.approvals [--steps 57000] [--store sqlite] [--bugs-only | --no-bugs]
+    python -m evals.prove.approvals [--steps 57000] [--store sqlite] [--bugs-only | --no-bugs]
 
 The machine lies with the tests (tests/gate/machine*.py), its faults in tests/gate/bugs.py: this needs a checkout. Shows
 that no invariant breaks, that each transition was passed often enough, and that each seeded fault is found. The last line
@@ -24,8 +24,8 @@ from types import ModuleType
 
 import click
 
+from evals.bench.report import Figure, report
 from interlock.approvals.state.states import TRANSITIONS
-from interlock.evals.bench.report import Figure, report
 
 STORES = ("sqlite", "postgresql")
 VISITS = 100
@@ -56,7 +56,7 @@ def main(steps: int, stores: Sequence[str], number: int, workers: int, minutes: 
     if bugs:
         figures += _found(number, workers)
     said = "".join(f" --store {store}" for store in stores) + ("" if bugs else " --no-bugs")
-    report(f"python -m interlock.evals.prove.approvals --steps {steps} --number {number}{said}", figures)
+    report(f"python -m evals.prove.approvals --steps {steps} --number {number}{said}", figures)
     sys.exit(0 if all(figure.holds for figure in figures) else 1)
 
 

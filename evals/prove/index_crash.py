@@ -1,6 +1,6 @@
 """kill -9 at random moments of ingestion: two indexers, one reader, pages that change and go away meanwhile.
 
-    python -m interlock.evals.prove.index_crash [--kills 100] [--seed 1]
+    python -m evals.prove.index_crash [--kills 100] [--seed 1]
 
 Shows that no acknowledged page is lost, none is there twice, the reader meets no error, and a page is visible to the
 reader within a second of its acknowledgement. The last line is `RESULT {json}`.
@@ -24,7 +24,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from interlock.evals.bench.report import Figure, report
+from evals.bench.report import Figure, report
 from interlock.index.library import IndexOptions, Source, open_library
 from interlock.index.store import writer
 from interlock.index.store.lock import Busy
@@ -370,7 +370,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         Figure("errors of the reader", done.errors, "errors", "0", peer, done.errors == 0),
         Figure("slowest sight of a page", round(done.slowest, 3), "s", "<1", peer, done.slowest < WITHIN),
     ]
-    report("python -m interlock.evals.prove.index_crash", figures)
+    report("python -m evals.prove.index_crash", figures)
     return 0 if all(figure.holds for figure in figures) else 1
 
 

@@ -23,9 +23,9 @@ from pathlib import Path
 import click
 from pydantic import JsonValue
 
+from evals.bench.patterns import drain3_miner
+from evals.bench.report import Figure, report
 from interlock.core.process import run
-from interlock.evals.bench.patterns import drain3_miner
-from interlock.evals.bench.report import Figure, report
 
 SIZE = 2_000_000_000
 MOST_MB = 300
@@ -119,7 +119,7 @@ def asked(log: Path, question: Mapping[str, object]) -> Answer:
     command = [
         sys.executable,
         "-m",
-        "interlock.evals.prove.large_log",
+        "evals.prove.large_log",
         "--one",
         str(log),
         json.dumps(question),

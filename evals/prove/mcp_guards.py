@@ -1,6 +1,6 @@
 """Each guard of the MCP server taken away, one at a time: the test of its point has to notice.
 
-    python -m interlock.evals.prove.mcp_guards [--only POINT]
+    python -m evals.prove.mcp_guards [--only POINT]
 
 Works on a copy of the tree. Points without an entry have no guard of ours to take away: header and body that differ (3),
 answers and states of the client's own making (13 to 15) are the SDK's, and the caller's token is kept nowhere (6).
@@ -8,7 +8,7 @@ answers and states of the client's own making (13 to 15) are the SDK's, and the 
 
 from __future__ import annotations
 
-from interlock.evals.prove.guards import Edit, Gone, prove
+from evals.prove.guards import Edit, Gone, prove
 
 GUARD, ENTRY, MOUNT = (
     "surfaces/http/auth/security_middleware.py",

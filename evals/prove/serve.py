@@ -1,6 +1,6 @@
 """A service under askers of whom a third hang up: every place comes back, memory stays, `/readyz` tells the truth.
 
-    python -m interlock.evals.prove.serve [--minutes 20] [--askers 20] [--seed 1]
+    python -m evals.prove.serve [--minutes 20] [--askers 20] [--seed 1]
 
 Starts `interlock serve` on the demo recording with a database of its own. After the askers are gone, another process
 locks the database: `/readyz` has to say so, and to say ok again afterwards. The last line is `RESULT {json}`.
@@ -24,8 +24,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import median
 
-from interlock.evals.bench.report import Figure, report
-from interlock.evals.prove.askers import Askers
+from evals.bench.report import Figure, report
+from evals.prove.askers import Askers
 
 PLACES = 4
 GROWTH = 1.05
@@ -184,9 +184,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     for problem in done.crowd.problems[:5]:
         print(problem, file=sys.stderr)
     results = figures(done, said.minutes)
-    report(
-        f"python -m interlock.evals.prove.serve --minutes {said.minutes:g} --askers {said.askers}", results
-    )
+    report(f"python -m evals.prove.serve --minutes {said.minutes:g} --askers {said.askers}", results)
     return 0 if all(figure.holds for figure in results) else 1
 
 

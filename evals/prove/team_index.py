@@ -1,6 +1,6 @@
 """Two `interlock serve` that share one index: PostgreSQL, a real Chroma server, and one of them killed while it indexes.
 
-    python -m interlock.evals.prove.team_index [--pages 6000] [--questions 200]
+    python -m evals.prove.team_index [--pages 6000] [--questions 200]
 
 Each page has five sections. The service that started first indexes them; it is killed (-9) at a third, and the other one has
 to finish. The same happens to `interlock index build`, which has them embedded. Both services then have to find what an
@@ -32,7 +32,7 @@ from typing import Any
 
 from sqlalchemy import create_engine
 
-from interlock.evals.bench.report import Figure, report
+from evals.bench.report import Figure, report
 from interlock.index.embedding import Embedder
 from interlock.index.embedding.hosted import HostedModel, open_hosted
 from interlock.index.search import Index
@@ -321,7 +321,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     sys.path.append(str(Path(__file__).resolve().parents[2] / "tests"))
     with tempfile.TemporaryDirectory(prefix="interlock-team-", ignore_cleanup_errors=True) as home:
         figures = prove(Path(home), given.pages, given.questions)
-    report("python -m interlock.evals.prove.team_index", figures)
+    report("python -m evals.prove.team_index", figures)
     return 0 if all(figure.holds for figure in figures) else 1
 
 

@@ -1,6 +1,6 @@
 """Reviews every folder of Terraform code below a folder from its files, and counts what came of it.
 
-    python -m interlock.evals.prove.terraform_files DIR
+    python -m evals.prove.terraform_files DIR
 
 For repositories that nobody here wrote: no folder may end the review, and each has to say why it cannot be planned here.
 """

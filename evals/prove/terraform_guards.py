@@ -1,6 +1,6 @@
 """Each guard of a Terraform plan taken away, one row of attacks at a time: the test of the row has to notice.
 
-    python -m interlock.evals.prove.terraform_guards [--only ROW]
+    python -m evals.prove.terraform_guards [--only ROW]
 
 Works on a copy of the tree. Where several guards hold an attack off, all of them go. Row 11 has no guard of ours to take away:
 Terraform evaluates nothing in a variable. Servers are the tests' own, on loopback.
@@ -8,7 +8,7 @@ Terraform evaluates nothing in a variable. Servers are the tests' own, on loopba
 
 from __future__ import annotations
 
-from interlock.evals.prove.guards import Edit, Gone, prove
+from evals.prove.guards import Edit, Gone, prove
 
 ADAPTER, INPUTS, PROVIDERS, RUNNER = (
     f"tools/terraform/run/{name}.py" for name in ("adapter", "inputs", "providers", "runner")

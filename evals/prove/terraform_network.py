@@ -1,6 +1,6 @@
 """Plans with the real AWS provider, through the way out that the sandbox of a plan has, against moto on loopback.
 
-    python -m interlock.evals.prove.terraform_network --aws DIR [--configurations DIR] [--every 1]
+    python -m evals.prove.terraform_network --aws DIR [--configurations DIR] [--every 1]
 
 Builds a network and a subnet, changes a tag behind Terraform's back, and asks in chat whether the workspace is drifting; then
 kills a plan in the middle. With `--configurations` every so many of the folders below DIR are planned and reviewed too. DIR of
@@ -30,9 +30,9 @@ from typing import Any
 
 import click
 
+from evals.bench.report import Figure, report
 from interlock.core.errors import InterlockError
 from interlock.core.process import ConnectProxy, Destinations, Sandbox, Step, in_sequence, run
-from interlock.evals.bench.report import Figure, report
 from interlock.tools.terraform.plan.document import read_plan
 from interlock.tools.terraform.report.text import text_of
 from interlock.tools.terraform.review.assemble import review
@@ -113,7 +113,7 @@ def main(aws: Path, configurations: Path | None, every: int) -> None:
         figures = [*_drift(cloud, Path(place))]
         if configurations:
             figures += _configurations(cloud, Path(place), _folders(configurations)[::every])
-    report("python -m interlock.evals.prove.terraform_network", figures)
+    report("python -m evals.prove.terraform_network", figures)
     sys.exit(0 if all(figure.holds for figure in figures) else 1)
 
 

@@ -1,6 +1,6 @@
 """`interlock serve` over clusters whose tokens rotate: is every question answered?
 
-    python -m interlock.evals.prove.token_rotation [--minutes 10] [--every 20]
+    python -m evals.prove.token_rotation [--minutes 10] [--every 20]
 
 Starts a stand-in API server on loopback that answers to the newest token alone, and asks without a pause about three
 clusters: the token comes from a token file, a credential plugin, and the kubeconfig itself. The stand-in lies with the
@@ -29,7 +29,7 @@ from types import ModuleType
 
 import click
 
-from interlock.evals.bench.report import Figure, report
+from evals.bench.report import Figure, report
 from interlock.replay.manifest import Replay
 from interlock.replay.server import serve
 
@@ -65,7 +65,7 @@ def main(minutes: float, every: float) -> None:
         click.echo(f"{count} times: {failure}", err=True)
     least = int(minutes * 60 / every) - 1
     report(
-        f"python -m interlock.evals.prove.token_rotation --minutes {minutes:g} --every {every:g}",
+        f"python -m evals.prove.token_rotation --minutes {minutes:g} --every {every:g}",
         [
             Figure(
                 "answers", answers.total(), "answers", ">0", beside, min(answers[k] for k in fakes.KINDS) > 0

@@ -7,10 +7,10 @@ from datetime import UTC, datetime, timedelta
 
 from pydantic import JsonValue
 
+from evals.questions import workloads as data
+from evals.questions.pods import Object
+from evals.questions.workloads import PlannedWorkload
 from interlock.core.clock import format_time
-from interlock.evals.questions import workloads as data
-from interlock.evals.questions.pods import Object
-from interlock.evals.questions.workloads import PlannedWorkload
 
 NOW = datetime(2026, 11, 23, 10, 0, tzinfo=UTC)
 SEED = 7

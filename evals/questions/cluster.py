@@ -10,12 +10,12 @@ from pathlib import Path
 
 from pydantic import JsonValue
 
+from evals.questions import workloads as data
+from evals.questions.builder import NOW, Builder, at, is_ready, owned_by
+from evals.questions.pods import Object, condition, pod, template
+from evals.questions.surroundings import surround
+from evals.questions.workloads import PlannedWorkload
 from interlock.core.clock import format_time
-from interlock.evals.questions import workloads as data
-from interlock.evals.questions.builder import NOW, Builder, at, is_ready, owned_by
-from interlock.evals.questions.pods import Object, condition, pod, template
-from interlock.evals.questions.surroundings import surround
-from interlock.evals.questions.workloads import PlannedWorkload
 from interlock.replay.kube_api.kinds import BUILT_IN
 
 RECORDED = (

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
 
-from interlock.evals.questions.raw import (
+from evals.questions.raw import (
     ENDED,
     NOW,
     Files,

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Callable
 from datetime import timedelta
 
-from interlock.evals.questions.oracle import Expected, Healthy, Suggestion
-from interlock.evals.questions.raw import (
+from evals.questions.oracle import Expected, Healthy, Suggestion
+from evals.questions.raw import (
     NOW,
     Files,
     app,

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from pydantic import JsonValue
 
-from interlock.evals.questions.workloads import PlannedWorkload
+from evals.questions.workloads import PlannedWorkload
 
 Object = dict[str, JsonValue]
 

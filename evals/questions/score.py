@@ -1,7 +1,7 @@
 """Asks the product the sixty questions and holds its verified claims against the oracle.
 
 Right is an answer whose leading verified claim, or whose whole set of verified names, is exactly the oracle's; abstained
-is one without a verified claim; all else is wrong. `python -m interlock.evals.questions.score --all` prints each line.
+is one without a verified claim; all else is wrong. `python -m evals.questions.score --all` prints each line.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ from pathlib import Path
 
 import click
 
+from evals.questions import cluster, paraphrases
+from evals.questions.oracle import Expected, Healthy, Suggestion, expected, universe
+from evals.questions.raw import Files
+from evals.questions.traffic import RequestCost, costs, counted
+from evals.runner import ASKER, Scored, answered, opened, read_cases, scored, verified
 from interlock.agent.runtime import Runtime
 from interlock.core.strict_model import StrictModel
-from interlock.evals.questions import cluster, paraphrases
-from interlock.evals.questions.oracle import Expected, Healthy, Suggestion, expected, universe
-from interlock.evals.questions.raw import Files
-from interlock.evals.questions.traffic import RequestCost, costs, counted
-from interlock.evals.runner import ASKER, Scored, answered, opened, read_cases, scored, verified
 
 HERE = Path(__file__).parent
 _TOKEN = re.compile(r"[A-Za-z0-9](?:[\w./:=-]*[A-Za-z0-9])?")

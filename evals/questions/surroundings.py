@@ -6,10 +6,10 @@ import json
 
 from pydantic import JsonValue
 
-from interlock.evals.questions import workloads as data
-from interlock.evals.questions.builder import Builder, at, is_ready, meta_of, owned_by
-from interlock.evals.questions.pods import Object, condition, pod
-from interlock.evals.questions.workloads import PlannedWorkload
+from evals.questions import workloads as data
+from evals.questions.builder import Builder, at, is_ready, meta_of, owned_by
+from evals.questions.pods import Object, condition, pod
+from evals.questions.workloads import PlannedWorkload
 
 
 def surround(builder: Builder) -> None:

@@ -10,10 +10,10 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
 from pydantic import JsonValue
 
+from evals.incidents import SCORED_CHARACTERS
+from evals.ready.case import ReadyCase
+from evals.runner import Outcome, Scored
 from interlock.core.clusters.objects import JsonView
-from interlock.evals.incidents import SCORED_CHARACTERS
-from interlock.evals.ready.case import ReadyCase
-from interlock.evals.runner import Outcome, Scored
 
 Ask = Callable[[ReadyCase], Mapping[str, JsonValue]]
 """From a case to the verdict on it."""

@@ -12,10 +12,10 @@ from datetime import datetime, timedelta
 import yaml
 from pydantic import JsonValue
 
+from evals.ready.case import ReadyCase
+from evals.scenarios.cluster import Object, ScenarioCluster
+from evals.scenarios.kubelet import Crash, Kubelets
 from interlock.core.clusters.objects import JsonView, KubeObject
-from interlock.evals.ready.case import ReadyCase
-from interlock.evals.scenarios.cluster import Object, ScenarioCluster
-from interlock.evals.scenarios.kubelet import Crash, Kubelets
 
 NODE = "worker-1"
 GPU_NODE = "gpu-1"

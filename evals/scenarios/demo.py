@@ -14,12 +14,12 @@ from datetime import UTC, datetime, timedelta
 
 import yaml
 
+from evals.scenarios import demo_logs
+from evals.scenarios.cluster import Object
+from evals.scenarios.kubelet import Crash, crash_loop
+from evals.scenarios.stage import Stage
+from evals.scenarios.story import Story
 from interlock.core.clusters.objects import KubeObject
-from interlock.evals.scenarios import demo_logs
-from interlock.evals.scenarios.cluster import Object
-from interlock.evals.scenarios.kubelet import Crash, crash_loop
-from interlock.evals.scenarios.stage import Stage
-from interlock.evals.scenarios.story import Story
 
 NOW = datetime(2026, 11, 19, 3, 12, tzinfo=UTC)
 INSTALLED = datetime(2026, 10, 7, 8, 30, tzinfo=UTC)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 
-from interlock.evals.scenarios.lines import ScenarioLine
+from evals.scenarios.lines import ScenarioLine
 
 FEATURE_STORE = "feature-store.ml-platform.svc.cluster.local:6379"
 

@@ -10,11 +10,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 
+from evals.scenarios.kubelet import crash_loop
+from evals.scenarios.lines import ScenarioLine
+from evals.scenarios.stage import Stage
+from evals.scenarios.story import Story
 from interlock.core.clusters.objects import KubeObject
-from interlock.evals.scenarios.kubelet import crash_loop
-from interlock.evals.scenarios.lines import ScenarioLine
-from interlock.evals.scenarios.stage import Stage
-from interlock.evals.scenarios.story import Story
 
 NOW = datetime(2026, 11, 17, 11, 25, tzinfo=UTC)
 INSTALLED = datetime(2026, 10, 27, 9, 18, tzinfo=UTC)

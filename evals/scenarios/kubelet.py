@@ -11,9 +11,9 @@ from datetime import datetime, timedelta
 
 from pydantic import JsonValue
 
+from evals.scenarios.cluster import Object, ScenarioCluster
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject
-from interlock.evals.scenarios.cluster import Object, ScenarioCluster
 
 WELL = (
     ("MemoryPressure", "KubeletHasSufficientMemory", "kubelet has sufficient memory available"),

@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 
-from interlock.evals.scenarios.lines import ScenarioLine
-from interlock.evals.scenarios.stage import Stage
-from interlock.evals.scenarios.story import Story
+from evals.scenarios.lines import ScenarioLine
+from evals.scenarios.stage import Stage
+from evals.scenarios.story import Story
 
 NOW = datetime(2026, 11, 10, 9, 40, tzinfo=UTC)
 INSTALLED = datetime(2026, 10, 19, 14, 12, tzinfo=UTC)

@@ -12,12 +12,12 @@ from pathlib import Path
 
 from pydantic import JsonValue
 
+from evals.scenarios.cluster import Object, ScenarioCluster
+from evals.scenarios.kubelet import Kubelets
+from evals.scenarios.lines import ScenarioLine
+from evals.scenarios.timeline import Timeline
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject
-from interlock.evals.scenarios.cluster import Object, ScenarioCluster
-from interlock.evals.scenarios.kubelet import Kubelets
-from interlock.evals.scenarios.lines import ScenarioLine
-from interlock.evals.scenarios.timeline import Timeline
 
 BATCH = "batch/v1beta1"
 STEP = timedelta(seconds=6)

@@ -12,14 +12,14 @@ from pathlib import Path
 
 from pydantic import JsonValue
 
+from evals.scenarios.cluster import Object, ScenarioCluster
+from evals.scenarios.kubelet import Kubelets
+from evals.scenarios.stage import Stage
+from evals.scenarios.timeline import Timeline
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.redaction import Redactor
-from interlock.evals.scenarios.cluster import Object, ScenarioCluster
-from interlock.evals.scenarios.kubelet import Kubelets
-from interlock.evals.scenarios.stage import Stage
-from interlock.evals.scenarios.timeline import Timeline
 from interlock.replay.recording.folder import one_object_a_line
 from interlock.replay.recording.recorder import Recording, record
 

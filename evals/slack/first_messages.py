@@ -15,13 +15,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import interlock
+from evals.bench.report import circumstances
 from interlock.agent.question import Question
 from interlock.agent.runtime import open_runtime
 from interlock.core.clusters.objects import JsonView
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.core.store.conversations import new_conversation_id
-from interlock.evals.bench.report import circumstances
 from interlock.surfaces.slack.answering import first_message
 from interlock.surfaces.slack.blocks import MOST_CHARACTERS, MOST_LINES
 

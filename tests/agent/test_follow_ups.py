@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from fakes.small_cluster import SmallCluster, crashing
 
+from evals.runner import ASKER, answered, opened
 from interlock.agent.question import Question
 from interlock.core.store.conversations import new_conversation_id
-from interlock.evals.runner import ASKER, answered, opened
 
 Brief = Callable[..., str]
 

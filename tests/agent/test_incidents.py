@@ -54,7 +54,7 @@ def test_the_demo_is_answered(
     with open_runtime(
         Settings({}),
         principal=Principal(id="local:ana"),
-        replay=repo_root / "evals" / "replays" / "demo",
+        replay=repo_root / "replay" / "incidents" / "demo",
         state_dir=tmp_path / "state",
         cache_dir=tmp_path / "cache",
         environment={},

@@ -16,6 +16,7 @@ from fakes.changing import ARGS, BO, bundle, sections
 from fakes.changing_kube import ChangingKube, changing_kube
 from langchain_core.messages import AIMessage, BaseMessage, ToolMessage
 
+from evals.scripted import Says, ScriptedModel
 from interlock.agent.change_request import MOST
 from interlock.agent.question import Question
 from interlock.agent.runtime import Runtime, open_runtime
@@ -26,7 +27,6 @@ from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.settings import Settings
 from interlock.core.store.threads import ThreadStore
-from interlock.evals.scripted import Says, ScriptedModel
 
 Script = Callable[[Sequence[BaseMessage], frozenset[str]], Says]
 ANNOTATE = {name: value for name, value in ARGS.items() if name != "cluster"}

@@ -8,10 +8,10 @@ from typing import Any
 
 from langchain_core.messages import BaseMessage, ToolMessage
 
+from evals.scripted import Says, ScriptedModel
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from interlock.evals.scripted import Says, ScriptedModel
 
 Follow = Callable[..., dict[str, Any]]
 

@@ -12,12 +12,12 @@ import numpy as np
 import pytest
 from fakes.small_cluster import DAY, HOUR, SmallCluster, crashing, pod_name
 
+from evals import clues as learning
+from evals.everyday import EverydayQuestion
+from evals.runner import ASKER, answered, opened
 from interlock.agent.builtin.clues.ranking import WEIGHTS, Network
 from interlock.agent.question import Question
 from interlock.core.settings.load import cache_dir
-from interlock.evals import clues as learning
-from interlock.evals.everyday import EverydayQuestion
-from interlock.evals.runner import ASKER, answered, opened
 from interlock.index.embedding.local import Missing, open_local
 
 Json = dict[str, Any]

@@ -15,17 +15,17 @@ from typing import Any
 
 import pytest
 
+from evals.corruptions import corruptions
 from interlock.agent.cited import check_cited
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.events import AnswerEvent
 from interlock.core.evidence import Evidence
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from interlock.evals.corruptions import corruptions
 
 OURS = sorted(
     path.parent
-    for path in (Path(__file__).parents[2] / "evals" / "replays").glob("*/replay.yaml")
+    for path in (Path(__file__).parents[2] / "replay" / "incidents").glob("*/replay.yaml")
     if "alert:" in path.read_text()
 )
 PUBLIC = ("000", "001", "003", "005", "006", "009", "010")

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from browser.chromium import Tab
 
+from evals.bench.node import installed
 from interlock.core.errors import NotFound
-from interlock.evals.bench.node import installed
 
 LOCKED = Path(__file__).parent / "npm" / "axe"
 RUN = """axe.run(document, {resultTypes: ['violations']}).then(found => found.violations.map(

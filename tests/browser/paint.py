@@ -14,7 +14,7 @@ import httpx
 from browser.chromium import Tab, running
 from browser.served import serving
 
-from interlock.evals.bench.report import Figure, report
+from evals.bench.report import Figure, report
 
 ROOT = Path(__file__).parents[2]
 RUNS = 15

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from evals.corruptions import OPERATORS, corruptions
 from interlock.agent.citations import CitedText, check_claim
-from interlock.evals.corruptions import OPERATORS, corruptions
 
 NAMES = ["ledger", "cart", "mailer", "quoter", "tiles", "ingest", "geo"]
 SPACES = ["shop", "billing", "maps", "core-infra"]

@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from evals.claims.score import SENTENCES, CitedSentence, passes
+from evals.runner import read_cases
 from interlock.agent.citations import CitedText
 from interlock.agent.citations.stated_facts import facts_stand, lines_behind
-from interlock.evals.claims.score import SENTENCES, CitedSentence, passes
-from interlock.evals.runner import read_cases
 
 ROWS = read_cases(SENTENCES, CitedSentence)
 NOTE = CitedText(

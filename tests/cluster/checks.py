@@ -39,8 +39,8 @@ from metrics.history import serving  # noqa: E402
 from object_examples import EXAMPLES, NOTES, SIDES, SPOKEN, every_example, space_of, web  # noqa: E402
 from test_log_checks import OF_LOGS, lines_of  # noqa: E402
 
+from evals.bench.report import circumstances  # noqa: E402
 from interlock.core.clusters.reader import ClusterReads  # noqa: E402
-from interlock.evals.bench.report import circumstances  # noqa: E402
 from interlock.replay.manifest import Replay  # noqa: E402
 from interlock.tools.diagnose.check import all_checks  # noqa: E402
 from interlock.tools.diagnose.engine import examine  # noqa: E402

@@ -29,9 +29,9 @@ from cluster.harness import KubeCluster, ServerSaid  # noqa: E402
 from cluster.run import running  # noqa: E402
 from cluster.scenario import reader_of  # noqa: E402
 
+from evals.scenarios.kubelet import Kubelets  # noqa: E402
 from interlock.core.clock import format_time  # noqa: E402
 from interlock.core.clusters.objects import KubeObject  # noqa: E402
-from interlock.evals.scenarios.kubelet import Kubelets  # noqa: E402
 from interlock.tools.diagnose.checks.ingress_backend import services_of  # noqa: E402
 from interlock.tools.diagnose.engine import examine  # noqa: E402
 from interlock.tools.diagnose.findings.activity import complete  # noqa: E402

@@ -21,16 +21,16 @@ from cluster.harness import KubeCluster  # noqa: E402  the path is set above
 from cluster.run import running  # noqa: E402
 from cluster.scenario import reader_of  # noqa: E402
 
+from evals.ready.case import FAULTS, ReadyCase, cases  # noqa: E402
+from evals.ready.score import run  # noqa: E402
+from evals.ready.stage import ReadyStage  # noqa: E402
+from evals.runner import Scored, totals  # noqa: E402
+from evals.scenarios.story import LEFT_OUT  # noqa: E402
 from interlock.agent.runtime import open_runtime  # noqa: E402
 from interlock.core.clock import FixedClock  # noqa: E402
 from interlock.core.identity import local_principal  # noqa: E402
 from interlock.core.redaction import Redactor  # noqa: E402
 from interlock.core.settings import load_settings  # noqa: E402
-from interlock.evals.ready.case import FAULTS, ReadyCase, cases  # noqa: E402
-from interlock.evals.ready.score import run  # noqa: E402
-from interlock.evals.ready.stage import ReadyStage  # noqa: E402
-from interlock.evals.runner import Scored, totals  # noqa: E402
-from interlock.evals.scenarios.story import LEFT_OUT  # noqa: E402
 from interlock.replay.recording.folder import one_object_a_line  # noqa: E402
 from interlock.replay.recording.recorder import record  # noqa: E402
 

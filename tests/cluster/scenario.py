@@ -30,7 +30,7 @@ def reader_of(cluster: KubeCluster) -> ClusterReader:
 
 def build(name: str, out: Path) -> Recording:
     """Start a cluster without nodes, act, record, stop."""
-    scenario = import_module(f"interlock.evals.scenarios.{name}")
+    scenario = import_module(f"evals.scenarios.{name}")
     folder = tempfile.TemporaryDirectory(prefix="interlock-scenario-")
     with folder as root, running(Path(root), nodes=0) as cluster:
         recording: Recording = scenario.build(

@@ -11,10 +11,10 @@ import pytest
 from cluster.control_plane import client_context
 from cluster.harness import KubeCluster
 
+from evals.bench.crowd import Write, write_all
+from evals.questions.traffic import CountedReads
 from interlock.core.clusters.http import Endpoint, HttpTransport
 from interlock.core.clusters.reader import ClusterReader
-from interlock.evals.bench.crowd import Write, write_all
-from interlock.evals.questions.traffic import CountedReads
 from interlock.tools.kubernetes.attributes import attributes
 from interlock.tools.kubernetes.endpoints import ready_addresses
 from interlock.tools.kubernetes.printed import printed

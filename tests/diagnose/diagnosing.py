@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeAlias
 
+from evals.questions.traffic import CountedReads, SentRequest
 from interlock.agent.alert import Alert, parse_alert
 from interlock.agent.citations import CitedText, check_claim
 from interlock.agent.cited import check_cited
@@ -22,7 +23,6 @@ from interlock.core.policy import LocalReadPolicy
 from interlock.core.redaction import Redactor
 from interlock.core.store import open_default
 from interlock.core.store.evidence import EvidenceStore
-from interlock.evals.questions.traffic import CountedReads, SentRequest
 from interlock.replay.manifest import Replay
 from interlock.replay.server import serve
 from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource

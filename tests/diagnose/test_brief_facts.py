@@ -37,7 +37,7 @@ TIME = re.compile(r"\d{4}-\d\d-\d\dT|\d\d:\d\d:\d\d")
 
 
 def test_the_demo_says_who_fails_after_which_change_and_whom_it_hurts(diagnose: Any, repo_root: Path) -> None:
-    (brief,) = diagnose(repo_root / "evals" / "replays" / "demo").verdict["brief_facts"]
+    (brief,) = diagnose(repo_root / "replay" / "incidents" / "demo").verdict["brief_facts"]
     assert brief == {
         "subject": {"kind": "Deployment", "namespace": "ml-platform", "name": "feature-store"},
         "what": "is killed for memory at its limit of 128Mi",
@@ -62,13 +62,13 @@ def test_the_demo_says_who_fails_after_which_change_and_whom_it_hurts(diagnose: 
 
 
 def test_a_trouble_that_is_over_is_told_once_and_in_the_past(diagnose: Any, repo_root: Path) -> None:
-    (brief,) = diagnose(repo_root / "evals" / "replays" / "session_lookups").verdict["brief_facts"]
+    (brief,) = diagnose(repo_root / "replay" / "incidents" / "session_lookups").verdict["brief_facts"]
     assert (brief["subject"]["name"], brief["state"]) == ("session-cache", "recovered")
     assert brief["what"] == "was killed for memory at its limit of 1Gi from 14:13 to 14:15 UTC (1 minute)"
 
 
 def test_a_workload_in_good_health_is_told_with_its_pods(diagnose: Any, repo_root: Path) -> None:
-    (brief,) = diagnose(repo_root / "evals" / "replays" / "embedding_throughput").verdict["brief_facts"]
+    (brief,) = diagnose(repo_root / "replay" / "incidents" / "embedding_throughput").verdict["brief_facts"]
     assert (brief["state"], brief["what"], brief["ready"], brief["wanted"]) == (
         "healthy",
         "has all its pods Ready",

@@ -18,7 +18,7 @@ OOM = {"terminated": {"exitCode": 137, "reason": "OOMKilled"}}
 
 
 def test_the_demo_leads_from_the_alert_to_the_line_of_code(diagnose: Any, repo_root: Path) -> None:
-    told = diagnose(repo_root / "evals" / "replays" / "demo")
+    told = diagnose(repo_root / "replay" / "incidents" / "demo")
     (chain,) = told.data["chains"]
     order = [
         "from 512Mi to 128Mi",

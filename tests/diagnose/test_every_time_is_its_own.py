@@ -35,7 +35,7 @@ def _is_true(sentence: str, dated: list[Occurrence]) -> bool:
 def test_every_time_in_a_recorded_answer_belongs_to_its_sentence(
     name: str, diagnose: Any, repo_root: Path
 ) -> None:
-    folder = repo_root / "evals" / "replays" / name
+    folder = repo_root / "replay" / "incidents" / name
     told = diagnose(folder)
     assert told.verdict["timeline"]
     assert not false_sentences(told, folder)
@@ -51,7 +51,7 @@ def test_every_time_in_a_shared_incident_belongs_to_its_sentence(
 
 
 def test_the_yardstick_refuses_the_time_of_one_event_with_the_text_of_another(repo_root: Path) -> None:
-    dated = occurrences(repo_root / "evals" / "replays" / "demo")
+    dated = occurrences(repo_root / "replay" / "incidents" / "demo")
     pod = "ml-platform/feature-store-55566f9bcd-zngnn"
     assert _is_true(
         f"2026-11-19T03:07:32Z Container feature-store of Pod {pod} terminated with reason OOMKilled", dated

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from interlock.evals.incidents import incidents, renamed, run
-from interlock.evals.rename import rename
+from evals.incidents import incidents, renamed, run
+from evals.rename import rename
 
 ROOMS = ("tools", "agent", "core")
 

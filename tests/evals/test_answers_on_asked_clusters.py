@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from evals.everyday import folder_of
+from evals.runner import ASKER, answered, opened
 from interlock.agent.question import Question
 from interlock.core.store.conversations import new_conversation_id
-from interlock.evals.everyday import folder_of
-from interlock.evals.runner import ASKER, answered, opened
 
 WAITS = "why does run-worker wait all the time?"
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.evals.bench.patterns import accuracy
+from evals.bench.patterns import accuracy
 
 
 @pytest.mark.parametrize(

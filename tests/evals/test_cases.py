@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
+from evals.code.score import QuestionAboutCode
+from evals.everyday import EverydayQuestion
+from evals.intent.score import Request
+from evals.runner import read_cases
 from interlock.core.strict_model import StrictModel
-from interlock.evals.code.score import QuestionAboutCode
-from interlock.evals.everyday import EverydayQuestion
-from interlock.evals.intent.score import Request
-from interlock.evals.runner import read_cases
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from interlock.evals.logs.case import cases
-from interlock.evals.logs.score import asked
+from evals.logs.case import cases
+from evals.logs.score import asked
 
 CASES = cases()
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from interlock.evals.everyday import OURS
-from interlock.evals.model_bytes import is_whole, sent
-from interlock.evals.runner import opened
+from evals.everyday import OURS
+from evals.model_bytes import is_whole, sent
+from evals.runner import opened
 
 
 def test_the_results_of_a_question_are_counted_in_bytes(tmp_path: Path) -> None:

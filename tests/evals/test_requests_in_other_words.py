@@ -8,9 +8,9 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from interlock.evals.intent.score import main
-from interlock.evals.logs.case import cases
-from interlock.evals.logs.score import asked
+from evals.intent.score import main
+from evals.logs.case import cases
+from evals.logs.score import asked
 from interlock.index.embedding.local import Missing, open_local
 
 KEPT = ("q017", "q024", "q060", "q074", "q076", "q090", "q105", "q119", "q174", "q176", "q183", "q196")

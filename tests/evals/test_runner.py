@@ -10,9 +10,9 @@ import pytest
 from click.testing import CliRunner, Result
 from pydantic import ValidationError
 
+from evals.everyday import verdicts
+from evals.runner import Scored, read_cases, scored, totals
 from interlock.core.strict_model import StrictModel
-from interlock.evals.everyday import verdicts
-from interlock.evals.runner import Scored, read_cases, scored, totals
 
 
 class Case(StrictModel):

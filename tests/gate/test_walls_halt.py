@@ -11,6 +11,7 @@ from fakes.changing import ARGS, bundle, sections
 from fakes.changing_kube import changing_kube
 from langchain_core.messages import BaseMessage
 
+from evals.scripted import Says, ScriptedModel
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.decisions import Approver
 from interlock.core.errors import PolicyDenied
@@ -18,7 +19,6 @@ from interlock.core.events import AnswerEvent
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.settings import Settings
-from interlock.evals.scripted import Says, ScriptedModel
 
 ANA = Principal("person:ana")
 

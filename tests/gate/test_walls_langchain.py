@@ -20,6 +20,7 @@ from gate.forging import Intruder
 from gate.world import World
 from langchain_core.messages import AIMessage, BaseMessage, HumanMessage, ToolMessage
 
+from evals.scripted import Says, ScriptedModel
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.approvals.execution.journal import LEASE
 from interlock.approvals.execution.recorder import SETTLE_AFTER
@@ -29,7 +30,6 @@ from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.core.errors import BadInput, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from interlock.evals.scripted import Says, ScriptedModel
 
 WEB = ("deployments.apps", "shop", "web")
 ANA = Principal("person:ana")

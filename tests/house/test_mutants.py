@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from interlock.evals.prove.mutation.mutants import mutants
-from interlock.evals.prove.mutation.trial import only_bodies
-from interlock.evals.prove.mutation.watch import Watched
+from evals.prove.mutation.mutants import mutants
+from evals.prove.mutation.trial import only_bodies
+from evals.prove.mutation.watch import Watched
 
 SOURCE = '''"""Words."""
 import os

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from interlock.evals.prove.serve import PLACES, prove
+from evals.prove.serve import PLACES, prove
 
 
 def test_a_service_whose_askers_hang_up_gets_every_place_back_and_tells_when_it_cannot_write(

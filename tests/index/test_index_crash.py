@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from interlock.evals.prove.index_crash import prove
+from evals.prove.index_crash import prove
 
 
 @pytest.mark.xdist_group("index-crash")

@@ -6,7 +6,7 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-from interlock.evals.bench import ranking, unrelated
+from evals.bench import ranking, unrelated
 from interlock.index.search import Index
 from interlock.index.sources import load_folder
 

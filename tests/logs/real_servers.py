@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from interlock.evals.prove.alerting import free_port, until
+from evals.prove.alerting import free_port, until
 
 HOW = {
     "OPENSEARCH": "micromamba create -p DIR -c conda-forge opensearch; then OPENSEARCH=DIR",

@@ -33,7 +33,7 @@ LOST = "ERROR cannot write /var/lib/cart/journal: No space left on device"
 
 @pytest.fixture
 def replay(repo_root: Path) -> Replay:
-    return Replay.load(repo_root / "evals" / "replays" / "ready_and_broken")
+    return Replay.load(repo_root / "replay" / "incidents" / "ready_and_broken")
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from logs.conftest import minutes_ago
 
-from interlock.evals.prove.large_log import write_log
+from evals.prove.large_log import write_log
 from interlock.tools.logs.backend import LogLine, LogQuery
 from interlock.tools.logs.formats import line_in
 from interlock.tools.logs.jsonl import LineCollector, numbered_lines

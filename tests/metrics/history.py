@@ -16,7 +16,7 @@ from typing import Any
 from diagnose.dump import NOW
 from fakes.small_cluster import pod_name
 
-from interlock.evals.prove.alerting import asked, free_port, program, until
+from evals.prove.alerting import asked, free_port, program, until
 
 BEGAN = NOW - timedelta(minutes=42)
 GIB = 2.0**30

@@ -13,6 +13,7 @@ from metrics.conftest import needed
 from metrics.history import NOW
 from metrics.stores import served
 
+from evals.prove.alerting import alertmanager, asked, free_port, until
 from interlock.core.audit import AuditLog
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
@@ -20,7 +21,6 @@ from interlock.core.policy import LocalReadPolicy
 from interlock.core.redaction import Redactor
 from interlock.core.store import open_default
 from interlock.core.store.evidence import EvidenceStore
-from interlock.evals.prove.alerting import alertmanager, asked, free_port, until
 from interlock.tools.metrics.settings import MetricsSettings
 from interlock.tools.metrics.sources import MetricSources
 from interlock.tools.metrics.watchers import ActiveAlert, Alertmanagers

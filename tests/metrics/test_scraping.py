@@ -9,7 +9,7 @@ import pytest
 from metrics.conftest import Ask, needed
 from metrics.exporter import exported
 
-from interlock.evals.prove.alerting import asked, free_port, program, until
+from evals.prove.alerting import asked, free_port, program, until
 
 SETTINGS = """
 global: {{scrape_interval: 1s, scrape_timeout: 1s}}

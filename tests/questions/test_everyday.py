@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from interlock.evals import everyday
+from evals import everyday
 from interlock.index.embedding.local import Missing, open_local
 
 ASKED = Path(everyday.__file__).parent / "asked"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.evals.questions.score import FEW, questions, requests
-from interlock.evals.questions.traffic import RequestCost
+from evals.questions.score import FEW, questions, requests
+from evals.questions.traffic import RequestCost
 
 ALLOWED = {
     "changed-last-hour": 18,  # every kind that can be new or edited, each by metadata; Events do not tell of those

@@ -8,14 +8,14 @@ from pathlib import Path
 
 import pytest
 
+from evals.questions import cluster, paraphrases
+from evals.questions.oracle import ANSWERS, expected
+from evals.questions.raw import Files
+from evals.questions.score import HERE, questions, run, score
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.events import AnswerEvent, ToolStarted
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from interlock.evals.questions import cluster, paraphrases
-from interlock.evals.questions.oracle import ANSWERS, expected
-from interlock.evals.questions.raw import Files
-from interlock.evals.questions.score import HERE, questions, run, score
 
 
 @pytest.fixture(scope="module")
@@ -47,8 +47,8 @@ def test_the_oracle_knows_nothing_of_the_product() -> None:
         imported = {node.module or "" for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)}
         imported |= {a.name for node in ast.walk(tree) if isinstance(node, ast.Import) for a in node.names}
         assert {m for m in imported if m.startswith("interlock")} <= {
-            "interlock.evals.questions.oracle",
-            "interlock.evals.questions.raw",
+            "evals.questions.oracle",
+            "evals.questions.raw",
         }
 
 

@@ -7,9 +7,9 @@ from datetime import UTC, datetime, timedelta
 import pytest
 import yaml
 
+from evals.ready.case import FAULTS, ReadyCase, cases
+from evals.ready.score import score
 from interlock.core.clock import parse_time
-from interlock.evals.ready.case import FAULTS, ReadyCase, cases
-from interlock.evals.ready.score import score
 
 NOW = datetime(2026, 5, 6, 14, 0, tzinfo=UTC)
 ADDRESSES = dict.fromkeys(("pricing", "catalog"), "10.0.0.9")

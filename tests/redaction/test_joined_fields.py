@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from pydantic import JsonValue
 
+from evals.runner import ASKER, opened
 from interlock.agent.builtin.facts.calls import QuestionCalls
 from interlock.agent.builtin.question.inquiry import Inquiry
 from interlock.agent.builtin.question.names import NameDirectory
@@ -17,7 +18,6 @@ from interlock.agent.first_look import first_look
 from interlock.agent.runtime import Runtime
 from interlock.agent.spend import Spend
 from interlock.core.evidence import Evidence
-from interlock.evals.runner import ASKER, opened
 from interlock.tools.kubernetes.search import ClusterSearchArgs, KubernetesSearch
 from interlock.tools.tool import Context, Result
 

@@ -254,7 +254,7 @@ def test_ordinary_ops_text_stays_as_it_is(text: str) -> None:
 def test_the_labelled_corpus_is_covered(shared_dir: object) -> None:
     from pathlib import Path
 
-    from interlock.evals.bench.redaction import recall
+    from evals.bench.redaction import recall
 
     misses: list[str] = []
     kinds, negatives = recall(Path(str(shared_dir)) / "data" / "secrets" / "make_secrets.py", [3, 17], misses)

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import yaml
 
-from interlock.evals.bench import folds, unrelated
+from evals.bench import folds, unrelated
 from interlock.index.search import Index
 from interlock.index.sources import load_folder
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
-from interlock.evals.scenarios.kubelet import crash_loop
-from interlock.evals.scenarios.timeline import Timeline
+from evals.scenarios.kubelet import crash_loop
+from evals.scenarios.timeline import Timeline
 
 REAL = datetime(2030, 1, 1, 12, 0, 0, 400_000, tzinfo=UTC)
 STORY = datetime(2026, 11, 19, 2, 0, tzinfo=UTC)

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from pydantic import JsonValue
 
-from interlock.evals.incidents import IncidentScore, renamed, score, triage_by_product
-from interlock.evals.rename import expected
+from evals.incidents import IncidentScore, renamed, score, triage_by_product
+from evals.rename import expected
 
 SEEDS = (7, 23)
 STATES = {"demo": "active"}  # the others say theirs in expected.yml

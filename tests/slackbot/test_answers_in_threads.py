@@ -10,10 +10,10 @@ from fakes.slack_server import Slack
 from langchain_core.messages import BaseMessage, ToolMessage
 from slackbot.conftest import Served, Serving
 
+from evals.scripted import Says, ScriptedModel
 from interlock.core.clock import SystemClock
 from interlock.core.store.threads import ThreadStore
 from interlock.core.threads import Thread
-from interlock.evals.scripted import Says, ScriptedModel
 
 COUNT = "how many pods are there in checkout?"
 

@@ -16,6 +16,7 @@ from fakes.slack_workspace import TEAM
 from langchain_core.messages import BaseMessage, ToolMessage
 from slackbot.conftest import Served, furnished, settings_for
 
+from evals.scripted import Says, ScriptedModel
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.decisions import Approver
 from interlock.core.clock import SystemClock
@@ -25,7 +26,6 @@ from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.settings import Settings
 from interlock.core.store.threads import ThreadStore
 from interlock.core.threads import Thread
-from interlock.evals.scripted import Says, ScriptedModel
 from interlock.surfaces.slack.api import LONGEST_CALL, SlackApi
 from interlock.surfaces.slack.blocks import message
 from interlock.surfaces.slack.posting import SlackPoster

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from interlock.evals.slack.first_messages import SHIPPED, first_message_of
+from evals.slack.first_messages import SHIPPED, first_message_of
 
 PUBLIC = ("000", "001", "003", "005", "006", "009", "010")
 

@@ -11,7 +11,7 @@ from fakes.slack_server import Slack
 from langchain_core.messages import BaseMessage
 from slackbot.conftest import Served, Serving, program
 
-from interlock.evals.scripted import Says, ScriptedModel
+from evals.scripted import Says, ScriptedModel
 
 COUNT = "how many pods are there in checkout?"
 

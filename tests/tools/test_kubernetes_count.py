@@ -9,9 +9,9 @@ import pytest
 from fakes.replays import Json, Make, MakeCalls, Serve, Tree
 from fakes.scripted_api import Answer, Request, scripted
 
+from evals.questions.traffic import CountedReads as Counted
 from interlock.core.clusters.connect import from_url
 from interlock.core.clusters.reader import ClusterReader
-from interlock.evals.questions.traffic import CountedReads as Counted
 from interlock.replay.server import serve
 
 MANY = 620

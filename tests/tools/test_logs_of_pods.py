@@ -14,7 +14,7 @@ from interlock.tools.registry import ToolRunner
 
 @pytest.fixture
 def door(calls: MakeCalls, served: Serve, repo_root: Path) -> ToolRunner:
-    replay = Replay.load(repo_root / "evals" / "replays" / "ready_and_broken")
+    replay = Replay.load(repo_root / "replay" / "incidents" / "ready_and_broken")
     return calls(cluster=served(replay), clock=replay.clock)
 
 

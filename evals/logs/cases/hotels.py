@@ -2,9 +2,9 @@
 
 from datetime import UTC, datetime, timedelta
 
-from interlock.evals.logs.case import LogCase
-from interlock.evals.logs.cluster import RecordedCluster
-from interlock.evals.logs.lines import pino, python, trace, uvicorn
+from evals.logs.case import LogCase
+from evals.logs.cluster import RecordedCluster
+from evals.logs.lines import pino, python, trace, uvicorn
 
 TRACEBACK = """Traceback (most recent call last):
   File "/app/.venv/lib/python3.12/site-packages/starlette/middleware/errors.py", line 164, in __call__

@@ -2,9 +2,9 @@
 
 from datetime import UTC, datetime, timedelta
 
-from interlock.evals.logs.case import LogCase
-from interlock.evals.logs.cluster import RecordedCluster, Workload
-from interlock.evals.logs.lines import logfmt
+from evals.logs.case import LogCase
+from evals.logs.cluster import RecordedCluster, Workload
+from evals.logs.lines import logfmt
 
 LAST_WORDS: tuple[tuple[str, str, dict[str, str]], ...] = (
     ("INFO", "received SIGTERM, shutting down", {}),

@@ -2,9 +2,9 @@
 
 from datetime import UTC, datetime, timedelta
 
-from interlock.evals.logs.case import LogCase
-from interlock.evals.logs.cluster import RecordedCluster
-from interlock.evals.logs.lines import logfmt, zap
+from evals.logs.case import LogCase
+from evals.logs.cluster import RecordedCluster
+from evals.logs.lines import logfmt, zap
 
 
 def _build(cluster: RecordedCluster) -> None:

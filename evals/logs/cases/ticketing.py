@@ -2,9 +2,9 @@
 
 from datetime import UTC, datetime, timedelta
 
-from interlock.evals.logs.case import LogCase
-from interlock.evals.logs.cluster import RecordedCluster
-from interlock.evals.logs.lines import nginx, spring, trace
+from evals.logs.case import LogCase
+from evals.logs.cluster import RecordedCluster
+from evals.logs.lines import nginx, spring, trace
 
 AGENTS = (
     "Mozilla/5.0 (iPhone; CPU iPhone OS 18_1 like Mac OS X)",

@@ -2,8 +2,8 @@
 
 from datetime import UTC, datetime
 
-from interlock.evals.logs.case import LogCase
-from interlock.evals.logs.cluster import RecordedCluster
+from evals.logs.case import LogCase
+from evals.logs.cluster import RecordedCluster
 
 
 def _build(cluster: RecordedCluster) -> None:

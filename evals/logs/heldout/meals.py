@@ -2,8 +2,8 @@
 
 from datetime import UTC, datetime, timedelta
 
-from interlock.evals.logs.case import LogCase
-from interlock.evals.logs.cluster import RecordedCluster
+from evals.logs.case import LogCase
+from evals.logs.cluster import RecordedCluster
 
 
 def _serilog(at: datetime, level: str, text: str) -> str:

@@ -2,9 +2,9 @@
 
 from datetime import UTC, datetime, timedelta
 
-from interlock.evals.logs.case import LogCase
-from interlock.evals.logs.cluster import RecordedCluster
-from interlock.evals.logs.lines import kafka, spring
+from evals.logs.case import LogCase
+from evals.logs.cluster import RecordedCluster
+from evals.logs.lines import kafka, spring
 
 
 def _build(cluster: RecordedCluster) -> None:

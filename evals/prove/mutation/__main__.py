@@ -1,6 +1,6 @@
 """Mutation testing of the rules that let changes pass.
 
-    python -m interlock.evals.prove.mutation [--only MODULE] [--workers 2] [--results FILE]
+    python -m evals.prove.mutation [--only MODULE] [--workers 2] [--results FILE]
 
 Every mutant of the modules in `plan.yaml` is run against their tests. At least 90 % have to be noticed, and every one that
 is not has to be explained there. Ends with `RESULT {json}`.
@@ -25,9 +25,9 @@ import click
 import yaml
 from pydantic import BaseModel, ConfigDict
 
-from interlock.evals.bench.report import Figure, commit, report
-from interlock.evals.prove.mutation.mutants import Mutant, mutants
-from interlock.evals.prove.mutation.trial import (
+from evals.bench.report import Figure, commit, report
+from evals.prove.mutation.mutants import Mutant, mutants
+from evals.prove.mutation.trial import (
     collected,
     forked,
     functions_of,
@@ -37,7 +37,7 @@ from interlock.evals.prove.mutation.trial import (
     only_bodies,
     swapped,
 )
-from interlock.evals.prove.mutation.watch import Watched, watched
+from evals.prove.mutation.watch import Watched, watched
 
 if TYPE_CHECKING:
     import pytest
@@ -244,7 +244,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         ),
         Figure("not noticed, unexplained", unexplained, "mutants", "0", peer, unexplained == 0),
     ]
-    report("python -m interlock.evals.prove.mutation", figures)
+    report("python -m evals.prove.mutation", figures)
     return 0 if all(figure.holds for figure in figures) else 1
 
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from types import FrameType
 from typing import TYPE_CHECKING
 
-from interlock.evals.prove.mutation.trial import forked, ran
+from evals.prove.mutation.trial import forked, ran
 
 if TYPE_CHECKING:
     import pytest

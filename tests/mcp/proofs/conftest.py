@@ -18,8 +18,8 @@ sys.path.append(str(HERE.parent))  # helpers here are imported as proofs.x
 
 from proofs.suite import LOCKED  # noqa: E402  the path is set above
 
+from evals.bench.node import installed, node  # noqa: E402
 from interlock.core.errors import NotFound  # noqa: E402
-from interlock.evals.bench.node import installed, node  # noqa: E402
 
 START_SECONDS = 180.0
 OFTEN = "mcp: {calls_per_minute: 100000}\n"

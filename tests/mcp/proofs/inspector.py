@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from interlock.evals.bench.node import install, node
+from evals.bench.node import install, node
 
 LOCKED = Path(__file__).with_name("npm") / "inspector"
 ERAS = ("legacy", "modern")

@@ -24,7 +24,7 @@ sys.path.append(str(HERE.parent))
 
 from proofs.inspector import inspect, load  # noqa: E402  the path is set above
 
-from interlock.evals.bench.report import Figure, report  # noqa: E402
+from evals.bench.report import Figure, report  # noqa: E402
 
 INTERLOCK = str(Path(sys.executable).with_name("interlock"))
 CLIENTS = {"mcp 1.12.4": ("mcp==1.12.4", "pydantic<2.12"), "mcp 1.30.0": ("mcp==1.30.0",)}

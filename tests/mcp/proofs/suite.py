@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from interlock.evals.bench.node import installed, node
+from evals.bench.node import installed, node
 
 LOCKED = Path(__file__).with_name("npm")
 REVISIONS = ("2025-11-25", "2026-07-28")

@@ -13,7 +13,7 @@ from interlock.core.clusters.http import Endpoint, HttpTransport
 from interlock.core.clusters.reader import ClusterReader
 from interlock.replay.manifest import Replay
 
-DEMO = Path(interlock.__file__).parent / "evals" / "replays" / "demo"
+DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"
 
 
 def test_the_demo_cluster_tells_who_would_feel_a_restart(served: Serve) -> None:
