@@ -34,5 +34,16 @@ class AgentSettings(BaseModel):
     max_tokens: int = Field(default=200_000, ge=1_000)
     max_cost_usd: float | None = Field(default=None, gt=0)
     max_seconds: float = Field(default=120, gt=0, le=3600)
+    call_seconds: float = Field(
+        default=60,
+        gt=0,
+        le=600,
+        description="for one call of a model; when it is not set, half of max_seconds",
+    )
     context_tokens: int = Field(default=32_768, ge=2_048)
     prices: dict[str, Price] = Field(default_factory=dict)
+
+    @property
+    def call_timeout(self) -> float:
+        """Seconds for one call of a model. The default leaves time for a fallback when the model does not answer."""
+        return self.call_seconds if "call_seconds" in self.model_fields_set else self.max_seconds / 2

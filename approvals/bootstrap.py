@@ -36,8 +36,6 @@ if TYPE_CHECKING:
     from interlock.approvals.worker import Worker
 
 KEY = "approvals.key"
-POLL_SECONDS = 2.0
-"""Between two looks for requests of other processes; those of this one wake the worker. One small query each."""
 
 
 @dataclass(frozen=True)
@@ -154,7 +152,7 @@ def open_approvals(
         change_store,
         workflow,
         executor,
-        every=POLL_SECONDS,
+        every=section.poll_seconds,
         stop=stop,
         wake=wake,
         notifiers=notifiers,

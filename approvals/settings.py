@@ -60,3 +60,6 @@ class ApprovalsSettings(StrictModel):
     clusters: dict[str, ChangesCluster] = Field(default_factory=dict)
     alertmanager: AlertmanagerAccess | None = None
     verify_seconds: int = Field(300, ge=1, le=3600)
+    poll_seconds: float = Field(
+        2.0, gt=0, le=60, description="between two looks for requests of other processes"
+    )

@@ -19,8 +19,6 @@ if TYPE_CHECKING:
     from langchain_core.language_models import BaseChatModel
 
 BUILT_IN = "built-in"
-CALL_SHARE = 0.5
-"""Of a question's seconds, for one call: when a model does not answer, a fallback still has time to."""
 _FORM = "write it as provider:name, for example anthropic:claude-sonnet-4-5 or ollama:qwen3"
 
 
@@ -113,7 +111,7 @@ def model_options(name: str, settings: AgentSettings, environment: Mapping[str, 
     if provider.key:
         options["api_key"] = environment.get(provider.key) or "none"
     if provider.timed:
-        options |= {"timeout": settings.max_seconds * CALL_SHARE, "max_retries": 1}
+        options |= {"timeout": settings.call_timeout, "max_retries": 1}
     if provider.module == "langchain_openai":
         # Left off by the library when base_url is set; without it a stream tells no usage.
         options["stream_usage"] = True

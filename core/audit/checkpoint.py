@@ -60,20 +60,11 @@ class Place(Protocol):
         """
 
 
-CHECKPOINT_EVERY = 100
-"""Records between two seals: so many could be cut off the end unseen, and each seal may cost a request to each place."""
-
-
 class Sealer:
     """Makes a checkpoint every so many records, and keeps it in every place."""
 
     def __init__(
-        self,
-        key: Ed25519PrivateKey | None,
-        places: Sequence[Place],
-        clock: Clock,
-        *,
-        every: int = CHECKPOINT_EVERY,
+        self, key: Ed25519PrivateKey | None, places: Sequence[Place], clock: Clock, *, every: int = 100
     ) -> None:
         self._key = key
         self._places = tuple(places)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from interlock.core.audit.checkpoint import CHECKPOINT_EVERY, Checkpoint, Place, Sealer, checked
+from interlock.core.audit.checkpoint import Checkpoint, Place, Sealer, checked
 from interlock.core.audit.keys import open_key, public_of
 from interlock.core.audit.log import AuditLog
 from interlock.core.audit.places import place_of
@@ -20,10 +20,8 @@ from interlock.core.textfile import read_text_file
 KEY, SEALS, SPOOL = "audit.key", "audit-checkpoints.jsonl", "audit.spool"
 
 
-def open_audit(
-    settings: Settings, store: Store, clock: Clock, directory: Path, *, every: int = CHECKPOINT_EVERY
-) -> AuditLog:
-    """The record, sealed after `every` so many records.
+def open_audit(settings: Settings, store: Store, clock: Clock, directory: Path) -> AuditLog:
+    """The record, sealed while it grows.
 
     A key or a place that cannot be used must not stop reads: the record then goes on unsealed, and `verify` and
     `doctor` say so.
@@ -34,14 +32,14 @@ def open_audit(
         spool.prepare()
     except OSError:
         return AuditLog(store, clock)
-    return AuditLog(store, clock, sealer=LazySealer(section, clock, directory, every), spool=spool)
+    return AuditLog(store, clock, sealer=LazySealer(section, clock, directory), spool=spool)
 
 
 class LazySealer(Sealer):
     """Opens its key with the first checkpoint: most processes write fewer records than one interval."""
 
-    def __init__(self, section: AuditSettings, clock: Clock, directory: Path, every: int) -> None:
-        super().__init__(None, places(section, directory), clock, every=every)
+    def __init__(self, section: AuditSettings, clock: Clock, directory: Path) -> None:
+        super().__init__(None, places(section, directory), clock, every=section.checkpoint_every)
         self._key_path = key_path(section, directory)
 
     def seal(self, size: int, head: str) -> Checkpoint | None:

@@ -24,6 +24,9 @@ class AuditSettings(BaseModel):
     model_config = ConfigDict(extra="forbid")
 
     checkpoints: tuple[str, ...] = ()
+    checkpoint_every: int = Field(
+        100, ge=1, description="records between two checkpoints; so many could be cut off the end unseen"
+    )
     checkpoint_token: SecretStr | None = None
     signing_key: str = ""
     spool: str = ""

@@ -21,8 +21,6 @@ from interlock.core.identity.settings import DirectorySettings
 
 PAGE = 200
 MOST_PAGES = 500
-REFRESH_SECONDS = 300
-"""How long a list of groups is good for: whoever leaves a group decides nothing after it; a pull reads every user."""
 
 
 class ScimDirectory:
@@ -43,7 +41,7 @@ class ScimDirectory:
             Unreachable: when nothing fresh enough is known.
         """
         with self._lock:
-            lasting = min(REFRESH_SECONDS, self._settings.stale_after_seconds)
+            lasting = min(self._settings.refresh_seconds, self._settings.stale_after_seconds)
             if self._groups is None or self._age() > timedelta(seconds=lasting):
                 self._refresh()
             if self._groups is None:

@@ -27,8 +27,6 @@ if TYPE_CHECKING:
     from joserfc.jwt import Token
 
 MAX_TOKEN = 16_384
-LEEWAY_SECONDS = 30
-"""How far the issuer's clock may be from ours: machines that keep time by NTP differ by less than a second."""
 
 
 @dataclass(frozen=True)
@@ -77,7 +75,7 @@ class Issuer:
             read = self._signed(token)
             jwt.JWTClaimsRegistry(
                 now=lambda: int(self._clock.now().timestamp()),
-                leeway=LEEWAY_SECONDS,
+                leeway=want.leeway_seconds,
                 iss={"essential": True, "value": want.issuer},
                 aud={"essential": True, "value": want.audience},
                 exp={"essential": True},
@@ -130,7 +128,7 @@ class Issuer:
                 "the token does not say when you signed in", hint="the issuer must send auth_time"
             )
         age = int(self._clock.now().timestamp()) - claims.auth_time
-        if age > within.total_seconds() or age < -LEEWAY_SECONDS:
+        if age > within.total_seconds() or age < -self._settings.leeway_seconds:
             raise Unauthenticated("the login is not fresh enough for this", hint="sign in again")
         if acr and claims.acr != acr:
             raise Unauthenticated(

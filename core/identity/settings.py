@@ -20,6 +20,7 @@ class OidcSettings(StrictModel):
     algorithms: tuple[Algorithm, ...] = ("RS256",)
     subject_claim: str = "sub"
     groups_claim: str = "groups"
+    leeway_seconds: int = Field(30, ge=0, le=120, description="how far the issuer's clock may differ")
     client_id: str = ""
     client_secret: SecretStr | None = None
     scopes: tuple[str, ...] = Field(
@@ -38,6 +39,11 @@ class DirectorySettings(StrictModel):
     token: SecretStr
     user_field: Literal["userName", "externalId", "id"] = "userName"
     prefix: str = Field("oidc:", description="put before the user field to make the canonical id")
+    refresh_seconds: int = Field(
+        300,
+        ge=10,
+        description="groups are read again after this, or after stale_after_seconds if that is less",
+    )
     stale_after_seconds: int = Field(3600, ge=60)
 
 

@@ -17,7 +17,6 @@ from pydantic import BaseModel, JsonValue, SecretStr, ValidationError
 
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.settings.load import default_paths, from_environment, ignored, merge, read_yaml
-from interlock.core.settings.retired import without_retired
 
 SECTIONS: dict[str, str] = {
     "agent": "interlock.agent.settings:AgentSettings",
@@ -43,10 +42,7 @@ _Section = TypeVar("_Section", bound=BaseModel)
 
 
 class Settings:
-    """What was configured, as raw sections; `section` gives one of them validated.
-
-    `notes` name files that are not read, `warnings` keys that have no effect any more.
-    """
+    """What was configured, as raw sections; `section` gives one of them validated. `notes` name files not read."""
 
     def __init__(
         self, raw: Mapping[str, JsonValue], *, sources: tuple[str, ...] = (), notes: tuple[str, ...] = ()
@@ -54,7 +50,7 @@ class Settings:
         for name in raw:
             if name not in SECTIONS:
                 raise UnknownName("settings section", name, SECTIONS)
-        self._raw, self.warnings = without_retired(raw)
+        self._raw = dict(raw)
         self.sources = sources
         self.notes = notes
 

@@ -44,7 +44,7 @@ GUARDS = (
     _one("3 body", "transport", "point_03_a_body",
          (GUARD, "if not length.isdigit() or int(length) > self._max_body:", "if False:"),
          (GUARD, 'self._taken += len(message.get("body", b""))', "pass"),
-         (MOUNT, "max_request_body_size=MAX_BODY", "max_request_body_size=10**9")),
+         (MOUNT, "max_request_body_size=serve.max_body_bytes", "max_request_body_size=10**9")),
     _one("4 standard output", "transport", "point_04_standard",
          ("surfaces/mcp/stdio.py", 'server.run("stdio")', 'print("serving", flush=True), server.run("stdio")')),
     _one("4 command line", "transport", "point_04_no_secret",

@@ -24,8 +24,6 @@ if TYPE_CHECKING:
 
 PROVIDERS = ("openai", "azure", "ollama", "bedrock", "vertex")
 _SECONDS = 60.0
-BATCH = 64
-"""Texts a request at most: a failed request repeats little work, and a progress bar moves."""
 _EMPTY = "(empty)"  # providers refuse an empty text
 
 
@@ -40,7 +38,8 @@ class HostedModel:
     dimensions: int = 0
     region: str = ""
     project: str = ""
-    batch: int = BATCH
+    api_version: str = ""
+    batch: int = 64
 
     def __repr__(self) -> str:
         return f"Service({self.provider}, {self.model}, {self.url})"

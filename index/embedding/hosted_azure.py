@@ -10,7 +10,6 @@ from interlock.index.embedding.hosted import EmbeddingApi, HostedModel, Http, ne
 from interlock.index.embedding.hosted_openai import OpenAiWire
 
 API_VERSION = "2024-10-21"
-"""The latest of the dated versions that is no preview."""
 
 
 def allowance(_: HostedModel) -> Allowance:
@@ -22,7 +21,8 @@ def open_wire(service: HostedModel, **how: Any) -> EmbeddingApi:  # noqa: ANN401
     """`url` is the resource's endpoint."""
     endpoint = needed(service.url, "`url`, the resource's endpoint").rstrip("/")
     key = needed(service.key, "`key_variable`")
+    version = quote(service.api_version or API_VERSION)
     deployment = quote(service.model, safe="")
-    url = f"{endpoint}/openai/deployments/{deployment}/embeddings?api-version={API_VERSION}"
+    url = f"{endpoint}/openai/deployments/{deployment}/embeddings?api-version={version}"
     extra: dict[str, object] = {"dimensions": service.dimensions} if service.dimensions else {}
     return OpenAiWire(url, Http({"api-key": key}, **how), extra)

@@ -129,14 +129,12 @@ def decision_options(command: Callable[P, R]) -> Callable[P, R]:
 
 
 def settings_of(config: Path | None, flags: Mapping[str, JsonValue] | None = None) -> Settings:
-    """The settings; files that are not read and keys without effect are named on standard error."""
+    """The settings; a file beside them that is not read is named on standard error."""
     from interlock.core.settings import load_settings
 
     settings = load_settings(config, flags=flags)
     for note in settings.notes:
         click.echo(f"note: {note}", err=True)
-    for warning in settings.warnings:
-        click.echo(f"warning: {warning}", err=True)
     return settings
 
 

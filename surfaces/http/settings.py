@@ -24,5 +24,6 @@ class ServeSettings(BaseModel):
     client_ca: Path | None = None
     link_hosts: tuple[str, ...] = Field((), description="hosts that links and images in answers may lead to")
     session_hours: int = Field(8, ge=1, le=24)
+    max_body_bytes: int = Field(1_000_000, ge=1_000)
     questions_at_once: int = Field(4, ge=1, le=64)
     questions_per_minute: int = Field(30, ge=1, description="for each principal")

@@ -20,7 +20,6 @@ from interlock.core.identity.settings import IdentitySettings
 from interlock.core.identity.tokens import Tokens
 from interlock.core.outbound import Outbound
 from interlock.surfaces.http.auth.authn import Authenticator
-from interlock.surfaces.http.auth.security_middleware import MAX_BODY
 from interlock.surfaces.http.auth.setup import is_open
 from interlock.surfaces.http.auth.signins import SignIns
 from interlock.surfaces.http.rate_limits import RateLimiter
@@ -63,7 +62,7 @@ def mount(
     server = build_server(
         lambda: runtime,
         settings,
-        read_seconds=runtime.settings.section(AgentSettings).max_seconds,
+        read_seconds=settings.read_seconds(runtime.settings.section(AgentSettings).max_seconds),
         identify=identified,
         room=questions.question,
         change_client=(lambda: approvals.change_client) if approvals else None,
@@ -72,7 +71,7 @@ def mount(
     # Host and Origin are the door's and the entry's; the SDK's own check knows only fixed lists.
     server.streamable_http_app(
         streamable_http_path=PATH,
-        max_request_body_size=MAX_BODY,
+        max_request_body_size=serve.max_body_bytes,
         session_idle_timeout=IDLE_SECONDS,
         transport_security=TransportSecuritySettings(enable_dns_rebinding_protection=False),
     )

@@ -23,3 +23,10 @@ class McpSettings(BaseModel):
     scopes: dict[Literal["read", "request"], str] = {"read": "interlock:read", "request": "interlock:request"}
     calls_per_minute: int = Field(240, ge=1, description="messages, for each principal")
     calls_at_once: int = Field(8, ge=1, le=64, description="over all principals")
+    call_seconds: float = Field(
+        120.0, gt=0, description="what one read may take; when it is not set, agent.max_seconds"
+    )
+
+    def read_seconds(self, question_seconds: float) -> float:
+        """Seconds for one read: `call_seconds` when it is set, else as many as for a question."""
+        return self.call_seconds if "call_seconds" in self.model_fields_set else question_seconds

@@ -22,7 +22,7 @@ from interlock.surfaces.cli.commands.store import store
 def state(tmp_path: Path) -> Path:
     folder = tmp_path / "state"
     opened = open_default(folder)
-    log = open_audit(Settings({}), opened, SystemClock(), folder, every=4)
+    log = open_audit(Settings({"audit": {"checkpoint_every": 4}}), opened, SystemClock(), folder)
     for number in range(10):
         log.append("tool.intent", {"principal": "oidc:ana", "n": number})
     opened.close()

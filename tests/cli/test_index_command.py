@@ -55,11 +55,12 @@ def test_verify_fails_on_a_damaged_index(folder: Path, tmp_path: Path) -> None:
     assert "is not what was written" in done.stdout
 
 
+@pytest.mark.parametrize(("own_price", "listed_price"), [("", 0.5), (", price_per_million_tokens: 0.5", 9)])
 def test_a_large_run_on_a_hosted_model_shows_its_cost_and_waits_for_yes(
-    folder: Path, monkeypatch: pytest.MonkeyPatch
+    folder: Path, monkeypatch: pytest.MonkeyPatch, own_price: str, listed_price: float
 ) -> None:
-    embedder = "{provider: openai, model: m1, url: 'http://127.0.0.1:9/v1'}"
-    monkeypatch.setenv("INTERLOCK_AGENT__PRICES", "{'openai:m1': {input: 0.5, output: 0}}")
+    embedder = f"{{provider: openai, model: m1, url: 'http://127.0.0.1:9/v1'{own_price}}}"
+    monkeypatch.setenv("INTERLOCK_AGENT__PRICES", f"{{'openai:m1': {{input: {listed_price}, output: 0}}}}")
     monkeypatch.setenv("INTERLOCK_KNOWLEDGE__EMBEDDER", embedder)
     for number in range(60):
         (folder / f"{number}.md").write_text(f"# Page {number}\n" + f"word{number} " * 1100)

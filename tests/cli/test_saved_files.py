@@ -102,11 +102,3 @@ def test_a_file_without_a_token_is_called_empty(tmp_path: Path) -> None:
     (tmp_path / "token").write_text("\n")
     with pytest.raises(BadInput, match=r"the token .*token is empty"):
         token_of(str(tmp_path / "token"))
-
-
-def test_a_key_without_effect_is_named_on_standard_error(interlock: Interlock, tmp_path: Path) -> None:
-    (tmp_path / "interlock.yaml").write_text("serve: {max_body_bytes: 5000}\n")
-    done = interlock("config", "check")
-    assert done.code == 0
-    assert "warning: the setting serve.max_body_bytes has no effect any more" in done.err
-    assert "a request may have 1,000,000 bytes" in done.err

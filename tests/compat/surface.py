@@ -26,7 +26,6 @@ from interlock.approvals.registry import all_actions
 from interlock.core.identity import Principal
 from interlock.core.settings import SECTIONS, Settings, model_of
 from interlock.core.settings.load import ALIASES, RESERVED
-from interlock.core.settings.retired import RETIRED
 from interlock.core.store import open_default
 from interlock.surfaces.cli.docgen import HEADER
 from interlock.surfaces.cli.main import cli
@@ -63,7 +62,7 @@ def surface() -> Surface:
             "mcp": dict(anyio.run(_mcp, server)),
             "tools": {name: _model(tool.args) for name, tool in all_tools().items()},
             "actions": {name: _model(action.args) for name, action in all_actions().items()},
-            "settings": {name: _section(name) for name in sorted(SECTIONS)},
+            "settings": {name: _model(model_of(name)) for name in sorted(SECTIONS)},
             "environment": {name: _named([]) for name in _environment()},
             "json": dict(_documented()),
             "tables": dict(_tables(Path(folder))),
@@ -176,16 +175,6 @@ def _model(model: Any) -> Named:
     return _schema(model.model_json_schema())
 
 
-def _section(name: str) -> Named:
-    """What a section of the settings takes, keys without effect too."""
-    today = _model(model_of(name))
-    return _named([*today["has"], *_retired(name)], today["needs"])
-
-
-def _retired(section: str) -> list[str]:
-    return [path.removeprefix(f"{section}.") for path in RETIRED if path.startswith(f"{section}.")]
-
-
 def _schema(schema: Schema) -> Named:
     return _named(*_fields(schema, schema))
 
@@ -224,8 +213,7 @@ def _fields(
 def _environment() -> Iterator[str]:
     yield from {*ALIASES, *RESERVED}
     for name in SECTIONS:
-        keys = {*model_of(name).model_fields, *(path.partition(".")[0] for path in _retired(name))}
-        yield from (f"INTERLOCK_{name}__{key}".upper() for key in keys)
+        yield from (f"INTERLOCK_{name}__{key}".upper() for key in model_of(name).model_fields)
 
 
 def _documented() -> Iterator[tuple[str, Named]]:

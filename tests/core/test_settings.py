@@ -6,11 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from interlock.agent.settings import AgentSettings
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.settings import SECTIONS, load_settings
-from interlock.core.settings.retired import RETIRED
 from interlock.core.store.settings import StoreSettings
 
 
@@ -138,34 +136,3 @@ def test_a_setting_with_an_underscore_too_few_is_still_named(tmp_path: Path, nam
 def test_a_port_is_a_setting_like_any_other(tmp_path: Path) -> None:
     found = load_settings(environment={"HOME": str(tmp_path), "INTERLOCK_SERVE__PORT": "8090"})
     assert found.shown()["serve"]["port"] == 8090
-
-
-WITH_RETIRED = """
-agent: {call_seconds: 30, max_seconds: 90}
-approvals: {poll_seconds: 1}
-audit: {checkpoint_every: many}
-identity:
-  oidc: {issuer: 'https://id.test', audience: interlock, leeway_seconds: 5}
-  directory: {scim_url: 'https://id.test/scim', token: t, refresh_seconds: 60}
-knowledge: {embedder: {provider: none, api_version: '2023-05-15', batch: 8, price_per_million_tokens: 0.1}}
-mcp: {call_seconds: 5}
-serve: {max_body_bytes: 5000}
-"""
-
-
-def test_every_retired_key_is_accepted_with_a_warning_that_names_it(tmp_path: Path) -> None:
-    found = load_settings(written(tmp_path, WITH_RETIRED), environment={})
-    found.check()
-    assert found.section(AgentSettings).max_seconds == 90, "the keys beside it hold"
-    assert len(found.warnings) == len(RETIRED)
-    for path, retired in RETIRED.items():
-        assert (
-            f"the setting {path} has no effect any more and can be removed: {retired.instead}"
-            in found.warnings
-        )
-
-
-def test_a_retired_key_in_the_environment_is_accepted_too() -> None:
-    found = load_settings(environment={"INTERLOCK_AGENT__CALL_SECONDS": "30", "HOME": "/nonexistent"})
-    found.check()
-    assert [warning.split()[2] for warning in found.warnings] == ["agent.call_seconds"]

@@ -53,6 +53,7 @@ def sections(cluster_url: str, policy: Path | None, **approvals: Any) -> dict[st
         "approvals": {
             "enabled": True,
             "clusters": {"toy": write},
+            "poll_seconds": 5,
             "verify_seconds": 5,
             **approvals,
         },

@@ -54,6 +54,7 @@ class FakeEmbeddings:
     refuse: list[tuple[int, dict[str, str]]] = field(default_factory=list)
     answer: Json | None = None
     dimensions: int = 8
+    api_version: str = "2024-10-21"
 
     def vectors(self, texts: list[str]) -> list[list[float]]:
         """Not of unit length: scaling is the client's work."""
@@ -69,7 +70,7 @@ class FakeEmbeddings:
         bearer = headers.get("authorization") == f"Bearer {KEY}"
         if path == "/v1/embeddings":
             return self._openai(body, ok=bearer and body.get("model") == "m1")
-        if path == "/openai/deployments/m1/embeddings?api-version=2024-10-21":
+        if path == f"/openai/deployments/m1/embeddings?api-version={self.api_version}":
             return self._openai(body, ok=headers.get("api-key") == KEY and "model" not in body)
         if path == "/api/embed":
             ok = body.get("model") == "m1" and isinstance(body.get("input"), list)

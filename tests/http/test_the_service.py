@@ -10,7 +10,6 @@ from typing import Any
 import pytest
 
 from interlock.core.clock import SystemClock
-from interlock.surfaces.http.auth.security_middleware import MAX_BODY
 from interlock.surfaces.http.auth.signins import SignIns
 from interlock.surfaces.http.background import Background
 from interlock.surfaces.http.metrics import Counts
@@ -101,13 +100,13 @@ def test_our_own_page_may_ask(running: Any) -> None:
 
 
 def test_a_huge_body_is_refused_however_it_is_sent(serve: Serve) -> None:
-    with serve() as service, service.client() as client:
-        big = json.dumps({"question": "x" * MAX_BODY}).encode()
+    with serve({"max_body_bytes": 2_000}) as service, service.client() as client:
+        big = json.dumps({"question": "x" * 5_000}).encode()
         assert client.post(ASK, content=big).status_code == 413
 
         def pieces() -> Any:
-            for start in range(0, len(big), 100_000):
-                yield big[start : start + 100_000]
+            for start in range(0, len(big), 500):
+                yield big[start : start + 500]
 
         headers = {"content-type": "application/json"}
         assert client.post(ASK, content=pieces(), headers=headers).status_code >= 400

@@ -118,7 +118,7 @@ def directory_settings(provider: Any) -> DirectorySettings:
         {"displayName": "ml", "members": [{"value": "0"}]},
         {"displayName": "empty"},
     ]
-    return DirectorySettings(scim_url=provider.issuer + "/scim/v2", token="t")
+    return DirectorySettings(scim_url=provider.issuer + "/scim/v2", token="t", refresh_seconds=60)
 
 
 def test_groups_come_from_every_page_of_the_directory_and_the_inactive_are_in_none(
@@ -147,7 +147,7 @@ def test_somebody_who_left_a_group_leaves_it_here_and_a_silent_directory_ends_in
     directory = ScimDirectory(directory_settings, outbound, clock)
     assert "sre" in directory.groups_of("oidc:bo")
     provider.groups[0]["members"] = [{"value": "0"}]
-    clock.at += timedelta(seconds=301)
+    clock.at += timedelta(seconds=61)
     assert directory.groups_of("oidc:bo") == frozenset()
     provider.down = True
     clock.at += timedelta(minutes=30)

@@ -29,7 +29,7 @@ def hosted(
     server: FakeEmbeddings, provider: str, *, model: str = "m1", batch: int = 4, key: str = KEY
 ) -> HostedEmbedder:
     url = server.url + PATHS[provider]
-    service = HostedModel(provider, model, url, key, 0, "eu1", "p1", batch)
+    service = HostedModel(provider, model, url, key, 0, "eu1", "p1", "", batch)
     return open_hosted(service, lambda text: text.replace("hunter2", "[gone]"), wait=WAITED.append)
 
 

@@ -255,11 +255,12 @@ def test_point_25_a_call_that_is_cancelled_stops_at_the_cluster(
         speak.stdio(told, "--cluster-url", hanging.url, *config, era=era)
 
 
+@pytest.mark.parametrize("limit", [{"agent": {"max_seconds": 0.5}}, {"mcp": {"call_seconds": 0.5}}])
 def test_point_25_a_call_that_takes_too_long_ends_with_a_word_and_at_the_cluster(
-    serve: Any, wire: Any, hanging: Any
+    serve: Any, wire: Any, hanging: Any, limit: dict[str, Any]
 ) -> None:
     with (
-        serve(cluster_url=hanging.url, agent={"max_seconds": 0.5}, **SLOW) as service,
+        serve(cluster_url=hanging.url, **limit, **SLOW) as service,
         service.client() as client,
     ):
         started = time.monotonic()

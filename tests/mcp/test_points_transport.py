@@ -13,7 +13,6 @@ import pytest
 
 from interlock.core.errors import BadInput
 from interlock.core.identity.settings import IdentitySettings
-from interlock.surfaces.http.auth.security_middleware import MAX_BODY
 from interlock.surfaces.http.auth.setup import check_exposure
 from interlock.surfaces.http.settings import ServeSettings
 
@@ -56,13 +55,12 @@ def test_point_02_it_listens_on_this_machine_unless_it_can_tell_people_apart() -
 
 
 def test_point_03_a_body_that_is_too_large_is_413(serve: Any, wire: Any) -> None:
-    with serve() as service, service.client() as client:
-        asked = wire.modern("tools/call", {"name": "ask", "arguments": {"question": "x" * MAX_BODY}})
+    with serve({"max_body_bytes": 5_000}) as service, service.client() as client:
+        asked = wire.modern("tools/call", {"name": "ask", "arguments": {"question": "x" * 6_000}})
         assert client.post("/mcp", **asked).status_code == 413
 
         def pieces() -> Any:
-            body = asked["content"].encode()
-            yield from (body[at : at + 100_000] for at in range(0, len(body), 100_000))
+            yield from (asked["content"].encode()[at : at + 1_000] for at in range(0, 6_000, 1_000))
 
         assert client.post("/mcp", content=pieces(), headers=asked["headers"]).status_code == 413
 

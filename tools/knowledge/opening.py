@@ -139,6 +139,8 @@ def _embedder(
         dimensions=wanted.dimensions,
         region=wanted.region,
         project=wanted.project,
+        api_version=wanted.api_version,
+        batch=wanted.batch,
     )
     return open_hosted(service, clean), ""
 

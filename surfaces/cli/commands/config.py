@@ -24,12 +24,10 @@ def show(config: Path | None, as_json: bool) -> None:
     """Print every setting with its value; secrets are masked."""
     import yaml
 
-    from interlock.core.settings.retired import with_retired
-
     settings = settings_of(config)
     shown = settings.shown()
     if as_json:
-        click.echo(json.dumps(with_retired(shown)))
+        click.echo(json.dumps(shown))
         return
     click.echo(f"# from: {', '.join(settings.sources) or 'defaults and environment'}")
     click.echo(yaml.safe_dump(shown, sort_keys=True).rstrip())

@@ -187,7 +187,8 @@ def _price(runtime: Runtime) -> tuple[bool, float]:
     settings = runtime.settings
     chosen = settings.section(KnowledgeSettings).embedder
     price = settings.section(AgentSettings).prices.get(f"{chosen.provider}:{chosen.model}")
-    return chosen.provider not in ("local", "none", "ollama"), price.input if price else 0.0
+    per_million = chosen.price_per_million_tokens or (price.input if price else 0.0)
+    return chosen.provider not in ("local", "none", "ollama"), per_million
 
 
 def _agreed(estimate: Estimate, price: tuple[bool, float], *, yes: bool) -> bool:

@@ -42,13 +42,15 @@ def mcp(context: click.Context, toolsets: tuple[str, ...], source: RuntimeOption
     known = load_settings(source.config)
     settings = known.section(McpSettings)
     if toolsets:
-        settings = McpSettings.model_validate({**settings.model_dump(), "toolsets": toolsets})
+        settings = McpSettings.model_validate(
+            {**settings.model_dump(exclude_unset=True), "toolsets": toolsets}
+        )
     if sys.stdin.isatty():
         click.echo("waiting for MCP on standard input; see interlock mcp install --help", err=True)
     serve(
         source.opened,
         settings,
-        read_seconds=known.section(AgentSettings).max_seconds,
+        read_seconds=settings.read_seconds(known.section(AgentSettings).max_seconds),
         changes=known.section(ApprovalsSettings).enabled,
     )
 

@@ -28,7 +28,7 @@ from interlock.surfaces.http import problems
 from interlock.surfaces.http.auth.authn import Authenticator
 from interlock.surfaces.http.auth.csrf import Csrf
 from interlock.surfaces.http.auth.login import Login
-from interlock.surfaces.http.auth.security_middleware import LOOPBACK, MAX_BODY, SecurityMiddleware
+from interlock.surfaces.http.auth.security_middleware import LOOPBACK, SecurityMiddleware
 from interlock.surfaces.http.auth.sessions import Sessions, open_session_key
 from interlock.surfaces.http.auth.signins import SignIns
 from interlock.surfaces.http.settings import ServeSettings
@@ -104,7 +104,7 @@ def door_for(app: FastAPI, settings: ServeSettings) -> SecurityMiddleware:
         app,
         hosts=frozenset(host.lower() for host in settings.allowed_hosts),
         secure=settings.tls_cert is not None or settings.public_url.startswith("https://"),
-        max_body=MAX_BODY,
+        max_body=settings.max_body_bytes,
     )
 
 
