@@ -21,6 +21,7 @@ from interlock.agent.audience import may_see
 from interlock.agent.clusters import Clusters, open_cluster, opened_clusters
 from interlock.agent.health import Health, examine
 from interlock.agent.own_secrets import own_secrets
+from interlock.agent.parts import accepting_parts
 from interlock.agent.question import Question
 from interlock.agent.settings import AgentSettings
 from interlock.agent.wiring import (
@@ -74,6 +75,7 @@ if TYPE_CHECKING:
 __all__ = ["Alert", "Health", "Question", "Runtime", "open_cluster", "open_runtime"]
 
 
+@accepting_parts
 @dataclass(frozen=True, eq=False, repr=False)
 class Runtime:
     """One opened product. Safe to ask again and again; a question's view of the world lasts as long as the question.
@@ -173,6 +175,11 @@ class Runtime:
     def continue_last(self, principal: Principal | None = None) -> list[Turn]:
         """The turns of the principal's last conversation, oldest first; empty when there is none."""
         return self.conversations.latest(principal or self.principal)
+
+    @property
+    def parts(self) -> Runtime:
+        """The runtime itself, for programs that read `runtime.parts.store` or call `Runtime(runtime.parts)`."""
+        return self
 
     @property
     def limits(self) -> AgentSettings:
