@@ -8,6 +8,7 @@ from typing import Literal
 
 from pydantic import Field, JsonValue
 
+from interlock.agent.answer_parts import Part
 from interlock.agent.citations.sentences import cited_in
 from interlock.agent.cited import with_cited_lines
 from interlock.agent.evidence_list import EvidenceList
@@ -37,6 +38,7 @@ class CheckedReply:
     brief: str
     limits: tuple[str, ...] = ()
     about: tuple[str, ...] = ()
+    parts: tuple[Part, ...] = ()
 
 
 class Omitted(StrictModel):
@@ -93,6 +95,7 @@ class Answer(StrictModel):
     requests: list[dict[str, JsonValue]]
     usage: Usage
     about: list[str] = Field(default_factory=list)
+    parts: list[Part] = Field(default_factory=list)
 
 
 def shown(display: str, item: Evidence) -> Shown:
@@ -111,10 +114,14 @@ def shown(display: str, item: Evidence) -> Shown:
 
 
 def cited_evidence(
-    evidence_list: EvidenceList, claims: Sequence[ClaimOut], verdict: DiagnosisOut | None
+    evidence_list: EvidenceList,
+    claims: Sequence[ClaimOut],
+    verdict: DiagnosisOut | None,
+    parts: Sequence[Part] = (),
 ) -> list[Shown]:
-    """The evidence that claims and verdict name, in the order it was read."""
+    """The evidence that claims, verdict and parts name, in the order it was read."""
     named = {name for claim in claims for name in claim.evidence}
+    named |= {name for part in parts for name in part.evidence}
     named |= set(cited_in(_words(verdict))) if verdict else set()
     named |= {name for moment in verdict.timeline for name in moment.evidence} if verdict else set()
     return [

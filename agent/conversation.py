@@ -142,11 +142,12 @@ class _Turn:
             answer=said.text,
             verdict=verdict,
             claims=said.claims,
-            evidence=cited_evidence(self.evidence, said.claims, verdict),
+            evidence=cited_evidence(self.evidence, said.claims, verdict, said.parts),
             limits=limits_of(self.evidence, own, said.limits),
             requests=self.asking.requests() if self.asking else [],
             usage=self.spend.spent(),
             about=list(said.about),
+            parts=list(said.parts),
         )
         if answer.usage.tool_calls and all(item.tool == DIAGNOSIS for item in answer.evidence):
             # Nothing was read: when that is because the cluster is not there, this is the answer.

@@ -1,6 +1,7 @@
 """An answer as text, the same on every surface: short for a tired person, or whole. Nothing is decided here.
 
-Short: the brief, one sentence a line, the evidence that it rests on, and where the rest is; at most twelve lines.
+Short: the brief, one sentence a line, the evidence that it rests on, and where the rest is; at most twelve lines, and
+the answer's parts (steps, a table, code) where it has some.
 """
 
 from __future__ import annotations
@@ -10,10 +11,12 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from pydantic import JsonValue
 
+from interlock.agent.answer_parts import as_lines, heading, read_parts
 from interlock.core.invisible_chars import visible
 
 Answer = Mapping[str, JsonValue]
 MOST_LINES = 12
+PART_LINES = 24
 _EVIDENCE = 4
 _WIDTH = 110
 _ENDS = re.compile(r"(?<=[.!?”…])\s+(?=[A-Z“]|[a-z0-9][\w-]*(?:-|\s(?:is|has|runs|logged|fails|\()))")
@@ -34,8 +37,17 @@ def short(answer: Answer, more: str = "") -> list[str]:
     ]
     last = " · ".join(part for part in (more, _unasked(answer)) if part)
     room = MOST_LINES - len(lines[:4]) - len(requests) - 3
-    body = [*lines[:4], *requests, "", *evidence[: max(1, min(_EVIDENCE, room))]]
+    body = [*lines[:4], *requests, *part_lines(answer), "", *evidence[: max(1, min(_EVIDENCE, room))]]
     return [*body, "", last] if last else body
+
+
+def part_lines(answer: Answer) -> list[str]:
+    """Return the parts for a terminal, each after an empty line and under its heading."""
+    return [
+        visible(line)
+        for part in read_parts(answer)
+        for line in ("", *filter(None, [heading(part)]), *as_lines(part, PART_LINES))
+    ]
 
 
 def sentences(text: str) -> list[str]:

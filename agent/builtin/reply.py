@@ -11,6 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
+from interlock.agent.answer_parts import Part
 from interlock.agent.builtin.facts.calls import Fact
 from interlock.core.wording import shortened
 
@@ -57,6 +58,7 @@ class BuiltinReply:
     limits: tuple[str, ...] = ()
     about: tuple[str, ...] = ()
     exact: bool = False
+    parts: tuple[Part, ...] = ()
 
     def leading(self, *sentences: ReplySentence | None) -> BuiltinReply:
         """The same with these sentences first."""

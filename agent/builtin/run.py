@@ -21,6 +21,7 @@ from typing import Generic, TypeVar
 from pydantic import JsonValue
 
 from interlock.agent.answer import UNVERIFIED, CheckedReply, ClaimOut
+from interlock.agent.answer_parts import as_markdown
 from interlock.agent.builtin.facts.calls import CompletedCall, Fact
 from interlock.agent.builtin.reply import BuiltinReply, ReplySentence, Section, fitted
 from interlock.agent.citations.sentences import quoted_line
@@ -98,10 +99,11 @@ def finished(reply: BuiltinReply, evidence: EvidenceList, now: datetime) -> Chec
     sections = [_section(section, told) for section in _once(reply.sections)]
     return CheckedReply(
         brief=" ".join(sentence.text for sentence in brief),
-        text="\n\n".join(part for part in (first, *sections) if part),
+        text="\n\n".join(part for part in (first, *map(as_markdown, reply.parts), *sections) if part),
         claims=list(told.values()),
         limits=reply.limits,
         about=reply.about,
+        parts=reply.parts,
     )
 
 

@@ -46,7 +46,17 @@ def _answer(answer: dict[str, JsonValue], hosts: Collection[str]) -> dict[str, J
         for name in ("claims", "requests")
         if isinstance(items := answer.get(name), list)
     }
-    return {**answer, **words, **parts}
+    typed = {"parts": _safe_texts(answer["parts"], hosts)} if "parts" in answer else {}
+    return {**answer, **words, **parts, **typed}
+
+
+def _safe_texts(value: JsonValue, hosts: Collection[str]) -> JsonValue:
+    """Make every text of the typed parts safe, except code, which is data like evidence and is never read as markup."""
+    if isinstance(value, list):
+        return [_safe_texts(item, hosts) for item in value]
+    if isinstance(value, dict):
+        return {key: item if key == "text" else _safe_texts(item, hosts) for key, item in value.items()}
+    return safe_markdown(value, hosts) if isinstance(value, str) else value
 
 
 def _with_safe(claim: dict[str, JsonValue], hosts: Collection[str]) -> dict[str, JsonValue]:

@@ -188,7 +188,7 @@ def _answered(answer: Mapping[str, JsonValue], conversation: str) -> CallToolRes
         for one in (evidence if isinstance(evidence, list) else [])
         if isinstance(one, dict)
     ]
-    fields = {name: answer[name] for name in ("verdict", "limits", "mode") if answer.get(name)}
+    fields = {name: answer[name] for name in ("verdict", "limits", "mode", "parts") if answer.get(name)}
     words = str(answer.get("answer") or "")
     structured: dict[str, JsonValue] = {
         "brief": str(answer.get("brief") or ""),

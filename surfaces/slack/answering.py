@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pydantic import JsonValue
 
 from interlock.agent.alert import Alert
+from interlock.agent.answer_parts import read_parts
 from interlock.agent.audience import all_may_see
 from interlock.agent.essentials import essentials
 from interlock.agent.question import Question
@@ -23,7 +24,7 @@ from interlock.core.store.conversations import Turn
 from interlock.core.store.threads import ThreadStore
 from interlock.core.threads import Thread
 from interlock.surfaces.answers import brief_lines
-from interlock.surfaces.slack.blocks import message, short
+from interlock.surfaces.slack.blocks import message, short, with_parts
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.deliveries import TRIAGE
 from interlock.surfaces.slack.details import buttons_for
@@ -59,7 +60,8 @@ class AskedInThread:
 def first_message(runtime: Runtime, turn: Turn) -> dict[str, JsonValue]:
     """What is shown first of an answer: its brief with what that lacks, and buttons for what it rests on."""
     lines = [*brief_lines(turn.answer), *essentials(runtime, turn)]
-    return message(short(lines), buttons_for(turn) if turn.number else ())
+    content = message(short(lines), buttons_for(turn) if turn.number else ())
+    return with_parts(content, read_parts(turn.answer))
 
 
 class Answerer:

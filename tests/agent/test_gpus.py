@@ -48,3 +48,12 @@ def test_a_run_that_is_over_holds_no_gpu(lab: SmallCluster, brief: Brief) -> Non
     lab.pod("sonar-probe-9", "lab", "sonar-probe", "", owner_kind="Job", node="forge-1", state=over, phase="Succeeded",
             spec=with_gpus(1))  # fmt: skip
     assert "2 of 6" in brief(lab, "any free gpus?")
+
+
+def test_a_list_too_long_for_the_evidence_is_counted_whole(brief: Brief) -> None:
+    cluster = SmallCluster()
+    for number in range(40):
+        node = f"gpu-node-{number:02}"
+        cluster.node(node).objects["", "nodes"][-1]["status"]["allocatable"] = {GPU: "8"}
+        cluster.workload(f"inference-{number:02}", "serving", 8, node=node, container=with_gpus(1))
+    assert "0 of 320 GPUs are free" in brief(cluster, "how many gpus are free?")[:22]

@@ -60,7 +60,7 @@ def test_the_schema_names_every_field_of_the_models(schemas: dict[str, Json]) ->
     for model, where in documented.items():
         held = schema["$defs"][where] if isinstance(where, str) else where
         assert set(held["properties"]) == set(model.model_fields)
-        assert set(held["required"]) == set(model.model_fields)
+        assert set(held["required"]) == set(model.model_fields) - {"parts"}  # stored answers lack it
     assert set(schema["$defs"]["evidence"]["properties"]["omitted"]["properties"]) == set(
         Omitted.model_fields
     )

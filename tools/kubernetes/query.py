@@ -11,6 +11,7 @@ from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput
 from interlock.core.evidence import QueryLocator
+from interlock.core.strict_model import StrictModel
 from interlock.tools.kubernetes.attributes import Attributes
 from interlock.tools.kubernetes.names import missing_namespace
 from interlock.tools.kubernetes.objects import locator
@@ -63,6 +64,27 @@ class QueryArgs(Args):
     cluster: str = Field("", description="empty: the default cluster")
 
 
+class QueryRow(StrictModel):
+    """One matching object. `line` is its place in `QueryData.lines`."""
+
+    kind: str
+    namespace: str
+    name: str
+    owner: str
+    cells: dict[str, JsonValue]
+    line: int
+
+
+class QueryData(StrictModel):
+    """The result: the number of matches, the named ones in order or the size of each group, and the same as text."""
+
+    about: str
+    count: int
+    lines: tuple[str, ...]
+    rows: tuple[QueryRow, ...] = ()
+    groups: tuple[tuple[str, int], ...] = ()
+
+
 class KubernetesQuery(Tool[QueryArgs]):
     """Counts, filters, groups and orders objects."""
 
@@ -84,7 +106,7 @@ class KubernetesQuery(Tool[QueryArgs]):
             _check_names(cluster, args)
         about = said(selection.plural, args.namespace, args.labels, args.where)
         about += "" if selection.whole else SEEN
-        lines, rest = (_grouped if args.group_by else _listed)(args, about, selection)
+        data, rest = (_grouped if args.group_by else _listed)(args, about, selection)
         unnamed = rest - selection.more
         limits = [*selection.limits, *([f"{unnamed} more are counted and not named"] if unnamed > 0 else [])]
         limits += [
@@ -92,14 +114,12 @@ class KubernetesQuery(Tool[QueryArgs]):
             for name, count in selection.without.items()
             if count and name in TOLD
         ]
-        statements: list[JsonValue] = list(lines)
-        data: JsonValue = {"about": about, "count": selection.count, "lines": statements}
         query = QueryLocator(system="kubernetes", query=f"list {about}")
         located = (locator(cluster.name, one.item) for one in selection.found[:LOCATED] if not one.bare)
         return Result(
             kind="report",
             subject="",
-            data=data,
+            data=data.model_dump(mode="json"),
             locators=(query, *located),
             limits=tuple(limits),
             summary=f"{selection.count} {selection.plural}",
@@ -124,14 +144,33 @@ def _check_names(cluster: ClusterReads, args: QueryArgs) -> None:
             cluster.get("nodes", str(condition.value))
 
 
-def _listed(args: QueryArgs, about: str, selection: Selected) -> tuple[list[str], int]:
+def _listed(args: QueryArgs, about: str, selection: Selected) -> tuple[QueryData, int]:
     head = f"{about}: {selection.count}"
     if args.order_by and selection.found:
         matches = _ordered(selection.found, args)
         named = matches[: args.limit + MOST_SHARING]
-        return [_ranking(args, about, named), head, *map(_row, named)], len(matches) - len(named)
+        return _with_rows(about, selection, [_ranking(args, about, named), head], named), len(matches) - len(
+            named
+        )
     matches = sorted((one for one in selection.found if not one.bare), key=lambda one: one.name)[: args.limit]
-    return [head, *map(_row, matches)], selection.count - len(matches)
+    return _with_rows(about, selection, [head], matches), selection.count - len(matches)
+
+
+def _with_rows(
+    about: str, selection: Selected, head: list[str], matches: Sequence[MatchedObject]
+) -> QueryData:
+    rows = tuple(
+        QueryRow(
+            kind=one.item.kind,
+            namespace=one.item.namespace or "",
+            name=one.item.name,
+            owner=str(one.of.get("owner") or ""),
+            cells={key: value for key in _SHOWN if (value := one.of.get(key)) not in (None, [], "")},
+            line=line,
+        )
+        for line, one in enumerate(matches, len(head))
+    )
+    return QueryData(about=about, count=selection.count, lines=(*head, *map(_row, matches)), rows=rows)
 
 
 def _ordered(matches: Sequence[MatchedObject], args: QueryArgs) -> list[MatchedObject]:
@@ -164,19 +203,22 @@ def _size(of: Attributes, attribute: str) -> float | None:
 
 
 def _row(one: MatchedObject) -> str:
-    cells = [f"{key} {_cell(value)}" for key in _SHOWN if (value := one.of.get(key)) not in (None, [], "")]
+    cells = [
+        f"{key} {cell_text(value)}" for key in _SHOWN if (value := one.of.get(key)) not in (None, [], "")
+    ]
     used = one.of.get("used")
     cells += [f"used {item}" for item in used] if isinstance(used, list) else []
     return f"{one.item.kind} {one.name}{': ' if cells else ''}{', '.join(cells)}"
 
 
-def _cell(value: JsonValue) -> str:
+def cell_text(value: JsonValue) -> str:
+    """Return an attribute as text."""
     if isinstance(value, bool):
         return "true" if value else "false"
     return " ".join(map(str, value)) if isinstance(value, list) else str(value)
 
 
-def _grouped(args: QueryArgs, about: str, selection: Selected) -> tuple[list[str], int]:
+def _grouped(args: QueryArgs, about: str, selection: Selected) -> tuple[QueryData, int]:
     counts: Counter[str] = Counter()
     for one in selection.found:
         value = one.of.get(args.group_by)
@@ -190,9 +232,12 @@ def _grouped(args: QueryArgs, about: str, selection: Selected) -> tuple[list[str
         shown = [pair for n, pair in enumerate(ranked) if n < args.limit or pair[1] == edge]
         word = "most" if args.descending else "fewest"
         best = f"{about} by {args.group_by}, {word} first: " + ", ".join(f"{key} ({n})" for key, n in shown)
-        return [best, head], 0
+        return QueryData(about=about, count=selection.count, lines=(best, head)), 0
     lines = [f"{about} with {args.group_by} {key}: {n}" for key, n in ranked[: args.limit]]
-    return [head, *lines], len(ranked) - args.limit
+    groups = tuple(ranked[: args.limit])
+    return QueryData(about=about, count=selection.count, lines=(head, *lines), groups=groups), len(
+        ranked
+    ) - args.limit
 
 
 TOOL = KubernetesQuery()

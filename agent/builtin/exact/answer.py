@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
+from interlock.agent.answer_parts import Table
 from interlock.agent.builtin.exact.plans import CHANGES, FACTS, QUERY, USES, Plan
 from interlock.agent.builtin.facts.calls import CompletedCall, Fact, QuestionCalls
 from interlock.agent.builtin.reply import BuiltinReply, ReplySentence, Section
 from interlock.core.wording import capital, shortened
+from interlock.tools.kubernetes.query import QueryData, cell_text
 from interlock.tools.tool import ToolCall
 
 MOST = 60
@@ -43,7 +47,31 @@ def answered(calls: QuestionCalls, plan: Plan) -> BuiltinReply | None:
         return BuiltinReply(
             brief=(ReplySentence(f"I do not know: nothing says the {wanted} of {plan.name}."),)
         )
-    return _reply(facts)
+    table = _table(found) if plan.use.tool == QUERY and not plan.wanted else None
+    return replace(_reply(facts), parts=(table,) if table else ())
+
+
+def _table(result: CompletedCall) -> Table | None:
+    """Return the objects or groups of a query as a table; None when it names fewer than two."""
+    data = QueryData.model_validate(result.data.raw)
+    if len(data.groups) > 1:
+        groups = tuple((key, str(count)) for key, count in data.groups)
+        return Table(
+            columns=(str(result.call.args["group_by"]), "count"), rows=groups, evidence=(result.display,)
+        )
+    shown = data.rows[:MOST]
+    if len(shown) <= 1:
+        return None
+    places = ("namespace", "name") if len({row.namespace for row in shown}) > 1 else ("name",)
+    columns = tuple(dict.fromkeys(key for row in shown for key in row.cells))
+    rows = tuple(
+        (*(row.namespace, row.name)[-len(places) :], *(cell_text(row.cells.get(key, "-")) for key in columns))
+        for row in shown
+    )
+    total = len(data.rows) if "order_by" in result.call.args else data.count
+    return Table(
+        columns=(*places, *columns), rows=rows, omitted=total - len(rows), evidence=(result.display,)
+    )
 
 
 def _reply(facts: list[Fact]) -> BuiltinReply:

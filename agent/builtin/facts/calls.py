@@ -57,8 +57,8 @@ class CompletedCall:
 
     @property
     def lines(self) -> list[str]:
-        """The text, line by line."""
-        return self.evidence.text.split("\n") if self.evidence and self.evidence.text else []
+        """The whole text, line by line, also where the evidence shows only a part."""
+        return self.evidence.whole.split("\n") if self.evidence and self.evidence.text else []
 
     def fact(self, text: str) -> Fact:
         """A statement that rests on this evidence."""

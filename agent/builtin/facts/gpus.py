@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from dataclasses import dataclass
 
@@ -10,13 +9,9 @@ from pydantic import JsonValue
 
 from interlock.agent.builtin.facts.calls import Fact
 from interlock.agent.builtin.question.inquiry import Inquiry
-from interlock.core.clusters.objects import ObjectRef
+from interlock.tools.kubernetes.query import QueryData
 
 QUERY = "kubernetes_query"
-_NODE = re.compile(r"^Node (?P<name>[^:\s]+): .*\bgpus (?P<gpus>\d+)")
-_POD = re.compile(
-    r"^Pod (?P<space>[^/\s]+)/(?P<name>[^:\s]+): .*\bnode (?P<node>[^,\s]+).*\bgpus (?P<gpus>\d+)"
-)
 
 
 @dataclass(frozen=True)
@@ -40,13 +35,16 @@ def gpu_use(inquiry: Inquiry) -> GpuUse | None:
     running: JsonValue = {"attribute": "finished", "operator": "is", "value": False}
     nodes = inquiry.calls.read(QUERY, kind="nodes", where=[some], limit=2000)
     pods = inquiry.calls.read(QUERY, kind="pods", where=[some, running], limit=2000)
-    have = {m["name"]: int(m["gpus"]) for line in nodes.lines if (m := _NODE.match(line))}
-    if not have or pods.error:
+    if nodes.error or pods.error:
+        return None
+    offered, held = (QueryData.model_validate(call.data.raw) for call in (nodes, pods))
+    have = {row.name: int(str(row.cells["gpus"])) for row in offered.rows}
+    if not have or offered.count > len(offered.rows) or held.count > len(held.rows):
         return None
     free, holders = dict(have), Counter[str]()
-    for match in filter(None, map(_POD.match, pods.lines)):
-        free[match["node"]] = free.get(match["node"], 0) - int(match["gpus"])
-        owner = inquiry.names.owner(ObjectRef("Pod", match["space"], match["name"]))
-        holders[owner.name] += int(match["gpus"])
-    facts = tuple(found.fact(line) for found in (nodes, pods) for line in found.lines)
+    for row in held.rows:
+        if (node := str(row.cells.get("node"))) in free:
+            free[node] -= int(str(row.cells["gpus"]))
+            holders[row.owner or row.name] += int(str(row.cells["gpus"]))
+    facts = (*map(nodes.fact, offered.lines[:12]), *map(pods.fact, held.lines[:12]))
     return GpuUse(sum(have.values()), free, holders, facts)

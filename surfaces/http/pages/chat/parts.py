@@ -21,7 +21,8 @@ def rest(shown: ShownTurn) -> Html:
     """Everything behind the brief."""
     _, _, text = shown.answer.text("answer").partition("\n\n")
     own = shown.answer.text("mode") == BUILT_IN
-    words = NOTHING if own or not text.strip() else prose(text, shown.wording(), shown.hosts)
+    plain = text.strip() and not own and not shown.answer.nodes("parts")
+    words = NOTHING if not plain else prose(text, shown.wording(), shown.hosts)
     parts = [*(_sections(shown, text) if own else ()), _evidence(shown), _limits(shown)]
     return (el("div", words, class_="prose") if words.markup else NOTHING) + el("div", *parts, class_="parts")
 

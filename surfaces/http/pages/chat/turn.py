@@ -7,6 +7,7 @@ from urllib.parse import quote
 from interlock.core.clusters.objects import JsonView
 from interlock.surfaces.http.pages.chat.answer import ShownTurn, brief, state_of
 from interlock.surfaces.http.pages.chat.parts import rest
+from interlock.surfaces.http.pages.chat.typed_parts import typed_parts
 from interlock.surfaces.http.pages.html import NOTHING, Html, el
 
 
@@ -18,6 +19,7 @@ def turn_article(shown: ShownTurn, *, first: bool = False) -> Html:
         el("h1" if first else "h2", shown.question),
         state_of(answer),
         brief(shown),
+        typed_parts(shown),
         _requests(answer),
         _tools(shown),
         rest(shown),
