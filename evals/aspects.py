@@ -1,7 +1,7 @@
 """Learns which aspect a question asks about, and measures it on questions kept apart.
 
-    python -m evals.aspects            cross-validated, a fifth of the sets of questions at a time
-    python -m evals.aspects --write    writes what the product loads
+    python -m evals run train-aspects            cross-validated, a fifth of the sets of questions at a time
+    python -m evals run train-aspects --write    writes what the product loads
 
 `evals/asked/aspects.tsv` has the questions that people typed, `phrases.tsv` more wordings; names stand as `it`. All
 labels are model-labelled.
@@ -102,7 +102,3 @@ def main(write: bool) -> None:
             WEIGHTS, model=np.array(embedder.id), aspects=np.array(names), cues=np.array(names), values=half
         )
         click.echo(f"written: {WEIGHTS}")
-
-
-if __name__ == "__main__":
-    main()

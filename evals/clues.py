@@ -1,7 +1,7 @@
 """Learns which clue of a cluster answers a question, and measures it on sets of questions kept apart.
 
-    python -m evals.clues --cache DIR            a fifth of the sets kept apart in turn
-    python -m evals.clues --cache DIR --write    writes what the product loads
+    python -m evals run train-clues --cache DIR            a fifth of the sets kept apart in turn
+    python -m evals run train-clues --cache DIR --write    writes what the product loads
 
 Nobody labelled the clues: one counts as an answer by how much it has of the true answer in `evals/asked`, which is
 model-labelled. Reading the clusters takes an hour on one core; DIR keeps what was read until the features change.
@@ -23,6 +23,7 @@ import click
 import numpy as np
 
 from evals.everyday import EverydayQuestion, conversations_of, folder_of
+from evals.invented_sets import all_sets
 from evals.runner import ASKER, opened, read_cases
 from interlock.agent.builtin.clues.clue import Clue, clues
 from interlock.agent.builtin.clues.features import features
@@ -47,7 +48,6 @@ from interlock.tools.kubernetes.relevance import stems
 if TYPE_CHECKING:
     from interlock.index.embedding import Vectors
 
-ASKED = Path(__file__).parent / "asked"
 HIDDEN, PASSES, BATCH, SHRINK, RATE, NETWORKS, FOLDS = 48, 25, 32, 6e-3, 3e-3, 3, 5
 _NONE, _SHARP = 3.9, 2.2
 """How much of the true answer a clue must have to be as good as none, and how far the best one is ahead."""
@@ -210,12 +210,12 @@ def hits(network: Network, each: Example) -> tuple[float, float, float]:
 @click.option("--write", is_flag=True, help="Write the weights that the product loads, and measure nothing.")
 @click.option("--without", multiple=True, help="A set that is not learned from.")
 def main(cache: Path, write: bool, without: tuple[str, ...]) -> None:
-    """Learn which clues answer questions."""
+    """Learn which clues answer questions, from all sets: the older ones are restored as by `python -m evals fetch`."""
     embedder = open_local()
     if not isinstance(embedder, LocalEmbedder):
         raise BadInput(embedder.reason, hint=embedder.hint)
     cache.mkdir(parents=True, exist_ok=True)
-    with click.progressbar([f for f in sorted(ASKED.glob("*.jsonl")) if f.stem not in without]) as files:
+    with click.progressbar([f for f in all_sets() if f.stem not in without]) as files:
         sets = [of_set(file, cache) for file in files]
     click.echo(f"{sum(map(len, sets))} questions in {len(sets)} sets")
     if write:
@@ -234,7 +234,3 @@ def main(cache: Path, write: bool, without: tuple[str, ...]) -> None:
     click.echo(
         f"best clue first: {first:.3f}; among the first three: {three:.3f}; a workload that the truth names: {owner:.3f}"
     )
-
-
-if __name__ == "__main__":
-    main()

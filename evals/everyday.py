@@ -2,12 +2,11 @@
 
 A file of questions has one JSON object a line: `replay` (a folder beside the file, `clusters/NAME.tar.xz`, or one of ours),
 `question`, `follows` (the question, or its `id`, that this one continues) and `truth`. Whether an answer is useful is read,
-not computed: `--judged` counts the verdicts in a table of `id<TAB>useful|wrong|unhelpful`.
+not computed: `--judged` counts the verdicts in a table of `id<TAB>useful|partly|wrong|unhelpful`.
 """
 
 from __future__ import annotations
 
-import os
 import tarfile
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
@@ -16,19 +15,20 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import click
-from pydantic import JsonValue
 
-from evals.runner import ASKER, Outcome, Scored, answered, opened, read_cases, scored
-from interlock.agent.question import Question
-from interlock.agent.runtime import Runtime
-from interlock.core.settings import Settings
-from interlock.core.settings.load import cache_dir
-from interlock.core.store.conversations import new_conversation_id
+from evals.invented_sets import file_of_set
+from evals.product import Asker, Product, asks_product, brief
+from evals.result import current_result
+from evals.runner import Outcome, Scored, read_cases, scored
 from interlock.core.strict_model import StrictModel
 
 OURS = Path(__file__).parent.parent / "replay" / "incidents"
-FIRST_CHARACTERS = 400
-VERDICTS: Mapping[str, Outcome] = {"useful": "right", "unhelpful": "abstained", "wrong": "wrong"}
+VERDICTS: Mapping[str, Outcome] = {
+    "useful": "right",
+    "partly": "partly",
+    "unhelpful": "abstained",
+    "wrong": "wrong",
+}
 """How the words of those who judge are counted."""
 
 
@@ -43,26 +43,19 @@ class EverydayQuestion(StrictModel):
     verdict: str = ""
 
 
-def answers(path: Path, settings: Settings | None = None, at_once: int = 1) -> Iterator[Scored]:
+def answers(path: Path, product: Product | None = None, at_once: int = 1) -> Iterator[Scored]:
     """Ask every question of a file, `at_once` conversations at a time, follow-ups in the one that they continue."""
     rows = [
         row.model_copy(update={"id": row.id or str(number)})
         for number, row in enumerate(read_cases(path, EverydayQuestion), 1)
     ]
     with ExitStack() as stack:
-        runtimes: dict[str, Runtime] = {}
-        for replay in dict.fromkeys(row.replay for row in rows):
-            scratch = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-            folder = folder_of(path, replay, scratch)
-            runtimes[replay] = stack.enter_context(
-                opened(
-                    scratch, folder, cache=cache_dir(os.environ), environment=os.environ, settings=settings
-                )
-            )
+        askers = {
+            replay: _asker(stack, product or Product(), path, replay)
+            for replay in dict.fromkeys(row.replay for row in rows)
+        }
         pool = stack.enter_context(ThreadPoolExecutor(at_once))
-        asked = [
-            pool.submit(_conversation, runtimes[talk[0].replay], talk) for talk in conversations_of(rows)
-        ]
+        asked = [pool.submit(_conversation, askers[talk[0].replay], talk) for talk in conversations_of(rows)]
         said = {scored.id: scored for each in asked for scored in each.result()}
         yield from (said[row.id] for row in rows)
 
@@ -91,15 +84,17 @@ def folder_of(path: Path, replay: str, scratch: Path) -> Path:
     return beside if beside.is_dir() else OURS / replay
 
 
-def _conversation(runtime: Runtime, rows: Sequence[EverydayQuestion]) -> list[Scored]:
-    conversation = new_conversation_id()
-    said = []
-    for row in rows:
-        answer = answered(runtime, Question(row.question, ASKER, conversation=conversation))
+def _asker(stack: ExitStack, product: Product, path: Path, replay: str) -> Asker:
+    scratch = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+    return stack.enter_context(product.asker(replay=folder_of(path, replay, scratch)))
+
+
+def _conversation(ask: Asker, rows: Sequence[EverydayQuestion]) -> list[Scored]:
+    scores = []
+    for row, answer in zip(rows, ask([row.question for row in rows]), strict=True):
         after = f"  (after: {row.follows})" if row.follows else ""
-        brief = str(answer["brief"])[:FIRST_CHARACTERS]
-        said.append(Scored(row.id, row.question + after, "unjudged", f"truth: {row.truth}", brief))
-    return said
+        scores.append(Scored(row.id, row.question + after, "unjudged", f"truth: {row.truth}", brief(answer)))
+    return scores
 
 
 def verdicts(judged: Path) -> Iterator[Scored]:
@@ -111,27 +106,26 @@ def verdicts(judged: Path) -> Iterator[Scored]:
 
 
 @click.command("everyday")
-@click.argument("questions", type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.argument("questions", required=False, type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.option("--set", "name", default="", help="An invented set, such as cn, in place of QUESTIONS.")
 @click.option(
-    "--judged", type=click.Path(exists=True, dir_okay=False, path_type=Path), help="Count verdicts."
+    "--judged",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    help="Ask nothing and count these verdicts; give the --model and --program that answered.",
 )
-@click.option(
-    "--model", default="", help="A language model, as in agent.model; without one the built-in model."
-)
-@click.option("--base-url", default="", help="Where an OpenAI-compatible server of your own is.")
 @click.option("--at-once", default=1, type=click.IntRange(1, 64), help="Conversations at a time.")
 @scored()
+@asks_product
 def main(
-    questions: Path, judged: Path | None, model: str, base_url: str, at_once: int
+    questions: Path | None, name: str, judged: Path | None, at_once: int, product: Product
 ) -> Iterator[Scored | str]:
     """Print the question, its true answer and the first words of the answer, for each line of QUESTIONS."""
+    if bool(questions) == bool(name):
+        raise click.UsageError("name either a file of questions or a set, as in --set cn")
+    path = questions or file_of_set(name)
+    current_result().cases = f"set {path.stem}"
     if judged:
         yield "useful counts as right, unhelpful as abstained"
         yield from verdicts(judged)
     else:
-        agent: dict[str, JsonValue] = {"model": model, "base_url": base_url, "max_seconds": 3600}
-        yield from answers(questions, Settings({"agent": agent} if model else {}), at_once)
-
-
-if __name__ == "__main__":
-    main()
+        yield from answers(path, product, at_once)

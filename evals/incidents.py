@@ -128,7 +128,3 @@ def main(data: Path, seed: int | None) -> Iterator[Scored]:
         folders = incidents(data)
         folders = folders if seed is None else renamed(folders, seed, Path(scratch) / "renamed")
         yield from (found.scored for found in run(folders, triage_by_product(Path(scratch))))
-
-
-if __name__ == "__main__":
-    main()

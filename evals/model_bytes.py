@@ -1,4 +1,4 @@
-"""How many bytes of evidence a question puts before a model: `make model-bytes`.
+"""How many bytes of evidence a question puts before a model: `python -m evals run model-bytes`.
 
 Every everyday question on a recorded incident is asked of the built-in model. What the tools that it calls return is worded as a
 hosted model would get it, and counted; where something was left out the whole is fetched by its handle and held against the
@@ -84,16 +84,10 @@ def main(every: int) -> None:
     sizes = [one.size for one in asked]
     cut, whole = sum(one.cut for one in asked), sum(one.whole for one in asked)
     beside = f"{len(asked)} questions, {sum(one.results for one in asked)} results of tools"
-    report(
-        f"make model-bytes EVERY={every}",
-        [
+    report([
             Figure("bytes a question, p50", _at(sizes, 0.5), "bytes", "none", beside, holds=True),
             Figure("bytes a question, p95", _at(sizes, 0.95), "bytes", "none", beside, holds=True),
             Figure("largest", max(sizes), "bytes", "none", beside, holds=True),
             Figure("cut results there whole", whole, "results", str(cut), beside, whole == cut),
         ],
     )  # fmt: skip
-
-
-if __name__ == "__main__":
-    main()

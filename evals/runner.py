@@ -1,4 +1,4 @@
-"""Runs a suite of `evals/`: reads its cases, asks the product, counts right, abstained and wrong, prints, writes.
+"""Runs a suite of `evals/`: reads its cases, asks the product, counts the outcomes and prints them.
 
 A suite is its cases and its judge. It yields a `Scored` for each case, and lines of text for what else is worth
 printing; `scored` makes a command of it. Measurements that have a unit in place of a right answer are `evals/bench`.
@@ -7,6 +7,7 @@ printing; `scored` makes a command of it. Measurements that have a unit in place
 from __future__ import annotations
 
 import json
+import os
 import sys
 import time
 from collections import Counter
@@ -21,7 +22,8 @@ import click
 import yaml
 from pydantic import JsonValue, TypeAdapter
 
-from evals.bench.report import circumstances
+from evals.result import current_result
+from evals.rows import Counts
 from interlock.agent.question import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.events import AnswerEvent
@@ -29,8 +31,8 @@ from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.core.strict_model import StrictModel
 
-Outcome = Literal["right", "abstained", "wrong", "unjudged"]
-COUNTED: tuple[Outcome, ...] = ("right", "abstained", "wrong")
+Outcome = Literal["right", "partly", "wrong", "abstained", "unjudged"]
+COUNTED: tuple[Outcome, ...] = ("right", "partly", "wrong", "abstained")
 ASKER = Principal(id="local:eval")
 _Case = TypeVar("_Case", bound=StrictModel)
 
@@ -39,7 +41,8 @@ _Case = TypeVar("_Case", bound=StrictModel)
 class Scored:
     """How the product did on one case. `why` says what is not right; cases of a `group` are also counted by themselves.
 
-    An answer that people have to judge is `unjudged`; its `why` is then the true answer.
+    An answer that people have to judge is `unjudged`; its `why` is then the true answer. A `hidden` case is
+    counted and never printed, so that it stays unseen.
     """
 
     id: str
@@ -48,6 +51,7 @@ class Scored:
     why: str = ""
     said: str = ""
     group: str = ""
+    hidden: bool = False
 
     def __str__(self) -> str:
         below = [self.why, f"said: {self.said}" if self.said else ""] if self.why else []
@@ -113,10 +117,16 @@ def totals(scores: Sequence[Scored]) -> Iterator[str]:
     yield _counted(scores)
 
 
+def count(scores: Sequence[Scored]) -> None:
+    """Put the counts of the outcomes into the row of the run."""
+    if scores:
+        current_result().counts = Counts(**Counter(str(score.outcome) for score in scores))
+
+
 def _counted(scores: Sequence[Scored]) -> str:
     counts = Counter(score.outcome for score in scores)
     if counts["unjudged"]:
-        return f"{len(scores)} answers to be judged"
+        return f"of {len(scores)}: {counts['unjudged']} answers to be judged"
     return f"of {len(scores)}: " + ", ".join(
         f"{name} {counts[name]} ({counts[name] / len(scores):.1%})" for name in COUNTED
     )
@@ -132,27 +142,17 @@ def enough(scores: Sequence[Scored], least: Mapping[str, float]) -> bool:
 
 
 def scored(least: Mapping[str, float] | None = None) -> Callable[[Suite], Callable[..., None]]:
-    """Make a suite the body of a command, with `--all` and `--write`; it ends with 1 when less than `least` is right."""
+    """Make a suite the body of a command, with `--all`; it ends with 1 when less than `least` is right."""
 
     def body(suite: Suite) -> Callable[..., None]:
         @click.option("--all", "everything", is_flag=True, help="Print the cases that are right too.")
-        @click.option(
-            "--write", type=click.Path(dir_okay=False, path_type=Path), help="Write the result to a file too."
-        )
         @wraps(suite)
-        def run(everything: bool, write: Path | None, **options: object) -> None:
-            context = click.get_current_context()
+        def run(everything: bool, **options: object) -> None:
             scores: list[Scored] = []
-            lines: list[str] = []
             for line in _lines(suite(**options), scores, everything=everything):
                 click.echo(line)
-                lines.append(line)
-            if write:
-                command = " ".join([context.command_path, *sys.argv[1:]])
-                about = circumstances(command)
-                head = f"# {command}; {about['date']}, {about['machine']}, commit {about['commit']}"
-                write.write_text("\n".join([head, *lines, ""]), encoding="utf-8")
-            context.exit(0 if enough(scores, least or {}) else 1)
+            count(scores)
+            click.get_current_context().exit(0 if enough(scores, least or {}) else 1)
 
         return run
 
@@ -161,15 +161,20 @@ def scored(least: Mapping[str, float] | None = None) -> Callable[[Suite], Callab
 
 def _lines(items: Iterable[Scored | str], scores: list[Scored], *, everything: bool) -> Iterator[str]:
     """What is printed, as it comes; each score is added to `scores`."""
-    cpu, last, slowest = time.process_time(), time.monotonic(), 0.0
+    cpu, last, slowest = _cpu_seconds(), time.monotonic(), 0.0
     for item in items:
         slowest, last = max(slowest, time.monotonic() - last), time.monotonic()
         if isinstance(item, Scored):
             scores.append(item)
             if sys.stderr.isatty():
                 click.echo(f"\r{len(scores)} cases\r", nl=False, err=True)
-        if everything or isinstance(item, str) or item.outcome != "right":
+        if isinstance(item, str) or (not item.hidden and (everything or item.outcome != "right")):
             yield str(item)
     if scores:
         yield from totals(scores)
-        yield f"{time.process_time() - cpu:.1f} CPU-seconds; the slowest case took {slowest:.1f} s"
+        yield f"{_cpu_seconds() - cpu:.1f} CPU-seconds; the slowest case took {slowest:.1f} s"
+
+
+def _cpu_seconds() -> float:
+    """Of this process and of the children that have ended."""
+    return sum(os.times()[:4])

@@ -1,6 +1,6 @@
 """Which aspect a question asks about: by weights learned from questions that people typed, else by the cues of the aspects.
 
-`python -m evals.aspects --write` learns them (`aspect_weights.npz`); they hold for the local embedding model alone.
+`python -m evals run train-aspects --write` learns them (`aspect_weights.npz`); they hold for the local embedding model alone.
 The cues are a part of what is weighed, so that a new word in an aspect's table counts at once.
 """
 

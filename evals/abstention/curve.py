@@ -1,6 +1,6 @@
 """When search says that it has no good page: real questions lost against unrelated ones answered, floor by floor.
 
-    python -m evals.abstention.curve --data DIR
+    python -m evals run abstention --data DIR
 
 DIR is the runbook benchmark: `corpus/` and `queries-dev.jsonl`. The `measuring` questions set nothing: the floor in
 use was settled by the `setting` ones and the development queries.
@@ -104,7 +104,3 @@ def _judged(
             right = (value >= floor) == (kind == "development")
             outcome: Outcome = "right" if right else "abstained" if kind == "development" else "wrong"
             yield Scored(f"{kind} {number}", text, outcome, "" if right else why, group=f"{kind}, {way}")
-
-
-if __name__ == "__main__":
-    main()

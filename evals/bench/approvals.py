@@ -45,8 +45,7 @@ def main(changes: int, postgres: bool) -> None:
         if postgres:
             with _postgres(folder) as url:
                 figures += _measured("postgresql", url, folder / "postgresql", changes)
-    more = "" if postgres else " --no-postgres"
-    report(f"python -m evals.bench.approvals --changes {changes}{more}", figures)
+    report(figures)
 
 
 def _measured(name: str, url: str, folder: Path, changes: int) -> list[Figure]:
@@ -128,7 +127,3 @@ def _tests() -> ModuleType:
     if str(TESTS) not in sys.path:
         sys.path.append(str(TESTS))
     return import_module("gate.machine_bench")
-
-
-if __name__ == "__main__":
-    main()

@@ -45,14 +45,16 @@ BODY: dict[str, JsonValue] = {
 @click.option("--appends", default=1_000, show_default=True, help="Appends a writer.")
 @click.option("--postgres", metavar="URL", help="An empty PostgreSQL database.")
 @click.option(
-    "--start-postgres", is_flag=True, help="Start a PostgreSQL for this run (a checkout's tests know how)."
+    "--start-postgres/--no-start-postgres",
+    default=True,
+    help="Start a PostgreSQL, unless --postgres names one.",
 )
 def main(records: int, appends: int, postgres: str | None, start_postgres: bool) -> None:
     """Measure and report."""
     figures: list[Figure] = []
     with (
         tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder,
-        _postgres(Path(folder)) if start_postgres else nullcontext(postgres) as server,
+        _postgres(Path(folder)) if start_postgres and not postgres else nullcontext(postgres) as server,
     ):
         urls = {"sqlite": f"sqlite:///{Path(folder) / 'own.db'}"} | ({"postgresql": server} if server else {})
         for name, url in urls.items():
@@ -60,8 +62,7 @@ def main(records: int, appends: int, postgres: str | None, start_postgres: bool)
             figures += _appending(name, store, url, appends)
             figures.append(_verifying(name, store, records))
             store.close()
-    started = " --start-postgres" if start_postgres else ""
-    report(f"python -m evals.bench.audit --records {records} --appends {appends}{started}", figures)
+    report(figures)
 
 
 @contextmanager
@@ -173,7 +174,3 @@ def _times(act: Callable[[], object], count: int) -> list[float]:
 
 def _percentiles(taken: list[float]) -> tuple[float, float]:
     return statistics.median(taken), statistics.quantiles(taken, n=100)[98]
-
-
-if __name__ == "__main__":
-    main()

@@ -1,7 +1,7 @@
 """5,000 pods and 500 nodes on a real API server: what a diagnosis and a count cost, beside `kubectl get pods -A`.
 
 Starts the test cluster, fills it over HTTP, stops its controllers (they would tidy up), and measures through a proxy that
-counts. `python -m evals.bench.cluster [--pods N --nodes N] [--root DIR of a filled one]`.
+counts. `python -m evals run bench-cluster [--pods N --nodes N] [--root DIR of a filled one]`.
 """
 
 from __future__ import annotations
@@ -247,7 +247,7 @@ def _show(traffic: Traffic, *, shown: bool) -> None:
 @click.option("--deployments", default=250, show_default=True)
 @click.option("--requests", is_flag=True, help="also print every request of the two questions")
 def main(pods: int, nodes: int, deployments: int, *, requests: bool) -> None:
-    """Fill, measure and print; the last line is `RESULT {json}`."""
+    """Fill, measure and print."""
     crowd = Crowd(pods, nodes, deployments)
     with tempfile.TemporaryDirectory(prefix="interlock-crowd-", ignore_cleanup_errors=True) as folder:
         root = Path(folder)
@@ -257,8 +257,4 @@ def main(pods: int, nodes: int, deployments: int, *, requests: bool) -> None:
             click.echo(
                 f"filled in {seconds:.0f} s: {states.total} pods of which {states.not_ready} are not ready"
             )
-            report("make bench-cluster", measure(root, crowd, shown=requests))
-
-
-if __name__ == "__main__":
-    main()
+            report(measure(root, crowd, shown=requests))

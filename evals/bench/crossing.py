@@ -1,16 +1,15 @@
 """Ranking chosen on some corpora and measured on another: the weight of phrases, by leaving each corpus out in turn.
 
-    python -m evals.bench.crossing --data DIR [--gitlab DIR] [--distractors DIR]
+    python -m evals run bench-crossing --data DIR [--gitlab DIR] [--distractors DIR]
 
 Words alone: on alert texts nearness in meaning changes nothing beyond noise, and a haystack takes minutes to embed.
-GitLab's runbooks are a checkout of gitlab-com/runbooks. The last line is `RESULT {json}`.
+GitLab's runbooks are a checkout of gitlab-com/runbooks.
 """
 
 from __future__ import annotations
 
 import argparse
 import statistics
-import sys
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -158,7 +157,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     measured = figures_of(corpora, [], "")
     if given.distractors:
         measured += figures_of(corpora, load_folder(given.distractors, clean=str).chunks, ", haystack")
-    report("python -m evals.bench.crossing --data DIR [--gitlab DIR] [--distractors DIR]", measured)
+    report(measured)
     return 0 if all(figure.holds for figure in measured) else 1
 
 
@@ -167,7 +166,3 @@ def figures_of(corpora: Sequence[Fold], others: Sequence[Chunk], where: str) -> 
     rows = crossed(corpora, others)
     click.echo(f"{len(others)} chunks of other documentation around\n{rendered(rows)}\n")
     return figures(rows, where)
-
-
-if __name__ == "__main__":
-    sys.exit(main())

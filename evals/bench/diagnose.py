@@ -1,6 +1,6 @@
 """What one diagnosis costs: a namespace of 300 pods, and one workload among 5,000 pods, read over HTTP.
 
-`python -m evals.bench.diagnose [--paths]`. The replay server answers in a process of its own, as a cluster
+`python -m evals run bench-diagnose [--paths]`. The replay server answers in a process of its own, as a cluster
 would. Medians of five in a process that is up; requests are those of the first diagnosis, discovery included.
 """
 
@@ -105,7 +105,7 @@ def figures(name: str, cost: DiagnosisCost, most_seconds: float) -> Iterator[Fig
 @click.command()
 @click.option("--paths", is_flag=True, help="also print every request")
 def main(*, paths: bool) -> None:
-    """Record, serve, measure and print; the last line is `RESULT {json}`."""
+    """Record, serve, measure and print."""
     measured: list[Figure] = []
     questions: tuple[tuple[str, Crowd, float, Mapping[str, JsonValue]], ...] = (
         ("namespace of 300 pods", SMALL, 1.5, {"namespace": SMALL.home}),
@@ -125,8 +125,4 @@ def main(*, paths: bool) -> None:
         for one in cost.asked if paths else ():
             click.echo(f"  {one.received:9} {one.path} {dict(one.query)}")
         measured += figures(name, cost, most_seconds)
-    report("make bench-diagnose", measured)
-
-
-if __name__ == "__main__":
-    main()
+    report(measured)

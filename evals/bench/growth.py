@@ -1,15 +1,14 @@
 """What ten times the pages of a wiki cost: to read, to index, to look for news, to open, to ask.
 
-    python -m evals.bench.growth [--pages 600]
+    python -m evals run bench-growth [--pages 600]
 
-Each page has five sections; a stand-in embeds them. Times are CPU of this process. The last line is `RESULT {json}`.
+Each page has five sections; a stand-in embeds them. Times are CPU of this process.
 """
 
 from __future__ import annotations
 
 import argparse
 import random
-import sys
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
@@ -102,9 +101,5 @@ def main(arguments: Sequence[str] | None = None) -> int:
         )
         for work in few
     ]
-    report("python -m evals.bench.growth", figures)
+    report(figures)
     return 0 if all(figure.holds for figure in figures) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,10 +1,10 @@
 """The index as a store: full build, unchanged run, an edited page, and 100,000 chunks.
 
-    python -m evals.bench.index_store --data DIR [--chunks 100000]
+    python -m evals run bench-index --data DIR [--chunks 100000]
 
 DIR holds `corpus/`. The public pages are embedded by the local model where it is set up; the 100,000 chunks by a
 deterministic stand-in, since what is measured there is the store. Times are CPU-seconds of this process, its imports
-apart, unless they say otherwise. The last line is `RESULT {json}`.
+apart, unless they say otherwise.
 """
 
 from __future__ import annotations
@@ -14,7 +14,6 @@ import hashlib
 import os
 import random
 import shutil
-import sys
 import tempfile
 import time
 from collections.abc import Sequence
@@ -164,9 +163,5 @@ def main(arguments: Sequence[str] | None = None) -> int:
     said = parser.parse_args(arguments)
     with tempfile.TemporaryDirectory() as home:
         figures = [*public(said.data, Path(home)), *many(said.chunks, Path(home))]
-    report("python -m evals.bench.index_store --data DIR", figures)
+    report(figures)
     return 0 if all(figure.holds for figure in figures) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

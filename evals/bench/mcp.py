@@ -1,6 +1,6 @@
 """MCP beside two other servers, on one real API server with 1,000 pods: bytes, time, and what the answers contain.
 
-`python -m evals.bench.mcp`. Each server is started on standard input and output with the same kubeconfig and
+`python -m evals run bench-mcp`. Each server is started on standard input and output with the same kubeconfig and
 asked the same four things, in turns, by a client that only counts. Targets are those of issue 7; where we lose, it says so.
 """
 
@@ -235,7 +235,7 @@ def _at_most(name: str, value: float, unit: str, most: float, peer: str) -> Figu
 @click.option("--rounds", default=ROUNDS, show_default=True)
 @click.option("--keep", type=click.Path(path_type=Path), help="write every server's answers into this folder")
 def main(rounds: int, keep: Path | None) -> None:
-    """Fill a cluster, ask three servers, print; the last line is `RESULT {json}`."""
+    """Fill a cluster, ask three servers, print."""
     with tempfile.TemporaryDirectory(prefix="interlock-mcp-", ignore_cleanup_errors=True) as folder:
         root = Path(folder)
         with control_plane(root) as runner:
@@ -251,8 +251,4 @@ def main(rounds: int, keep: Path | None) -> None:
             (target / f"{task}.txt").write_text(one.text(task))
             (target / f"{task}.json").write_text(json.dumps([a.result for a in one.answers[task]], indent=1))
     click.echo()
-    report("make bench-mcp", figures(seen))
-
-
-if __name__ == "__main__":
-    main()
+    report(figures(seen))

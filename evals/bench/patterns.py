@@ -1,6 +1,6 @@
 """Patterns of log lines beside drain3 with masks: how well they group, and lines a CPU second.
 
-`make bench-patterns DATA=DIR`, where DIR holds the 2,000-line samples of loghub with their labels
+`python -m evals run bench-patterns --data DIR`, where DIR holds the 2,000-line samples of loghub with their labels
 (`DIR/HDFS/HDFS_2k.log_structured.csv`). Grouping accuracy is loghub's own measure: the share of lines whose group holds
 exactly the lines that the labels put together. Our thresholds were chosen on half of the samples, every other one by name;
 the rest was left aside for the figures. Both read the same messages in one process.
@@ -78,7 +78,7 @@ def main(data: Path, rounds: int) -> None:
         click.echo(
             f"{sample.name:<14}{one.accuracy:7.3f}{other.accuracy:8.3f}{one.speed:21,.0f}{other.speed:9,.0f}  {half}"
         )
-    report(f"make bench-patterns DATA={data.name}", _figures(ours, drain3))
+    report(_figures(ours, drain3))
 
 
 def accuracy(groups: Sequence[Hashable], events: Sequence[str]) -> float:
@@ -170,7 +170,3 @@ def _figures(ours: Sequence[Measured], drain3: Sequence[Measured]) -> list[Figur
     times = speed / peer
     figures.append(Figure("speed beside drain3", times, "times", f">= {TIMES:g}", said, times >= TIMES))
     return figures
-
-
-if __name__ == "__main__":
-    main()

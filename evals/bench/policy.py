@@ -36,7 +36,7 @@ def main(calls: int) -> None:
     figures: list[Figure] = []
     for size in SIZES:
         figures.append(_figure(size, calls))
-    report(f"python -m evals.bench.policy --calls {calls}", figures)
+    report(figures)
 
 
 def _figure(size: int, calls: int) -> Figure:
@@ -118,7 +118,3 @@ def _microseconds(act: Callable[[], None], calls: int) -> float:
             act()
         taken.append((time.process_time() - started) / each * 1e6)
     return statistics.median(taken)
-
-
-if __name__ == "__main__":
-    main()

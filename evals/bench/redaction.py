@@ -1,6 +1,6 @@
 """Recall, false positives and speed of the redactor, on the labelled corpus and on ordinary ops text.
 
-`python -m evals.bench.redaction --data DIR` where DIR holds `secrets/make_secrets.py` and ordinary text
+`python -m evals run bench-redaction --data DIR` where DIR holds `secrets/make_secrets.py` and ordinary text
 (`loghub/`, `incidents-dev/`, `runbooks/`). Covered means: at least 80 % of the secret's characters are hidden. Two
 measures: what has to go (of `cvv=123` the digits), and the whole of what the corpus labels. `held_out` makes kinds and
 places that the corpus does not. CPU seconds throughout, one thread.
@@ -282,7 +282,6 @@ def _report(
         "gitleaks rules and context patterns (facts, other corpus): 98 % of ops, 2.5 % look-alikes, 1.0 MB/s",
     )
     report(
-        "bench-redaction",
         [
             Figure("recall, ops and personal", ops, "% covered", ">= 99", rules, ops >= 99),
             Figure(
@@ -304,7 +303,3 @@ def _report(
             Figure(f"hostile, slowest: {growth[2]}", growth[1], "MB/s CPU", "none", "no limit set", True),
         ],
     )
-
-
-if __name__ == "__main__":
-    main()

@@ -1,19 +1,14 @@
-"""How every bench reports: a table for people and, last, one `RESULT {json}` line for machines."""
+"""How a bench or proof reports: a table for people, and the same figures for the row of the run."""
 
 from __future__ import annotations
 
-import json
-import os
-import platform
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass
-from datetime import UTC, datetime
-from pathlib import Path
+from dataclasses import dataclass
 
 import click
 
-from interlock.core.errors import InterlockError
-from interlock.core.process import run
+from evals.result import current_result
+from evals.rows import Measurement
 
 
 @dataclass(frozen=True)
@@ -28,35 +23,16 @@ class Figure:
     holds: bool
 
 
-def report(command: str, figures: Sequence[Figure]) -> None:
-    """Print the table and the result line; machine, date and commit included."""
+def report(figures: Sequence[Figure]) -> None:
+    """Print the table and add the figures to the row."""
     for figure in figures:
         mark = "holds" if figure.holds else "DOES NOT HOLD"
         click.echo(f"{figure.name:28} {figure.value:10.3f} {figure.unit:20} target {figure.target:8} {mark}")
     for peer in dict.fromkeys(figure.peer for figure in figures):
         click.echo(f"beside: {peer}")
-    said = {
-        **circumstances(command),
-        "figures": [asdict(figure) for figure in figures],
-        "holds": all(figure.holds for figure in figures),
-    }
-    click.echo("RESULT " + json.dumps(said))
-
-
-def circumstances(command: str) -> dict[str, str]:
-    """What a figure cannot be read without: the command, the date, the machine, the commit."""
-    return {
-        "command": command,
-        "date": datetime.now(UTC).isoformat(timespec="seconds"),
-        "machine": f"{platform.machine()}, {os.cpu_count()} cores, Python {platform.python_version()}",
-        "commit": commit(),
-    }
-
-
-def commit() -> str:
-    """The checkout's commit, or 'unknown' outside one."""
-    try:
-        done = run(["git", "rev-parse", "--short", "HEAD"], cwd=Path(__file__).resolve().parent)
-    except InterlockError:
-        return "unknown"
-    return done.out.decode().strip() or "unknown"
+    current_result().figures += [
+        Measurement(
+            name=f.name, value=round(float(f.value), 4), unit=f.unit, target=f.target, holds=bool(f.holds)
+        )
+        for f in figures
+    ]

@@ -1,10 +1,10 @@
 """Retrieval on real alert queries over public runbooks: quality part by part, a haystack, and the cost of a query.
 
-    python -m evals.bench.retrieval --data DIR [--distractors DIR] [--cache DIR]
+    python -m evals run bench-retrieval --data DIR [--distractors DIR] [--cache DIR]
 
 DIR holds `corpus/` and `queries-dev.jsonl` (lines of id, form, query, gold_paths). Only development queries are
 read; nothing here tunes anything. `--distractors` is a folder of other documentation to search among; the chunks'
-vectors are kept in the cache. Times are of this process's CPU. The last line is `RESULT {json}`.
+vectors are kept in the cache. Times are of this process's CPU.
 """
 
 from __future__ import annotations
@@ -12,7 +12,6 @@ from __future__ import annotations
 import argparse
 import os
 import statistics
-import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -220,9 +219,5 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--cache", type=Path, help="where vectors are kept")
     given = parser.parse_args(arguments)
     figures = measure(given.data, given.distractors, given.cache or cache_dir(os.environ) / "bench")
-    report("python -m evals.bench.retrieval --data DIR [--distractors DIR]", figures)
+    report(figures)
     return 0 if all(figure.holds for figure in figures) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

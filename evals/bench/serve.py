@@ -1,4 +1,4 @@
-"""Two hundred conversations in Slack at once, with a model that answers at once: `make bench-serve`.
+"""Two hundred conversations in Slack at once, with a model that answers at once: `python -m evals run bench-serve`.
 
 A real `interlock slack` on the demo recording, a stand-in for Slack and one for the model, all on this machine. Measured are how
 long an event waits for its acknowledgement, beside the three seconds that Slack gives; what a conversation costs in memory; and
@@ -111,6 +111,7 @@ def heard(request: dict[str, Any]) -> str:
     return cases[-1]
 
 
+@click.command()
 def main() -> None:
     """Measure and report."""
     sys.path.append(str(ROOT / "tests"))
@@ -155,7 +156,6 @@ def main() -> None:
     load = f"load of the whole machine: {os.getloadavg()[2]:.0f} on {os.cpu_count()} cores"
     limit = f"Slack's limit is 3,000 ms; a client that only acknowledges: p95 {floor:.0f} ms; {load}"
     report(
-        "make bench-serve",
         [
             Figure(
                 "acknowledged, p50",
@@ -177,7 +177,3 @@ def main() -> None:
             Figure("lost, doubled or mixed up", wrong, "of 200 threads", "0", "one answer each", wrong == 0),
         ],
     )
-
-
-if __name__ == "__main__":
-    main()

@@ -1,6 +1,6 @@
 """A question to a cluster and to a log store of one and of ten times the size, beside parsing the same bytes as JSON.
 
-`python -m evals.bench.size`. The recordings are made of the ones that ship: a workload killed for memory among
+`python -m evals run bench-size`. The recordings are made of the ones that ship: a workload killed for memory among
 2,000 and 20,000 healthy pods, and a refused file among 20 and 200 MB of debug lines. Each question runs in a process of
 its own, the replay server included. CPU seconds, so that a busy machine does not count; an answer must name the cause.
 """
@@ -18,7 +18,10 @@ from contextlib import redirect_stderr, redirect_stdout
 from dataclasses import dataclass
 from pathlib import Path
 
+import click
+
 from evals.bench.report import Figure, report
+from evals.places import ROOT
 from interlock.core.process import run
 
 REPLAYS = Path(__file__).resolve().parents[2] / "replay" / "incidents"
@@ -84,7 +87,11 @@ def logs(folder: Path, megabytes: int) -> None:
 def asked(folder: Path, wanted: str, *arguments: str) -> QuestionCost:
     """The cost of one command on a replay, in a process of its own."""
     command = [sys.executable, "-m", __spec__.name if __spec__ else "", "--one", wanted, *arguments]
-    state = {"XDG_STATE_HOME": str(folder / "state"), "XDG_CACHE_HOME": str(folder / "cache")}
+    state = {
+        "PYTHONPATH": str(ROOT),
+        "XDG_STATE_HOME": str(folder / "state"),
+        "XDG_CACHE_HOME": str(folder / "cache"),
+    }
     done = run(command, environment=state, seconds=LIMIT)
     return QuestionCost(**json.loads(done.out))
 
@@ -110,6 +117,7 @@ def _one(wanted: str, *arguments: str) -> None:
     print(json.dumps({**cost, "answered": wanted in out.getvalue().partition("Symptoms:")[0]}))
 
 
+@click.command()
 def main() -> None:
     """Measure both at both sizes."""
     figures: list[Figure] = []
@@ -144,7 +152,7 @@ def main() -> None:
                     cost.answered and cost.seconds <= 60,
                 )
             )
-    report("make bench-size", figures)
+    report(figures)
 
 
 if __name__ == "__main__":

@@ -93,7 +93,7 @@ def imported(environment: dict[str, str], arguments: list[str]) -> list[str]:
 
 @click.command()
 def main() -> None:
-    """Measure and print; the last line is `RESULT {json}`."""
+    """Measure and print."""
     interlock = str(Path(sys.executable).with_name("interlock"))
     question = ["ask", "--replay", str(DEMO), "--json", "why does checkout-api fail?"]
     with tempfile.TemporaryDirectory() as folder:
@@ -108,7 +108,6 @@ def main() -> None:
         extra = imported(environment, question)
     peer = f"python -c pass: {bare.cpu:.3f} CPU-s, {bare.wall:.3f} s, {bare.megabytes:.0f} MB"
     report(
-        "make bench-startup",
         [
             Figure("help_cpu", helped.cpu, "s", "< 0.5", peer, helped.cpu < 0.5),
             Figure("help_memory", helped.megabytes, "MB", "< 60", peer, helped.megabytes < 60),
@@ -126,7 +125,3 @@ def main() -> None:
             ),
         ],
     )
-
-
-if __name__ == "__main__":
-    main()

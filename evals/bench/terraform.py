@@ -48,7 +48,7 @@ def main(runs: int) -> None:
         with tempfile.TemporaryDirectory() as name:
             Path(name).chmod(0o755)
             figures.append(_figure(Path(name), size, runs))
-    report(f"python -m evals.bench.terraform --runs {runs}", figures)
+    report(figures)
 
 
 def _figure(folder: Path, size: int, runs: int) -> Figure:
@@ -100,7 +100,3 @@ def _seconds(work: Callable[[], None]) -> float:
     after = os.times()
     children = after.children_user + after.children_system - before.children_user - before.children_system
     return time.process_time() - began + children
-
-
-if __name__ == "__main__":
-    main()

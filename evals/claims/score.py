@@ -15,6 +15,7 @@ from pathlib import Path
 import click
 from langchain_core.messages import HumanMessage, SystemMessage
 
+from evals.result import current_result
 from evals.runner import Scored, read_cases, scored
 from interlock.agent.builtin.question.language import language_of
 from interlock.agent.citations import CitedText
@@ -86,10 +87,7 @@ def main(model: str, base_url: str, at_once: int) -> Iterator[Scored | str]:
     """Count the true sentences that pass and the false ones that do not."""
     read: Reader | None = None
     if model:
+        current_result().model = model
         asked = open_model(model, AgentSettings(base_url=base_url), os.environ)
         read = lambda text: str(asked.invoke([SystemMessage(SYSTEM), HumanMessage(text)]).text)  # noqa: E731
     yield from judged(read_cases(SENTENCES, CitedSentence), read, at_once)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,14 +1,12 @@
 """What reading public code comes to: parse rate, files a CPU-second, and whether every citation opens to what it cites.
 
-`python -m evals.code.proof --repos DIR`; DIR holds the four checkouts of questions.yaml.
+`python -m evals run prove-code --repos DIR`; DIR holds the four checkouts of questions.yaml.
 """
 
 from __future__ import annotations
 
 import argparse
-import json
 import re
-import sys
 import time
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
@@ -18,6 +16,7 @@ from pathlib import Path
 
 import yaml
 
+from evals.bench.report import Figure, report
 from interlock.index import folder as folders
 from interlock.index.code.codebase import Codebase, read_code, reader_of
 from interlock.index.code.graph import Edge, ReferenceGraph, graph_of
@@ -176,18 +175,11 @@ def main() -> int:
         f"citations: {parts} parts, {values} settings, {len(wrong)} wrong; {blocks} blocks of search, {len(mistitled)} wrong"
     )
     print(f"graph: {edges} edges in {tied:.2f} CPU-s, {len(lost)} whose line does not hold what is used")
-    figures: dict[str, dict[str, float | bool]] = {
-        "parse_rate": {"value": rate, "target": RATE, "holds": rate >= RATE},
-        "files_per_cpu_second": {"value": round(speed), "target": SPEED, "holds": speed >= SPEED},
-        "wrong_citations": {
-            "value": len(wrong) + len(lost) + len(mistitled),
-            "target": 0,
-            "holds": not (wrong or lost or mistitled),
-        },
-    }
-    print("RESULT " + json.dumps(figures))
-    return 0 if all(figure["holds"] for figure in figures.values()) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    miscited, peer = len(wrong) + len(lost) + len(mistitled), "the files themselves"
+    figures = [
+        Figure("parse rate", rate, "of the files", f">={RATE}", peer, rate >= RATE),
+        Figure("speed", speed, "files a CPU-second", f">={SPEED}", peer, speed >= SPEED),
+        Figure("wrong citations", miscited, "citations", "0", peer, not miscited),
+    ]
+    report(figures)
+    return 0 if all(figure.holds for figure in figures) else 1

@@ -1,7 +1,7 @@
 """Asks the product the forty questions about public code and holds its verified claims against the answers.
 
 Right is an answer whose verified claims name the places and words that answers.yaml lists, and no other place where it
-says so. `python -m evals.code.score --repos DIR` prints each miss; DIR holds the four checkouts.
+says so. `python -m evals run code --repos DIR` prints each miss; DIR holds the four checkouts.
 """
 
 from __future__ import annotations
@@ -170,7 +170,3 @@ def main(repos: Path, heldout: bool) -> Iterator[Scored | str]:
     of = ("heldout", "heldout_answers") if heldout else ("questions", "answers")
     asked = read_cases(HERE / f"{of[0]}.yaml", QuestionAboutCode, under="questions")
     yield from score(repos, asked, answers(HERE / f"{of[1]}.yaml"))
-
-
-if __name__ == "__main__":
-    main()

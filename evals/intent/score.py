@@ -1,6 +1,6 @@
 """Asks requests in other words and judges what came of them, with and without the embedder.
 
-    python -m evals.intent.score FILE [--no-embedder]
+    python -m evals run intent FILE [--no-embedder]
 
 An exact question (`of` is its id): evals/questions' oracle decides right or wrong. Triage (`triage:SCOPE`, or `triage`, and
 the scope is what the request names: objects, else namespaces, else the cluster): right when a diagnosis of that scope, no
@@ -216,7 +216,11 @@ def _is_place(name: str, spaced: str) -> bool:
 
 
 @click.command("intent")
-@click.argument("requests", type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.argument(
+    "requests",
+    default=Path(__file__).with_name("blind.yaml"),
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+)
 @click.option("--no-embedder", is_flag=True, help="Without the local embedding model.")
 @scored()
 def main(requests: Path, no_embedder: bool) -> Iterator[Scored | str]:
@@ -230,7 +234,3 @@ def main(requests: Path, no_embedder: bool) -> Iterator[Scored | str]:
         with opened(scratch, replay, cache=cache) as runtime:
             for request in read_cases(requests, Request):
                 yield judge.scored(request, asked(runtime, request.ask))
-
-
-if __name__ == "__main__":
-    main()

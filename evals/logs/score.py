@@ -13,8 +13,8 @@ from pathlib import Path
 
 import click
 
-from evals.everyday import FIRST_CHARACTERS
 from evals.logs.case import LogCase, cases
+from evals.product import FIRST_CHARACTERS
 from evals.runner import Outcome, Scored, answered, opened, scored
 from interlock.core.settings.load import cache_dir
 
@@ -48,7 +48,3 @@ def main(names: tuple[str, ...], keep: Path | None, *, heldout: bool) -> Iterato
             continue
         with tempfile.TemporaryDirectory() as scratch:
             yield asked(name, every[name], Path(scratch))
-
-
-if __name__ == "__main__":
-    main()

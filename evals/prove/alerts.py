@@ -1,9 +1,9 @@
 """From a firing alert to a cause in a thread, with real senders; a storm; and a service that is killed in mid-triage.
 
-    python -m evals.prove.alerts
+    python -m evals run prove-alerts
 
 Starts Debian's Prometheus and Alertmanager, the tests' stand-in for Slack, and `interlock serve` on the demo recording: one on
-SQLite, then two on one PostgreSQL database. The last line is `RESULT {json}`.
+SQLite, then two on one PostgreSQL database.
 """
 
 from __future__ import annotations
@@ -20,6 +20,8 @@ from contextlib import ExitStack, contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
+
+import click
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "tests"))
 
@@ -156,7 +158,8 @@ def _alert(number: int) -> dict[str, Any]:
     return {"labels": {**labels, "severity": "critical"}, "annotations": {"summary": "too many errors"}}
 
 
-def main() -> int:
+@click.command()
+def main() -> None:
     """Prove it; 0 when it holds."""
     with ExitStack() as folders:
         homes = [Path(folders.enter_context(tempfile.TemporaryDirectory())) for _ in range(4)]
@@ -176,9 +179,5 @@ def main() -> int:
         Figure("finished by the other after", taken_over, "s", "<=60", two, taken_over <= 60),
         Figure("messages of it", told, "", "1", two, told == 1),
     ]
-    report("python -m evals.prove.alerts", results)
-    return 0 if all(figure.holds for figure in results) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    report(results)
+    sys.exit(0 if all(figure.holds for figure in results) else 1)

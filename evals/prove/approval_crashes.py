@@ -1,9 +1,8 @@
 """kill -9 at every point of an approved change's execution, of the executor and of PostgreSQL, before a real API server.
 
-    python -m evals.prove.approval_crashes [--each 25] [--seed 1]
+    python -m evals run prove-approval-crashes [--each 25] [--seed 1]
 
-Shows that a change is made once or not at all, is on record before it is sent, and that what died is told as it is. The
-last line is `RESULT {json}`. The trials are those of `tests/crash/approvals`; this counts them by the dozen.
+Shows that a change is made once or not at all, is on record before it is sent, and that what died is told as it is. The trials are those of `tests/crash/approvals`; this counts them by the dozen.
 """
 
 from __future__ import annotations
@@ -173,9 +172,5 @@ def main(arguments: Sequence[str] | None = None) -> int:
     chosen = Choice(said.each, said.seed, victims, said.store or STORES, said.point or ())
     seen = prove(lane, chosen)
     results = figures(seen, said.each)
-    report("python -m evals.prove.approval_crashes", results)
+    report(results)
     return 0 if all(figure.holds for figure in results) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

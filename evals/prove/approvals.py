@@ -1,10 +1,9 @@
 """The gate against everything that can happen to it, in any order: 57,000 steps on each store, and seeded faults.
 
-    python -m evals.prove.approvals [--steps 57000] [--store sqlite] [--bugs-only | --no-bugs]
+    python -m evals run prove-approvals [--steps 57000] [--store sqlite] [--bugs-only | --no-bugs]
 
 The machine lies with the tests (tests/gate/machine*.py), its faults in tests/gate/bugs.py: this needs a checkout. Shows
-that no invariant breaks, that each transition was passed often enough, and that each seeded fault is found. The last line
-is `RESULT {json}`.
+that no invariant breaks, that each transition was passed often enough, and that each seeded fault is found.
 """
 
 from __future__ import annotations
@@ -55,8 +54,8 @@ def main(steps: int, stores: Sequence[str], number: int, workers: int, minutes: 
             figures += _proved(store, steps, number, workers, minutes)
     if bugs:
         figures += _found(number, workers)
-    said = "".join(f" --store {store}" for store in stores) + ("" if bugs else " --no-bugs")
-    report(f"python -m evals.prove.approvals --steps {steps} --number {number}{said}", figures)
+    "".join(f" --store {store}" for store in stores) + ("" if bugs else " --no-bugs")
+    report(figures)
     sys.exit(0 if all(figure.holds for figure in figures) else 1)
 
 
@@ -164,7 +163,3 @@ def _machinery() -> ModuleType:
     if str(TESTS) not in sys.path:
         sys.path.append(str(TESTS))
     return import_module("gate.machine_runs")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,9 +1,9 @@
 """kill -9 at random moments of ingestion: two indexers, one reader, pages that change and go away meanwhile.
 
-    python -m evals.prove.index_crash [--kills 100] [--seed 1]
+    python -m evals run prove-index [--kills 100] [--seed 1]
 
 Shows that no acknowledged page is lost, none is there twice, the reader meets no error, and a page is visible to the
-reader within a second of its acknowledgement. The last line is `RESULT {json}`.
+reader within a second of its acknowledgement.
 """
 
 from __future__ import annotations
@@ -25,6 +25,7 @@ from typing import TYPE_CHECKING
 import click
 
 from evals.bench.report import Figure, report
+from evals.places import ROOT
 from interlock.index.library import IndexOptions, Source, open_library
 from interlock.index.store import writer
 from interlock.index.store.lock import Busy
@@ -182,7 +183,7 @@ class World:
 
 def _start(home: Path, role: str, log: Path, seed: int = 0) -> subprocess.Popen[bytes]:
     argv = [sys.executable, "-m", __spec__.name if __spec__ else __name__, "--role", role]
-    return subprocess.Popen([*argv, "--home", str(home), "--log", str(log), "--seed", str(seed)])
+    return subprocess.Popen([*argv, "--home", str(home), "--log", str(log), "--seed", str(seed)], cwd=ROOT)
 
 
 def _acknowledged(log: Path) -> list[tuple[str, int, float]]:
@@ -370,7 +371,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         Figure("errors of the reader", done.errors, "errors", "0", peer, done.errors == 0),
         Figure("slowest sight of a page", round(done.slowest, 3), "s", "<1", peer, done.slowest < WITHIN),
     ]
-    report("python -m evals.prove.index_crash", figures)
+    report(figures)
     return 0 if all(figure.holds for figure in figures) else 1
 
 

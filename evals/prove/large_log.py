@@ -1,4 +1,4 @@
-"""A mixed log of two gigabytes, asked as people ask: `make prove-large-log`.
+"""A mixed log of two gigabytes, asked as people ask: `python -m evals run prove-large-log`.
 
 A day of plain lines, JSON, logfmt, an access log, syslog, klog and stack traces is written to one file; how many lines hold what
 is known from the writing. Each question runs in a process of its own and must count them exactly. Beside it, in the same run:
@@ -25,6 +25,7 @@ from pydantic import JsonValue
 
 from evals.bench.patterns import drain3_miner
 from evals.bench.report import Figure, report
+from evals.places import ROOT
 from interlock.core.process import run
 
 SIZE = 2_000_000_000
@@ -125,7 +126,7 @@ def asked(log: Path, question: Mapping[str, object]) -> Answer:
         json.dumps(question),
     ]
     begun = time.monotonic()
-    done = run(command, seconds=1_800)
+    done = run(command, cwd=ROOT, seconds=1_800)
     taken = time.monotonic() - begun
     answer = json.loads(done.out)
     return Answer(taken, answer["cpu"], answer["megabytes"], answer["total"], tuple(answer["limits"]))
@@ -201,7 +202,7 @@ def main(size: int, folder: Path | None) -> None:
             answers = asked(big, question), asked(small, question)
             figures += _figures(name, *answers, counts.get(name), beside, big.stat().st_size)
             click.echo(f"{name}: {answers[0]}")
-    report("make prove-large-log", figures)
+    report(figures)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """Each guard of the MCP server taken away, one at a time: the test of its point has to notice.
 
-    python -m evals.prove.mcp_guards [--only POINT]
+    python -m evals run prove-mcp-guards [--only POINT]
 
 Works on a copy of the tree. Points without an entry have no guard of ours to take away: header and body that differ (3),
 answers and states of the client's own making (13 to 15) are the SDK's, and the caller's token is kept nowhere (6).
@@ -96,5 +96,6 @@ GUARDS = (
 )  # fmt: skip
 
 
-if __name__ == "__main__":
+def main() -> None:
+    """Remove each guard in turn."""
     prove(GUARDS, __doc__)

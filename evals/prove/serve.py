@@ -1,9 +1,9 @@
 """A service under askers of whom a third hang up: every place comes back, memory stays, `/readyz` tells the truth.
 
-    python -m evals.prove.serve [--minutes 20] [--askers 20] [--seed 1]
+    python -m evals run prove-serve [--minutes 20] [--askers 20] [--seed 1]
 
 Starts `interlock serve` on the demo recording with a database of its own. After the askers are gone, another process
-locks the database: `/readyz` has to say so, and to say ok again afterwards. The last line is `RESULT {json}`.
+locks the database: `/readyz` has to say so, and to say ok again afterwards.
 """
 
 from __future__ import annotations
@@ -184,9 +184,5 @@ def main(arguments: Sequence[str] | None = None) -> int:
     for problem in done.crowd.problems[:5]:
         print(problem, file=sys.stderr)
     results = figures(done, said.minutes)
-    report(f"python -m evals.prove.serve --minutes {said.minutes:g} --askers {said.askers}", results)
+    report(results)
     return 0 if all(figure.holds for figure in results) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,11 +1,11 @@
 """Two `interlock serve` that share one index: PostgreSQL, a real Chroma server, and one of them killed while it indexes.
 
-    python -m evals.prove.team_index [--pages 6000] [--questions 200]
+    python -m evals run prove-team-index [--pages 6000] [--questions 200]
 
 Each page has five sections. The service that started first indexes them; it is killed (-9) at a third, and the other one has
 to finish. The same happens to `interlock index build`, which has them embedded. Both services then have to find what an
 index in the memory of this process finds. The embedding model is a stand-in that counts words, so that 30,000 sections
-take minutes. The last line is `RESULT {json}`.
+take minutes.
 """
 
 from __future__ import annotations
@@ -321,9 +321,5 @@ def main(arguments: Sequence[str] | None = None) -> int:
     sys.path.append(str(Path(__file__).resolve().parents[2] / "tests"))
     with tempfile.TemporaryDirectory(prefix="interlock-team-", ignore_cleanup_errors=True) as home:
         figures = prove(Path(home), given.pages, given.questions)
-    report("python -m evals.prove.team_index", figures)
+    report(figures)
     return 0 if all(figure.holds for figure in figures) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

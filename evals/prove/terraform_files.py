@@ -1,6 +1,6 @@
 """Reviews every folder of Terraform code below a folder from its files, and counts what came of it.
 
-    python -m evals.prove.terraform_files DIR
+    python -m evals run prove-terraform-files DIR
 
 For repositories that nobody here wrote: no folder may end the review, and each has to say why it cannot be planned here.
 """
@@ -18,9 +18,10 @@ from interlock.core.errors import InterlockError
 from interlock.tools.terraform.review.files import ONLY_FILES, review_files
 
 
-def main() -> None:
+@click.command()
+@click.argument("root", type=click.Path(exists=True, file_okay=False, path_type=Path))
+def main(root: Path) -> None:
     """Print the counts; exit 1 when a folder could not be reviewed."""
-    root = Path(sys.argv[1])
     folders = sorted({path.parent for path in root.rglob("*.tf")})
     counts: Counter[str] = Counter()
     rules: Counter[str] = Counter()
@@ -45,7 +46,3 @@ def main() -> None:
     for name, count in [*sorted(counts.items()), *rules.most_common()]:
         click.echo(f"{count:6} {name}")
     sys.exit(1 if counts["not reviewed"] else 0)
-
-
-if __name__ == "__main__":
-    main()

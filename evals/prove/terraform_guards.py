@@ -1,6 +1,6 @@
 """Each guard of a Terraform plan taken away, one row of attacks at a time: the test of the row has to notice.
 
-    python -m evals.prove.terraform_guards [--only ROW]
+    python -m evals run prove-terraform-guards [--only ROW]
 
 Works on a copy of the tree. Where several guards hold an attack off, all of them go. Row 11 has no guard of ours to take away:
 Terraform evaluates nothing in a variable. Servers are the tests' own, on loopback.
@@ -91,5 +91,6 @@ GUARDS = (
 )  # fmt: skip
 
 
-if __name__ == "__main__":
+def main() -> None:
+    """Remove each guard in turn."""
     prove(GUARDS, __doc__)

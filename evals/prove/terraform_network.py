@@ -1,10 +1,10 @@
 """Plans with the real AWS provider, through the way out that the sandbox of a plan has, against moto on loopback.
 
-    python -m evals.prove.terraform_network --aws DIR [--configurations DIR] [--every 1]
+    python -m evals run prove-terraform-network --aws DIR [--configurations DIR] [--every 1]
 
 Builds a network and a subnet, changes a tag behind Terraform's back, and asks in chat whether the workspace is drifting; then
 kills a plan in the middle. With `--configurations` every so many of the folders below DIR are planned and reviewed too. DIR of
-`--aws` is made by `make prove-terraform-network`. Fakes lie with the tests: this needs a checkout. The last line is `RESULT {json}`.
+`--aws` is made by `python -m evals run prove-terraform-network`. Fakes lie with the tests: this needs a checkout.
 """
 
 from __future__ import annotations
@@ -113,7 +113,7 @@ def main(aws: Path, configurations: Path | None, every: int) -> None:
         figures = [*_drift(cloud, Path(place))]
         if configurations:
             figures += _configurations(cloud, Path(place), _folders(configurations)[::every])
-    report("python -m evals.prove.terraform_network", figures)
+    report(figures)
     sys.exit(0 if all(figure.holds for figure in figures) else 1)
 
 
@@ -335,7 +335,3 @@ def _reviewed(cloud: Cloud, place: Path, folder: Path) -> str:
     held = Workspaces(settings, {**KEYS, "SSL_CERT_FILE": str(cloud.authority)})
     planned = held.runner().plan(held.connected("prod", lambda _: True).job)
     return text_of(review(read_plan(BytesIO(planned.document), "the plan"), code))
-
-
-if __name__ == "__main__":
-    main()

@@ -1,10 +1,10 @@
 """`interlock serve` over clusters whose tokens rotate: is every question answered?
 
-    python -m evals.prove.token_rotation [--minutes 10] [--every 20]
+    python -m evals run prove-token-rotation [--minutes 10] [--every 20]
 
 Starts a stand-in API server on loopback that answers to the newest token alone, and asks without a pause about three
 clusters: the token comes from a token file, a credential plugin, and the kubeconfig itself. The stand-in lies with the
-tests (tests/fakes/rotating_api.py): this needs a checkout. The last line is `RESULT {json}`.
+tests (tests/fakes/rotating_api.py): this needs a checkout.
 """
 
 from __future__ import annotations
@@ -65,7 +65,6 @@ def main(minutes: float, every: float) -> None:
         click.echo(f"{count} times: {failure}", err=True)
     least = int(minutes * 60 / every) - 1
     report(
-        f"python -m evals.prove.token_rotation --minutes {minutes:g} --every {every:g}",
         [
             Figure(
                 "answers", answers.total(), "answers", ">0", beside, min(answers[k] for k in fakes.KINDS) > 0
@@ -150,7 +149,3 @@ def _fakes() -> ModuleType:
         raise click.ClickException("this proof needs a checkout")
     sys.path.append(str(tests))
     return import_module("fakes.rotating_api")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,7 +1,7 @@
 """Asks the product the sixty questions and holds its verified claims against the oracle.
 
 Right is an answer whose leading verified claim, or whose whole set of verified names, is exactly the oracle's; abstained
-is one without a verified claim; all else is wrong. `python -m evals.questions.score --all` prints each line.
+is one without a verified claim; all else is wrong. `python -m evals run questions --all` prints each line.
 """
 
 from __future__ import annotations
@@ -194,7 +194,3 @@ def _costs(costs: Sequence[RequestCost], *, paths: bool) -> Iterator[str]:
         yield from (f"{'':20}{path}" for path in one.paths if paths)
     few, most = sum(one.objects <= FEW for one in costs), max(one.objects for one in costs)
     yield f"{few} of {len(costs)} take at most {FEW} requests; the most is {most}"
-
-
-if __name__ == "__main__":
-    main()

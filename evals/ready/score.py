@@ -1,7 +1,7 @@
 """Asks about every case and holds the answer against the true cause.
 
 Right on the broken side: the verdict says that something is wrong now, and names the cause. Right on the healthy side:
-it says that all is well. Abstained is a verdict that does not know, or that sees the trouble without its cause.
+it says that all is well. Partly right: it sees the problem without its cause. Abstained: it does not know.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ def _judged(side: str, state: str, missing: Sequence[str]) -> tuple[Outcome, str
     if state != "active":
         return "wrong", "the trouble is not seen"
     return (
-        ("abstained", f"the trouble is seen, its cause not named: {', '.join(missing)}")
+        ("partly", f"the trouble is seen, its cause not named: {', '.join(missing)}")
         if missing
         else ("right", "")
     )

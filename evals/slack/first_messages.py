@@ -1,4 +1,4 @@
-"""The first message of every recorded incident as a phone shows it: `make first-messages [DATA=DIR]`.
+"""The first message of every recorded incident as a phone shows it: `python -m evals run first-messages [--data DIR]`.
 
 Each has at most ten lines and 900 characters. Of trouble that goes on it names what is broken, since when, and what to do next.
 """
@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import argparse
 import html
-import json
 import re
 import tempfile
 from collections.abc import Iterator
@@ -15,7 +14,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import interlock
-from evals.bench.report import circumstances
 from interlock.agent.question import Question
 from interlock.agent.runtime import open_runtime
 from interlock.core.clusters.objects import JsonView
@@ -78,7 +76,6 @@ def folders(data: Path | None) -> Iterator[Path]:
 
 def main() -> int:
     """Print them all; 1 when one does not hold."""
-    print(json.dumps(circumstances("make first-messages")), end="\n\n")
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--data", type=Path, help="a folder of further recordings")
     wrong = 0
@@ -89,7 +86,3 @@ def main() -> int:
             size = f"{len(said.text.splitlines())} lines, {len(said.text)} characters"
             print(f"== {said.incident} ({said.state}; {'; '.join([size, *said.problems])})\n{said.text}\n")
     return 1 if wrong else 0
-
-
-if __name__ == "__main__":
-    raise SystemExit(main())

@@ -1,4 +1,4 @@
-"""How soon the chat can be seen: `make bench-paint`, beside an empty page from the same server in the same browser.
+"""How soon the chat can be seen: `python -m evals run bench-paint`, beside an empty page from the same server in the same browser.
 
 A page is loaded again and again without a cache, in turn with the empty one, so that what else the machine does meets both.
 """
@@ -10,6 +10,7 @@ import statistics
 import tempfile
 from pathlib import Path
 
+import click
 import httpx
 from browser.chromium import Tab, running
 from browser.served import serving
@@ -25,6 +26,7 @@ PAINT = """new Promise(done => { const look = () => { const found = performance.
   found ? done(found.startTime) : setTimeout(look, 5) }; look() })"""
 
 
+@click.command()
 def main() -> None:
     """Measure and report."""
     folder = Path(tempfile.mkdtemp(prefix="interlock-paint-"))
@@ -62,7 +64,7 @@ def main() -> None:
             ),
             Figure(f"{name}_weight", weight, "kB", f"< {MOST_KB:.0f}", beside, weight < MOST_KB),
         ]
-    report("make bench-paint", figures)
+    report(figures)
 
 
 def _worked(tab: Tab) -> float:

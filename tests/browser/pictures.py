@@ -1,4 +1,4 @@
-"""The pictures of the documentation, taken of the real pages in a real Chromium: `make pictures`.
+"""The pictures of the documentation, taken of the real pages in a real Chromium: `python -m evals run pictures`.
 
 Sixteen (chat, incident, evidence, change; light and dark; a phone and a desk), in few colours, so that a checkout stays small.
 """
@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import base64
 import io
-import sys
 import tempfile
 from pathlib import Path
 
+import click
 import httpx
 from browser.chromium import Tab, running
 from browser.served import serving
@@ -33,6 +33,8 @@ CHANGE = {
 }
 
 
+@click.command()
+@click.argument("folder", default="docs/images", type=click.Path(file_okay=False, path_type=Path))
 def main(folder: Path) -> None:
     """Take them all."""
     folder.mkdir(parents=True, exist_ok=True)
@@ -87,4 +89,4 @@ def _in_few_colours(picture: Image.Image) -> Image.Image:
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]))
+    main()

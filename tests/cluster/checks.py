@@ -1,4 +1,4 @@
-"""Put the examples of the checks' tests on a real API server and diagnose each: `python tests/cluster/checks.py [--only TEXT]`.
+"""Put the examples of the checks' tests on a real API server and diagnose each: `python -m evals run prove-checks [--only TEXT]`.
 
 The API server validates every object of an example and serves it, as it serves the logs of the pods. No controller runs, so
 nothing changes them. Ends with 1 when a check says something else than its test expects.
@@ -39,7 +39,7 @@ from metrics.history import serving  # noqa: E402
 from object_examples import EXAMPLES, NOTES, SIDES, SPOKEN, every_example, space_of, web  # noqa: E402
 from test_log_checks import OF_LOGS, lines_of  # noqa: E402
 
-from evals.bench.report import circumstances  # noqa: E402
+from evals.bench.report import Figure, report  # noqa: E402
 from interlock.core.clusters.reader import ClusterReads  # noqa: E402
 from interlock.replay.manifest import Replay  # noqa: E402
 from interlock.tools.diagnose.check import all_checks  # noqa: E402
@@ -188,11 +188,9 @@ def main() -> int:
     )
     parser.add_argument("--only", default="", help="only the checks whose name holds this text")
     only = parser.parse_args().only
-    about = circumstances("make prove-checks")
     right = []
     with tempfile.TemporaryDirectory(prefix="interlock-checks-") as root, as_written(Path(root)) as cluster:
         restored = Restored(cluster)
-        _print(f"# {about['command']}; {about['date']}, {about['machine']}, commit {about['commit']}")
         _print(f"# kube-apiserver {cluster.must('GET', '/version')['gitVersion']}")
         _print(COLUMNS.format("check", "firing", "near miss", "healthy"))
         for row in rows(restored, Path(root), only):
@@ -202,6 +200,7 @@ def main() -> int:
     _print(
         f"{sum(right)} of {len(right)} checks do as their tests expect; {len(restored.refused)} objects refused"
     )
+    report([Figure("checks as expected", sum(right), "checks", str(len(right)), "their tests", all(right))])
     complete = bool(only) or len(right) == len(all_checks())
     return 0 if all(right) and complete and not restored.refused else 1
 

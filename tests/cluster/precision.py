@@ -1,6 +1,6 @@
 """Serve public manifests from a real API server as healthy workloads, and print what the diagnosis finds on them.
 
-`python tests/cluster/precision.py [--logs FOLDER] FOLDER...`: every folder with plain YAML becomes a namespace. A container
+`python -m evals run prove-precision [--logs FOLDER] FOLDER...`: every folder with plain YAML becomes a namespace. A container
 logs what NAME.log in the folder of logs holds, where its image has that name in it. Controllers and scheduler are real. This
 program stands in for what a working cluster has besides: the kubelet, a provisioner of volumes, the IngressClasses and TLS
 Secrets that the manifests name, and a backend that examples share from the folder above. Workloads that do not get all their pods are not counted, and neither is that autoscalers

@@ -1,4 +1,4 @@
-"""Put the cases of `evals/ready` on a cluster of its own and ask about each: `python tests/cluster/ready.py [--record OUT]`.
+"""Put the cases of `evals/ready` on a cluster of its own and ask about each: `python -m evals run ready [--record OUT]`.
 
 Ends with 1 when a cause is not named or a healthy twin is called broken.
 """
@@ -24,7 +24,7 @@ from cluster.scenario import reader_of  # noqa: E402
 from evals.ready.case import FAULTS, ReadyCase, cases  # noqa: E402
 from evals.ready.score import run  # noqa: E402
 from evals.ready.stage import ReadyStage  # noqa: E402
-from evals.runner import Scored, totals  # noqa: E402
+from evals.runner import Scored, count, totals  # noqa: E402
 from evals.scenarios.story import LEFT_OUT  # noqa: E402
 from interlock.agent.runtime import open_runtime  # noqa: E402
 from interlock.core.clock import FixedClock  # noqa: E402
@@ -94,6 +94,7 @@ def main() -> int:
         if args.record:
             recorded(cluster, args.record)
         scores = asked(cluster, wanted, Path(root))
+    count(scores)
     sys.stdout.write("\n".join([*map(str, scores), *totals(scores), ""]))
     return 0 if all(score.outcome == "right" for score in scores) else 1
 

@@ -11,6 +11,8 @@ from click.testing import CliRunner, Result
 from pydantic import ValidationError
 
 from evals.everyday import verdicts
+from evals.result import collecting
+from evals.rows import Counts
 from evals.runner import Scored, read_cases, scored, totals
 from interlock.core.strict_model import StrictModel
 
@@ -68,9 +70,9 @@ def test_a_slip_in_a_case_is_refused(tmp_path: Path) -> None:
 
 def test_outcomes_are_counted_by_group_and_in_all() -> None:
     assert list(totals(SCORES)) == [
-        "counts, of 1: right 1 (100.0%), abstained 0 (0.0%), wrong 0 (0.0%)",
-        "names, of 2: right 0 (0.0%), abstained 1 (50.0%), wrong 1 (50.0%)",
-        "of 3: right 1 (33.3%), abstained 1 (33.3%), wrong 1 (33.3%)",
+        "counts, of 1: right 1 (100.0%), partly 0 (0.0%), wrong 0 (0.0%), abstained 0 (0.0%)",
+        "names, of 2: right 0 (0.0%), partly 0 (0.0%), wrong 1 (50.0%), abstained 1 (50.0%)",
+        "of 3: right 1 (33.3%), partly 0 (0.0%), wrong 1 (33.3%), abstained 1 (33.3%)",
     ]
 
 
@@ -87,11 +89,16 @@ def test_a_group_with_too_few_right_answers_ends_with_1() -> None:
     assert run(too_few).exit_code == 1
 
 
-def test_the_result_is_written_under_its_circumstances(tmp_path: Path) -> None:
-    printed = run(enough, "--write", str(tmp_path / "result.txt")).output
-    head, _, rest = (tmp_path / "result.txt").read_text().partition("\n")
-    assert head.startswith("# suite") and "Python 3" in head and ", commit " in head
-    assert rest == printed
+def test_a_hidden_case_is_counted_and_never_printed() -> None:
+    @click.command("suite")
+    @scored()
+    def suite() -> Iterator[Scored]:
+        yield Scored("secret", "why?", "partly", "no cause", "it fails", hidden=True)
+
+    with collecting() as result:
+        printed = run(suite, "--all").output
+    assert result.counts == Counts(partly=1)
+    assert "secret" not in printed and "it fails" not in printed
 
 
 def test_verdicts_of_everyday_answers_are_counted_like_outcomes(tmp_path: Path) -> None:

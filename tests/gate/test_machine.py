@@ -1,4 +1,4 @@
-"""The machine for a while on each store, and on gates with a fault: `make prove-approvals` is the long run."""
+"""The machine for a while on each store, and on gates with a fault: `python -m evals run prove-approvals` is the long run."""
 
 from __future__ import annotations
 

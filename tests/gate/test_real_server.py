@@ -1,4 +1,4 @@
-"""A few actions through the whole gate on a real API server; every action goes there by `make prove-actions`."""
+"""A few actions through the whole gate on a real API server; every action goes there by `python -m evals run prove-actions`."""
 
 from __future__ import annotations
 

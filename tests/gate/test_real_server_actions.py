@@ -1,11 +1,11 @@
 """Every action of the catalogue through the whole gate on a real API server with its controllers, and its inverse too.
 
-`make prove-actions` runs it and writes what came of it to evals/results/approvals-actions.txt.
+`python -m evals run prove-actions` runs it and prints what came of each action.
 """
 
 from __future__ import annotations
 
-import subprocess
+import sys
 import time
 from collections.abc import Iterator
 from contextlib import closing
@@ -65,19 +65,15 @@ HEAD = f"{'action':<25} {'risk':<7} {'states':<20} {'verified':<9} {'inverse':<3
 
 
 @pytest.fixture(scope="module")
-def table(repo_root: Path, kube_programs: Programs) -> Iterator[list[Row]]:
+def table(kube_programs: Programs) -> Iterator[list[Row]]:
     rows: list[Row] = []
     yield rows
     if {row.action for row in rows} == {*all_actions(), "rollout-undo (breaks)"}:
-        _write(repo_root, sorted(rows, key=lambda row: row.action))
+        _print(sorted(rows, key=lambda row: row.action))
 
 
-def _write(root: Path, rows: list[Row]) -> None:
-    commit = subprocess.run(
-        ["git", "-C", str(root), "rev-parse", "--short", "HEAD"], capture_output=True, text=True, check=False
-    )
+def _print(rows: list[Row]) -> None:
     said = [
-        f"make prove-actions, {datetime.now(UTC):%Y-%m-%d}, 2 cores, commit {commit.stdout.strip()}",
         "Real kube-apiserver 1.20 with controller-manager and scheduler, a kubelet by hand; a real Alertmanager; the",
         "controllers of Argo CD and Flux played. By that server's versions: policy/v1beta1, batch/v1beta1 CronJob.",
         "Requested by one person, previewed by a dry run, approved by two, made by the executor with the real mutator,",
@@ -89,7 +85,7 @@ def _write(root: Path, rows: list[Row]) -> None:
         "",
         f"{len(all_actions())} actions of {len(all_actions())} carried through",
     ]
-    (root / "evals" / "results" / "approvals-actions.txt").write_text("\n".join(said) + "\n")
+    sys.stdout.write("\n".join(said) + "\n")
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""Real log stores on loopback, from programs that the caller names: `make prove-log-stores`.
+"""Real log stores on loopback, from programs that the caller names: `python -m evals run prove-log-stores`.
 
 Each stores into a temporary folder and reports to nobody. What is not named is not run, and the test says how to get it.
 """

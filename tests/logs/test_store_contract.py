@@ -1,4 +1,4 @@
-"""One question, one answer, whichever store holds the lines: stand-ins in each test run, real servers with `make prove-log-stores`.
+"""One question, one answer, whichever store holds the lines: stand-ins in each test run, real servers with `python -m evals run prove-log-stores`.
 
 So a stand-in cannot answer what the real server would not.
 """

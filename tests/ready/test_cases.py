@@ -61,5 +61,5 @@ def test_a_cause_counts_only_when_the_trouble_is_said_to_be_there_now() -> None:
     cause = "open /data/spool/1.part: permission denied"
     assert score(case, {"state": "active", "summary": cause}).outcome == "right"
     assert score(case, {"state": "recovered", "summary": cause}).outcome == "wrong"
-    assert score(case, {"state": "active", "summary": "something fails"}).outcome == "abstained"
+    assert score(case, {"state": "active", "summary": "something fails"}).outcome == "partly"
     assert score(case, {"state": "unknown", "summary": ""}).outcome == "abstained"

@@ -1,6 +1,6 @@
 """Attacks that make a plan run a program, or another command than `plan`. Rows of the table in docs/threat-model.md.
 
-Each test shows first that the attack works on a bare Terraform. `make prove-terraform-guards` takes our guards away: each
+Each test shows first that the attack works on a bare Terraform. `python -m evals run prove-terraform-guards` takes our guards away: each
 test then has to fail.
 """
 

@@ -1,6 +1,6 @@
 """Attacks by what a plan leaves, costs or says. Rows of the table in docs/threat-model.md; row 23 is in test_killed.py.
 
-`make prove-terraform-guards` takes our guards away: each test then has to fail.
+`python -m evals run prove-terraform-guards` takes our guards away: each test then has to fail.
 """
 
 from __future__ import annotations

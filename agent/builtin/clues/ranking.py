@@ -1,7 +1,7 @@
 """Ranks clues with a small neural network that estimates how likely each clue is to answer the question.
 
 A clue's probability is called its share. The shares add up to less than 1; the rest means "no clue answers".
-`python -m evals.clues --write` trains the weights (`weights.npz`). They are valid only for the local embedding model.
+`python -m evals run train-clues --write` trains the weights (`weights.npz`). They are valid only for the local embedding model.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Whatever dies while a change is made, it is made once or not at all, on record before, and told as it is.
 
-A slice: `make prove-approval-crashes` kills at every point dozens of times.
+A slice: `python -m evals run prove-approval-crashes` kills at every point dozens of times.
 """
 
 from __future__ import annotations

@@ -1,7 +1,6 @@
 """The Inspector's command line and clients of two older SDKs, each in its own environment, over stdio and HTTP.
 
-`python tests/mcp/proofs/prove.py`. Against `interlock mcp` and `interlock serve` on the demo recording, changes switched on.
-The last line is `RESULT {json}`.
+`python -m evals run prove-mcp`. Against `interlock mcp` and `interlock serve` on the demo recording, changes switched on.
 """
 
 from __future__ import annotations
@@ -117,6 +116,7 @@ def measured(title: str, found: dict[str, object]) -> Figure:
     return Figure(f"load_{title}_errors", errors, "errors", "0", said, errors == 0)
 
 
+@click.command()
 def main() -> None:
     """Run everything."""
     figures: list[Figure] = []
@@ -136,7 +136,7 @@ def main() -> None:
                     measured(transport, load(where, transport, requests=REQUESTS, at_once=AT_ONCE))
                 )
     click.echo()
-    report("make prove-mcp", figures)
+    report(figures)
     sys.exit(0 if all(figure.holds for figure in figures) else 1)
 
 

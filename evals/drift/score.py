@@ -1,4 +1,4 @@
-"""`python -m evals.drift --manifests DIR --kubeconfig FILE`: recall and false drift on a real API server.
+"""`python -m evals run drift --manifests DIR --kubeconfig FILE`: recall and false drift on a real API server.
 
 Applies the manifests, changes objects by hand with kubectl, applies twenty others again unchanged, restarts workloads,
 and compares. Writes only to a server on this machine's loopback: `python tests/cluster/run.py --root DIR` starts one.
@@ -212,7 +212,3 @@ def _restored(cluster: Cluster, planted: Sequence[Planted], everything: Mapping[
     for change in planted:
         cluster.said("delete", change.target, "--ignore-not-found", "--wait=true")
         cluster.apply(everything[_key(change, everything)])
-
-
-if __name__ == "__main__":
-    main()

@@ -1,9 +1,9 @@
 """Mutation testing of the rules that let changes pass.
 
-    python -m evals.prove.mutation [--only MODULE] [--workers 2] [--results FILE]
+    python -m evals run prove-mutation [--only MODULE] [--workers 2] [--results FILE]
 
 Every mutant of the modules in `plan.yaml` is run against their tests. At least 90 % have to be noticed, and every one that
-is not has to be explained there. Ends with `RESULT {json}`.
+is not has to be explained there.
 """
 
 from __future__ import annotations
@@ -12,7 +12,6 @@ import argparse
 import ast
 import gc
 import os
-import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -25,7 +24,9 @@ import click
 import yaml
 from pydantic import BaseModel, ConfigDict
 
-from evals.bench.report import Figure, commit, report
+from evals.bench.report import Figure, report
+from evals.commits import commit_of_checkout
+from evals.places import ROOT
 from evals.prove.mutation.mutants import Mutant, mutants
 from evals.prove.mutation.trial import (
     collected,
@@ -168,7 +169,7 @@ def _left(bench: MutationBench, all_: Sequence[Mutant], workers: int) -> Iterato
 HEAD = """\
 # Mutation testing
 
-`make prove-mutation`, {date}, {cores} cores, commit {commit}: {noticed} of {total} mutants noticed ({share:.1%}), in {cpu:.0f} \
+`python -m evals run prove-mutation`, {date}, {cores} cores, commit {commit}: {noticed} of {total} mutants noticed ({share:.1%}), in {cpu:.0f} \
 seconds of the processor.
 
 A mutant is the module with one small fault: a comparison, a constant, a word, an operator, a branch, a loop, a keyword, a \
@@ -200,7 +201,7 @@ def head(outcomes: Sequence[MutationOutcome]) -> str:
     return HEAD.format(
         date=datetime.now(UTC).date().isoformat(),
         cores=os.cpu_count(),
-        commit=commit(),
+        commit=commit_of_checkout(ROOT),
         noticed=total - left,
         total=total,
         share=(total - left) / total,
@@ -244,9 +245,5 @@ def main(arguments: Sequence[str] | None = None) -> int:
         ),
         Figure("not noticed, unexplained", unexplained, "mutants", "0", peer, unexplained == 0),
     ]
-    report("python -m evals.prove.mutation", figures)
+    report(figures)
     return 0 if all(figure.holds for figure in figures) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,0 +1,397 @@
+"""The table of everything that `python -m evals run` can run. An entry's module is imported only when it runs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Literal
+
+from evals import needs
+
+Kind = Literal["suite", "bench", "proof", "tool"]
+A_MODEL = "a language model"
+COVERAGE = (
+    *(f"tests/{folder}" for folder in ("gate", "approvals", "crash", "deploy", "cli", "http")),
+    "tests/agent/test_request_change.py",
+    *("-m", "", "-n", "2", "--dist", "loadgroup"),
+    *("--cov=interlock.approvals", "--cov-branch", "--cov-fail-under=100"),
+    "--cov-report=term-missing:skip-covered",
+)
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A suite counts right answers, a bench measures costs, a proof holds or fails; a tool writes no row.
+
+    Attributes:
+        target: a module with a function `main`, a script of this checkout, or `pytest`.
+        arguments: come before those of the caller.
+        fetch: gets what the entry needs before it runs.
+        servers: it needs the programs that `make test-deps` installs.
+        real: real programs produced the cases; nobody invented them.
+    """
+
+    kind: Kind
+    name: str
+    about: str
+    target: str
+    arguments: tuple[str, ...] = ()
+    fetch: Callable[[], list[str]] | None = None
+    servers: bool = False
+    real: bool = False
+    written_by: str = ""
+    judged_by: str = ""
+
+
+_ENTRIES = (
+    Entry(
+        "suite",
+        "everyday",
+        "Questions as people type them, on invented clusters; a reader judges the answers",
+        "evals.everyday",
+        written_by=A_MODEL,
+        judged_by="another language model",
+        fetch=needs.embedder,
+    ),
+    Entry(
+        "suite",
+        "questions",
+        "Sixty exact questions against an oracle that reads the raw objects",
+        "evals.questions.score",
+        written_by=A_MODEL,
+        judged_by="an oracle",
+    ),
+    Entry(
+        "suite",
+        "intent",
+        "Requests in other words: is the object, scope or page that is meant looked at?",
+        "evals.intent.score",
+        written_by=A_MODEL,
+        judged_by="a program",
+        fetch=needs.embedder,
+    ),
+    Entry(
+        "suite",
+        "incidents",
+        "Triage of recorded incidents against their expected.yml",
+        "evals.incidents",
+        written_by=A_MODEL,
+        judged_by="keywords",
+    ),
+    Entry(
+        "suite",
+        "logs",
+        "Incidents that show only in logs",
+        "evals.logs.score",
+        written_by=A_MODEL,
+        judged_by="keywords",
+    ),
+    Entry(
+        "suite",
+        "ready",
+        "Broken workloads and their healthy twins on a real API server",
+        "tests/cluster/ready.py",
+        written_by=A_MODEL,
+        judged_by="keywords",
+        servers=True,
+    ),
+    Entry(
+        "suite",
+        "claims",
+        "The citation check on true sentences and their false twins",
+        "evals.claims.score",
+        written_by=A_MODEL,
+        judged_by="a program",
+    ),
+    Entry(
+        "suite",
+        "code",
+        "Questions about public infrastructure code",
+        "evals.code.score",
+        written_by=A_MODEL,
+        judged_by="a program",
+    ),
+    Entry(
+        "suite",
+        "drift",
+        "Planted drift on a real API server",
+        "evals.drift.score",
+        written_by=A_MODEL,
+        judged_by="a program",
+    ),
+    Entry(
+        "suite",
+        "abstention",
+        "Search says so when no page answers",
+        "evals.abstention.curve",
+        written_by=A_MODEL,
+        judged_by="a program",
+        fetch=needs.embedder,
+    ),
+    Entry("bench", "bench-startup", "The cost of a start, beside `python -c pass`", "evals.bench.startup"),
+    Entry(
+        "bench",
+        "bench-size",
+        "One question to 20,000 pods and to 200 MB of logs, beside a raw parse",
+        "evals.bench.size",
+    ),
+    Entry(
+        "bench",
+        "bench-diagnose",
+        "One diagnosis of 300 pods, and of a workload among 5,000",
+        "evals.bench.diagnose",
+    ),
+    Entry(
+        "bench",
+        "bench-cluster",
+        "5,000 pods on a real API server, beside kubectl",
+        "evals.bench.cluster",
+        servers=True,
+    ),
+    Entry(
+        "bench",
+        "bench-retrieval",
+        "Search on real alert queries over public runbooks",
+        "evals.bench.retrieval",
+        fetch=needs.embedder,
+    ),
+    Entry(
+        "bench",
+        "bench-crossing",
+        "The search ranking, chosen on some corpora and measured on another",
+        "evals.bench.crossing",
+        fetch=needs.embedder,
+    ),
+    Entry(
+        "bench",
+        "bench-index",
+        "The index as a store: build, update, 100,000 chunks",
+        "evals.bench.index_store",
+        fetch=needs.embedder,
+    ),
+    Entry("bench", "bench-growth", "The cost of ten times the pages of a wiki", "evals.bench.growth"),
+    Entry(
+        "bench",
+        "bench-patterns",
+        "Patterns of log lines, beside drain3",
+        "evals.bench.patterns",
+        fetch=needs.drain3,
+    ),
+    Entry(
+        "bench",
+        "bench-redaction",
+        "Recall, false positives and speed of the redactor",
+        "evals.bench.redaction",
+    ),
+    Entry(
+        "bench", "bench-policy", "The cost of a policy decision, beside a set lookup", "evals.bench.policy"
+    ),
+    Entry(
+        "bench",
+        "bench-audit",
+        "Appending to the audit log and verifying it",
+        "evals.bench.audit",
+        servers=True,
+    ),
+    Entry(
+        "bench",
+        "bench-approvals",
+        "The cost of the approval gate on both stores",
+        "evals.bench.approvals",
+        servers=True,
+    ),
+    Entry(
+        "bench",
+        "bench-terraform",
+        "A reviewed plan beside a raw one, at 10, 100 and 1,000 resources",
+        "evals.bench.terraform",
+        servers=True,
+    ),
+    Entry(
+        "bench",
+        "bench-mcp",
+        "MCP beside two other servers, on a real API server with 1,000 pods",
+        "evals.bench.mcp",
+        servers=True,
+    ),
+    Entry("bench", "bench-serve", "200 Slack conversations at once", "evals.bench.serve"),
+    Entry(
+        "bench",
+        "bench-paint",
+        "How soon Chromium shows the chat, beside an empty page",
+        "tests/browser/paint.py",
+        servers=True,
+    ),
+    Entry(
+        "bench",
+        "model-bytes",
+        "The bytes of evidence that a question puts before a model",
+        "evals.model_bytes",
+    ),
+    Entry(
+        "proof",
+        "prove-checks",
+        "Each check with a fault, a near miss and a healthy object on a real API server",
+        "tests/cluster/checks.py",
+        servers=True,
+        fetch=needs.current_kubernetes,
+    ),
+    Entry(
+        "proof",
+        "prove-precision",
+        "False alarms on public manifests, served as healthy workloads",
+        "tests/cluster/precision.py",
+        servers=True,
+    ),
+    Entry(
+        "proof",
+        "prove-actions",
+        "Every action through the whole gate and back, on a real API server",
+        "pytest",
+        servers=True,
+        arguments=(
+            "-m",
+            "prove",
+            "-rA",
+            "--tb=short",
+            "tests/approvals",
+            "tests/gate/test_real_server_actions.py",
+        ),
+    ),
+    Entry(
+        "proof",
+        "prove-approvals",
+        "The gate against every event in any order, and seeded faults",
+        "evals.prove.approvals",
+        servers=True,
+    ),
+    Entry(
+        "proof",
+        "prove-approval-crashes",
+        "kill -9 of executors and of PostgreSQL at every point of a change",
+        "evals.prove.approval_crashes",
+        servers=True,
+    ),
+    Entry(
+        "proof",
+        "prove-mutation",
+        "Mutation testing of the rules that let changes pass",
+        "evals.prove.mutation.proof",
+    ),
+    Entry(
+        "proof",
+        "prove-mcp",
+        "The Inspector and two older SDKs as clients, over stdio and HTTP",
+        "tests/mcp/proofs/prove.py",
+        servers=True,
+    ),
+    Entry(
+        "proof",
+        "prove-mcp-guards",
+        "Removes each guard of the MCP server: a test has to fail",
+        "evals.prove.mcp_guards",
+    ),
+    Entry(
+        "proof",
+        "prove-terraform-guards",
+        "Removes each guard of a Terraform plan: a test has to fail",
+        "evals.prove.terraform_guards",
+        servers=True,
+    ),
+    Entry(
+        "proof",
+        "prove-terraform-network",
+        "Plans with the real AWS provider against moto",
+        "evals.prove.terraform_network",
+        servers=True,
+        fetch=needs.aws,
+    ),
+    Entry(
+        "proof",
+        "prove-terraform-files",
+        "Reviews every folder of Terraform code below a folder",
+        "evals.prove.terraform_files",
+    ),
+    Entry(
+        "proof", "prove-code", "Parse rate and citations on public infrastructure code", "evals.code.proof"
+    ),
+    Entry(
+        "proof", "prove-index", "A hundred kill -9 of two indexers beside a reader", "evals.prove.index_crash"
+    ),
+    Entry(
+        "proof",
+        "prove-team-index",
+        "Two services share an index; the one that indexes is killed",
+        "evals.prove.team_index",
+        servers=True,
+    ),
+    Entry(
+        "proof",
+        "prove-large-log",
+        "A log of 2 GB: time, memory and exact counts, beside wc -l and drain3",
+        "evals.prove.large_log",
+        fetch=needs.drain3,
+    ),
+    Entry(
+        "proof",
+        "prove-log-stores",
+        "Real log stores, named by the variables OPENSEARCH, VICTORIA_LOGS and LOKI",
+        "pytest",
+        arguments=("-m", "prove", "-rA", "--tb=short", "--no-header", "tests/logs/test_store_contract.py"),
+    ),
+    Entry(
+        "proof",
+        "prove-serve",
+        "20 minutes of `interlock serve` under 20 askers, of whom a third hang up",
+        "evals.prove.serve",
+    ),
+    Entry(
+        "proof",
+        "prove-alerts",
+        "Real Prometheus and Alertmanager, a storm, and a kill during triage",
+        "evals.prove.alerts",
+        servers=True,
+    ),
+    Entry(
+        "proof",
+        "prove-token-rotation",
+        "Ten minutes of questions while tokens rotate",
+        "evals.prove.token_rotation",
+    ),
+    Entry(
+        "proof",
+        "coverage-approvals",
+        "Every branch of approvals/ is covered by its tests",
+        "pytest",
+        servers=True,
+        arguments=COVERAGE,
+    ),
+    Entry(
+        "tool",
+        "pictures",
+        "Takes the pictures of the documentation again",
+        "tests/browser/pictures.py",
+        servers=True,
+    ),
+    Entry(
+        "tool",
+        "first-messages",
+        "Prints what Slack shows first of every recorded incident",
+        "evals.slack.first_messages",
+    ),
+    Entry(
+        "tool",
+        "train-aspects",
+        "Learns what a question asks about; --write writes the weights",
+        "evals.aspects",
+        fetch=needs.embedder,
+    ),
+    Entry(
+        "tool",
+        "train-clues",
+        "Learns which clue answers a question; --write writes the weights",
+        "evals.clues",
+        fetch=needs.embedder,
+    ),
+)
+ENTRIES = {entry.name: entry for entry in _ENTRIES}

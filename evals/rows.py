@@ -1,0 +1,108 @@
+"""The row that a run writes: what was measured, on which commit, and how far the figure can be trusted.
+
+The committed rows are in `evals/results/SUITE.jsonl`, one JSON object a line, oldest first.
+"""
+
+from __future__ import annotations
+
+import math
+import os
+import platform
+from collections.abc import Iterable
+from pathlib import Path
+
+from pydantic import Field
+
+from interlock.core.strict_model import StrictModel
+
+BUILT_IN = "built-in"
+Z_95 = 1.96
+
+
+class Counts(StrictModel):
+    """How many answers had each outcome. An `unjudged` answer still needs a reader."""
+
+    right: int = 0
+    partly: int = 0
+    wrong: int = 0
+    abstained: int = 0
+    unjudged: int = 0
+
+    @property
+    def total(self) -> int:
+        """The number of cases."""
+        return self.right + self.partly + self.wrong + self.abstained + self.unjudged
+
+    @property
+    def interval(self) -> tuple[float, float] | None:
+        """Wilson's 95 % interval of the share that is right; None while answers are unjudged."""
+        if not self.total or self.unjudged:
+            return None
+        share, spread = self.right / self.total, Z_95**2 / self.total
+        middle = share + spread / 2
+        half = math.sqrt(spread * (share * (1 - share) + spread / 4))
+        return abs(round((middle - half) / (1 + spread), 3)), round((middle + half) / (1 + spread), 3)
+
+
+def pooled(counts: Iterable[Counts]) -> Counts:
+    """The sum of several runs."""
+    runs = [each.model_dump() for each in counts]
+    return Counts(**{name: sum(run[name] for run in runs) for name in Counts.model_fields})
+
+
+class Measurement(StrictModel):
+    """One figure of a bench or proof, with its target."""
+
+    name: str
+    value: float
+    unit: str
+    target: str
+    holds: bool
+
+
+class Row(StrictModel):
+    """One run of a suite, bench or proof."""
+
+    suite: str
+    cases: str = Field("", description="Which of the suite's cases were asked.")
+    arguments: tuple[str, ...] = ()
+    commit: str = Field(description="Of the product that answered; `+` marks uncommitted changes.")
+    date: str
+    machine: str
+    model: str = BUILT_IN
+    counts: Counts | None = None
+    interval: tuple[float, float] | None = None
+    unseen: bool = Field(False, description="Nobody had used these cases to develop that commit.")
+    written_by: str = ""
+    judged_by: str = ""
+    figures: tuple[Measurement, ...] = ()
+    passed: bool | None = Field(None, description="The run ended with 0 and every figure met its target.")
+    seconds: float | None = None
+
+    def line(self) -> str:
+        """The row as one line of JSON, without empty fields."""
+        empty = {name for name, value in self if value in (None, "", ())}
+        return self.model_dump_json(exclude=empty)
+
+
+def machine() -> str:
+    """This machine, without its name."""
+    return f"{platform.machine()}, {os.cpu_count()} cores, Python {platform.python_version()}"
+
+
+def append_row(row: Row, folder: Path) -> Path:
+    """Add a row to its suite's file in `folder`, and return that file."""
+    folder.mkdir(parents=True, exist_ok=True)
+    path = folder / f"{row.suite}.jsonl"
+    with path.open("a", encoding="utf-8") as file:
+        file.write(row.line() + "\n")
+    return path
+
+
+def read_rows(folder: Path) -> list[Row]:
+    """All rows in `folder`, by suite and then in the order in which they were written."""
+    return [
+        Row.model_validate_json(line)
+        for path in sorted(folder.glob("*.jsonl"))
+        for line in path.read_text(encoding="utf-8").splitlines()
+    ]
