@@ -10,12 +10,13 @@ from typing import Any
 
 import pytest
 
+from interlock.tools.diagnose.problem import RemedyKind, Symptom, problems_in
+
 sys.path.append(str(Path(__file__).parent))
 
 from scenarios import SCENARIOS
 
-from interlock.tools.diagnose.check import all_checks
-from interlock.tools.diagnose.report.brief import in_past
+from interlock.tools.diagnose.report.problems import in_past
 
 FIELDS = {
     "subject",
@@ -93,8 +94,17 @@ def test_every_clause_begins_with_a_verb_and_holds_no_pod_namespace_or_time(
         assert not TIME.search(clause) and "store/" not in clause and "-6d5f7c9b8" not in clause, clause
 
 
-def test_every_check_supplies_its_own_clause() -> None:
-    assert not [check.id for check in all_checks() if check.check.brief is None]
+def test_the_demo_is_a_typed_problem_with_its_cause_and_an_action(diagnose: Any, repo_root: Path) -> None:
+    told = diagnose(repo_root / "replay" / "incidents" / "demo")
+    (problem,) = problems_in(told.data)
+    assert (problem.symptom, problem.subject.name) == (Symptom.OOM_KILLED, "feature-store")
+    assert problem.cause and problem.cause.change and problem.cause.certainty == "proven"
+    field = problem.cause.change.fields[0]
+    assert (field.name, field.old, field.new) == ("memory limit", "512Mi", "128Mi")
+    assert [remedy.kind for remedy in problem.remedies] == [RemedyKind.ROLLBACK, RemedyKind.SET_RESOURCES]
+    assert (problem.remedies[0].action, problem.remedies[0].arguments["revision"]) == ("rollout-undo", 1)
+    assert [ref.name for ref in problem.affects] == ["checkout-api"]
+    assert problem.support and set(problem.evidence) <= {"self", *told.evidence}
 
 
 def test_the_release_of_who_only_passes_errors_on_is_not_what_the_trouble_began_with(

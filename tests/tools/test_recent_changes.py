@@ -7,7 +7,11 @@ import json
 import pytest
 from fakes.replays import Json, Make, MakeCalls, Serve, Tree
 
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import NotFound
+from interlock.tools.changes.applied import LAST_APPLIED
+from interlock.tools.changes.edits import last_edit
+from interlock.tools.changes.model import changes_in
 
 OWNER = {"kind": "Deployment", "name": "cart", "controller": True}
 
@@ -178,3 +182,35 @@ def test_rollouts_of_stateful_sets_and_daemon_sets_are_told(
     assert changes(calls, served, shop, what=["rollout"])[1] == (
         f"2026-03-02T11:45:00Z {kind} shop/cache rolled out revision 2: spec.containers[cache].args[0]: lru -> keep"
     )
+
+
+def test_changes_come_as_data_with_the_lines_that_show_them(
+    shop: Tree, served: Serve, calls: MakeCalls
+) -> None:
+    evidence = calls(cluster=served(shop.replay())).call("recent_changes", {"minutes": 120})
+    rollout, scaling, edit = changes_in(evidence.data)
+    assert (rollout.kind, rollout.subject.name, rollout.revision) == ("rollout", "cart", 2)
+    assert [(f.name, f.old, f.new) for f in rollout.fields] == [("image", "shop/cart:1", "shop/cart:2")]
+    assert (scaling.kind, scaling.fields[0].old, scaling.fields[0].new) == ("scaling", "2", "3")
+    assert (edit.kind, edit.actor) == ("edit", "kubectl-edit")
+    assert [*rollout.lines, *scaling.lines, *edit.lines] == evidence.text.split("\n")[1:]
+
+
+def test_an_object_whose_first_entry_is_a_second_off_was_created_and_not_edited(make_object: Make) -> None:
+    entry = {"manager": "kubectl-create", "time": "2026-03-02T10:29:59Z"}
+    metadata = {"managedFields": [entry], "creationTimestamp": "2026-03-02T10:30:00Z"}
+    assert last_edit(KubeObject(make_object("ConfigMap", "conf", metadata=metadata))) is None
+
+
+def test_an_edit_hides_the_values_of_a_setting_that_is_named_like_a_secret(make_object: Make) -> None:
+    written = {"f:data": {"f:DB_PASSWORD": {}, "f:POOL": {}}}
+    entry = {"manager": "kubectl-edit", "time": "2026-03-02T10:30:00Z", "fieldsV1": written}
+    applied = json.dumps({"data": {"DB_PASSWORD": "hunter2", "POOL": "5"}})
+    metadata = {"managedFields": [entry], "annotations": {LAST_APPLIED: applied}}
+    raw = make_object("ConfigMap", "conf", metadata=metadata, data={"DB_PASSWORD": "hunter3", "POOL": "50"})
+    edit = last_edit(KubeObject(raw))
+    assert edit is not None
+    assert [(f.name, f.old, f.new) for f in edit.fields] == [
+        ("DB_PASSWORD", "<secret:before>", "<secret:after>"),
+        ("POOL", "5", "50"),
+    ]

@@ -19,24 +19,30 @@ _WRITTEN = ("f:data", "f:spec")
 
 
 def applied_before(item: KubeObject, entry: JsonView) -> str:
-    """`; last applied: KEY=VALUE` for what an entry of `managedFields` wrote over; '' where nobody knows.
+    """`; last applied: KEY=VALUE` for what an entry of `managedFields` wrote over; '' where nobody knows."""
+    values = [
+        f"{path[-1]}={cut_at_word(value, MOST_LETTERS)}"
+        for path, value in applied_values(item, entry).items()
+    ]
+    return f"{APPLIED}{'; '.join(values[:MOST_VALUES])}" if values else ""
+
+
+def applied_values(item: KubeObject, entry: JsonView) -> dict[tuple[str, ...], str]:
+    """The values that an entry of `managedFields` wrote over, by path.
 
     A Secret has no such copy here, and a value of several lines is no setting that a line could tell.
     """
     copy = item.annotations.get(LAST_APPLIED, "")
-    if not copy or entry.text("manager") == MANAGER:
-        return ""
+    if not copy or entry.text("manager") == MANAGER or item.kind == "Secret":
+        return {}
     try:
         applied = json.loads(copy)
     except (ValueError, RecursionError):
-        return ""
+        return {}
     known = JsonView(applied if isinstance(applied, dict) else {})
-    values = [
-        f"{path[-1]}={cut_at_word(value, MOST_LETTERS)}"
-        for path in written_paths(entry)
-        if (value := known.text(*path)) and "\n" not in value
-    ]
-    return f"{APPLIED}{'; '.join(values[:MOST_VALUES])}" if values else ""
+    return {
+        path: value for path in written_paths(entry) if (value := known.text(*path)) and "\n" not in value
+    }
 
 
 def written_paths(entry: JsonView, groups: Sequence[str] = _WRITTEN) -> Iterator[tuple[str, ...]]:

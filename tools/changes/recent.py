@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Literal
 
 from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
+from interlock.core.clusters.object_diff import TextChange
 from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.revisions import KEEPERS, Revision, revisions
-from interlock.core.errors import Forbidden, NotServed
+from interlock.core.errors import Forbidden, InterlockError, NotServed
 from interlock.core.evidence import QueryLocator
-from interlock.tools.changes.applied import applied_before, written_paths
+from interlock.core.patterns import linear
+from interlock.tools.changes.edits import MOST_FIELDS, change_of, last_edit, last_scaling, replicas
+from interlock.tools.changes.fields import template_fields
+from interlock.tools.changes.model import Change, FieldChange
 from interlock.tools.changes.templates import template_diff
-from interlock.tools.kubernetes.eventlines import list_events
+from interlock.tools.kubernetes.eventlines import KubeEvent, list_events
 from interlock.tools.kubernetes.names import missing_namespace
 from interlock.tools.tool import Args, Context, Result, Tool
 
@@ -32,7 +35,13 @@ EDITED = ("configmaps", "secrets", "networkpolicies.networking.k8s.io", "ingress
 SCALED = ("deployments.apps", "statefulsets.apps")
 WHOLE = ("nodes",)
 """Read once and whole, since their conditions are asked for as well."""
-MOST_FIELDS = 3
+_MOST_VALUES = 10
+"""Edited objects that are read whole for their new values, the newest ones."""
+_SCALED_BY_EVENT = linear(
+    r"(?: from (?P<before>\d+))? to (?P<new>\d+)(?: from (?P<old>\d+))?$|^New size: (?P<size>\d+)"
+)
+_SET = linear(r"replica set (\S+)")
+_ONE_ROLLOUT = timedelta(minutes=15)
 _REVISION_HASH = "controller-revision-hash"
 
 
@@ -45,14 +54,6 @@ class RecentArgs(Args):
         (), description="rollout, scaling, creation, edit, node; empty: all of them"
     )
     cluster: str = Field("", description="empty: the default cluster")
-
-
-@dataclass(frozen=True)
-class Recent:
-    """One change."""
-
-    at: datetime
-    text: str
 
 
 class RecentChanges(Tool[RecentArgs]):
@@ -79,17 +80,19 @@ class RecentChanges(Tool[RecentArgs]):
             change
             for what in args.what or ALL
             for change in _FINDERS[what](reads)
-            if since <= change.at <= context.clock.now()
+            if change.at and since <= change.at <= context.clock.now()
         ]
-        changes.sort(key=lambda change: (change.at, change.text), reverse=True)
+        changes.sort(key=lambda change: (change.at, change.lines), reverse=True)
+        changes = list(_with_new_values(cluster, changes))
         where = f" in namespace {args.namespace}" if args.namespace else ""
         named = " and ".join(args.what) or "any kind"
         head = f"changes of {named}{where} since {format_time(since)}: {len(changes)}"
-        lines: list[JsonValue] = [head, *(f"{format_time(c.at)} {c.text}" for c in changes)]
+        lines: list[JsonValue] = [head, *(line for change in changes for line in change.lines)]
+        typed: list[JsonValue] = [change.model_dump(mode="json", exclude_defaults=True) for change in changes]
         return Result(
             kind="report",
             subject="",
-            data={"count": len(changes), "lines": lines},
+            data={"count": len(changes), "lines": lines, "changes": typed},
             locators=(QueryLocator(system="kubernetes", query=head.partition(":")[0]),),
             limits=tuple(dict.fromkeys(reads.limits)),
             summary=f"{len(changes)} changes",
@@ -118,7 +121,7 @@ class _RecentReads:
             return ()
 
 
-def _rollouts(reads: _RecentReads) -> Iterator[Recent]:
+def _rollouts(reads: _RecentReads) -> Iterator[Change]:
     """The newest rollout of each Deployment, StatefulSet and DaemonSet."""
     holders = [*reads.objects("replicasets.apps")]
     # Each kind as the other finders read it, so that no list is asked for twice.
@@ -138,7 +141,12 @@ def _rollouts(reads: _RecentReads) -> Iterator[Recent]:
         at = _went_back(reads, owner, newest, before) if back else newest.created
         if at:
             how = "went back to an earlier revision as" if back else "rolled out"
-            yield Recent(at, f"{owner} {how} revision {newest.number}{_what(before, newest)}")
+            differences = template_diff(before.template, newest.template)
+            yield change_of(
+                "rollback" if back else "rollout", owner, at, f"{how} revision {newest.number}{_what(differences)}",
+                revision=newest.number or None, previous_revision=before.number or None, note=newest.cause,
+                fields=template_fields(differences, newest.template),
+            )  # fmt: skip
 
 
 def _was_taken_up_again(newest: Revision, before: Revision) -> bool:
@@ -168,103 +176,94 @@ def _went_back(reads: _RecentReads, owner: ObjectRef, newest: Revision, before: 
     return min((at for at in made if at and before.created and at > before.created), default=None)
 
 
-def _what(before: Revision, after: Revision) -> str:
-    said = [str(change) for change in template_diff(before.template, after.template)]
+def _what(differences: Sequence[TextChange]) -> str:
+    said = [str(change) for change in differences]
     more = f" and {len(said) - MOST_FIELDS} more fields" if len(said) > MOST_FIELDS else ""
     return f": {', '.join(said[:MOST_FIELDS])}{more}" if said else ""
 
 
-def _scalings(reads: _RecentReads) -> Iterator[Recent]:
-    yield from _by_hand(reads)
+def _scalings(reads: _RecentReads) -> Iterator[Change]:
+    yield from filter(None, (last_scaling(item) for kind in SCALED for item in reads.objects(kind)))
     yield from _by_autoscalers(reads)
     try:
         _, events = list_events(reads.cluster, reads.namespace)
     except (NotServed, Forbidden) as error:
         reads.limits.append(f"not looked at: {error.message}")
         return
+    by_subject: dict[ObjectRef, list[KubeEvent]] = {}
     for event in events:
         if event.reason in ("ScalingReplicaSet", "SuccessfulRescale") and event.last:
-            yield Recent(
-                event.last, f"{event.kind} {event.namespace}/{event.name} {event.reason}: {event.message}"
-            )
+            by_subject.setdefault(ObjectRef(event.kind, event.namespace, event.name), []).append(event)
+    for subject, own in by_subject.items():
+        for event in own:
+            size = _SCALED_BY_EVENT.search(event.message)
+            yield change_of(
+                "scaling", subject, event.at, f"{event.reason}: {event.message}",
+                automatic=event.reason == "SuccessfulRescale" or _is_of_a_rollout(event, own),
+                fields=replicas(size["old"] or size["before"] or None, size["new"] or size["size"]) if size else (),
+            )  # fmt: skip
 
 
-def _by_hand(reads: _RecentReads) -> Iterator[Recent]:
-    """Who set the number of pods last, where that was no autoscaler; events of it are gone after an hour."""
-    for kind in SCALED:
-        for item in reads.objects(kind):
-            times = [
-                (at, entry.text("manager"), applied_before(item, entry))
-                for entry in item.nodes("metadata", "managedFields")
-                if entry.text("subresource") == "scale"
-                and not entry.text("manager").startswith("kube-")
-                and (at := entry.time("time"))
-            ]
-            if newest := max(times, default=None):
-                number = item.number("spec", "replicas")
-                yield Recent(newest[0], f"{item} scaled to {number} by {newest[1]}{newest[2]}")
+def _is_of_a_rollout(event: KubeEvent, others: Sequence[KubeEvent]) -> bool:
+    """Whether another ReplicaSet of the Deployment was scaled at about the same time."""
+    near = (_SET.search(other.message) for other in others if abs(other.at - event.at) <= _ONE_ROLLOUT)
+    return len({name[1] for name in near if name}) > 1
 
 
-def _by_autoscalers(reads: _RecentReads) -> Iterator[Recent]:
+def _by_autoscalers(reads: _RecentReads) -> Iterator[Change]:
     """When an autoscaler changed the number of pods last; events of it are gone after an hour."""
     for item in reads.objects("horizontalpodautoscalers.autoscaling"):
         target, last = item.node("spec", "scaleTargetRef"), item.time("status", "lastScaleTime")
         if last:
             number = item.number("status", "desiredReplicas") or item.number("status", "currentReplicas")
-            scaled = f"{target.text('kind')} {item.namespace}/{target.text('name')}"
-            yield Recent(last, f"{scaled} scaled to {number} by its autoscaler {item.name}")
+            scaled = ObjectRef(target.text("kind"), item.namespace, target.text("name"))
+            words = f"scaled to {number} by its autoscaler {item.name}"
+            fields = replicas(None, number)
+            yield change_of("scaling", scaled, last, words, actor=item.name, automatic=True, fields=fields)
 
 
-def _creations(reads: _RecentReads) -> Iterator[Recent]:
+def _creations(reads: _RecentReads) -> Iterator[Change]:
     kinds = [k for k in CREATED if not (reads.namespace and k in ("namespaces", "nodes"))]
     for kind in kinds:
         yield from (
-            Recent(item.created, f"{item} created")
+            change_of("creation", item, item.created, "created")
             for item in reads.objects(kind, whole=False)
             if item.created
         )
 
 
-def _edits(reads: _RecentReads) -> Iterator[Recent]:
-    for kind in EDITED:
-        for item in reads.objects(kind, whole=False):
-            times = [
-                (at, m.text("manager"), _keys(m) + applied_before(item, m))
-                for m in item.nodes("metadata", "managedFields")
-                if (at := m.time("time")) and _is_edit(kind, m)
-            ]
-            newest = max(times, default=None)
-            if newest and newest[0] != item.created:
-                yield Recent(newest[0], f"{item} edited by {newest[1]}{newest[2]}")
+def _edits(reads: _RecentReads) -> Iterator[Change]:
+    yield from filter(None, (last_edit(item) for kind in EDITED for item in reads.objects(kind, whole=False)))
 
 
-def _is_edit(kind: str, entry: JsonView) -> bool:
-    """Whether an entry of `managedFields` wrote more than a status."""
-    written = set(entry.node("fieldsV1").raw)
-    told = bool(written & {"f:data", "f:binaryData", "f:stringData", "f:spec"})
-    # Controllers write the status of a job at every run; of the other kinds a bare entry is an edit too.
-    return not entry.text("subresource") and (told or (not written and not kind.startswith("cronjobs")))
+def _with_new_values(cluster: ClusterReads, changes: Sequence[Change]) -> Iterator[Change]:
+    """The changes; an edit whose earlier values are known gets its new ones, which metadata do not hold."""
+    room = _MOST_VALUES
+    for change in changes:
+        lacks = change.kind == "edit" and any(field.old and not field.known for field in change.fields)
+        room -= lacks
+        yield (_read_whole(cluster, change.subject) if lacks and room >= 0 else None) or change
 
 
-def _keys(entry: JsonView) -> str:
-    """`: KEY, KEY` for the values that an entry of `managedFields` wrote last."""
-    groups = ("f:data",) if "apply" in entry.text("manager") else ("f:data", "f:spec")
-    names = sorted({path[-1] for path in written_paths(entry, groups)})
-    more = f" and {len(names) - MOST_FIELDS} more" if len(names) > MOST_FIELDS else ""
-    return f": {', '.join(names[:MOST_FIELDS])}{more}" if names else ""
+def _read_whole(cluster: ClusterReads, ref: ObjectRef) -> Change | None:
+    try:
+        return last_edit(cluster.get(ref.kind.lower(), ref.name, ref.namespace))
+    except InterlockError:
+        return None
 
 
-def _nodes(reads: _RecentReads) -> Iterator[Recent]:
+def _nodes(reads: _RecentReads) -> Iterator[Change]:
     for item in reads.objects("nodes") if not reads.namespace else ():
         for condition in item.nodes("status", "conditions"):
             at = condition.time("lastTransitionTime")
             if at:
-                yield Recent(
-                    at, f"{item} condition {condition.text('type')} became {condition.text('status')}"
-                )
+                name, status = condition.text("type"), condition.text("status")
+                turned = FieldChange(path=f"status.conditions[{name}]", name=name, new=status, known=False)
+                words = f"condition {name} became {status}"
+                yield change_of("node", item, at, words, automatic=True, fields=(turned,))
 
 
-_FINDERS: dict[What, Callable[[_RecentReads], Iterator[Recent]]] = {
+_FINDERS: dict[What, Callable[[_RecentReads], Iterator[Change]]] = {
     "rollout": _rollouts,
     "scaling": _scalings,
     "creation": _creations,

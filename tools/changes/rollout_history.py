@@ -5,7 +5,7 @@ Where a revision names another ConfigMap than the one before, as tools do that p
 
 Threat: a secret in an environment variable or a ConfigMap, shown as old and new value of a diff where its name no longer
 stands by it. Mechanism: `data` carries whole templates and the settings under their names, which the redactor reads by
-structure, and the diff is made after it.
+structure, and the diff is made after it; so are the typed `changes`.
 """
 
 from __future__ import annotations
@@ -16,14 +16,16 @@ from collections.abc import Iterator
 from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.object_diff import text_changes
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.object_diff import TextChange, text_changes
+from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.revisions import Revision
 from interlock.core.errors import InterlockError
 from interlock.core.evidence import ObjectLocator
 from interlock.core.wording import cut_at_word
+from interlock.tools.changes.fields import named_field, template_fields
 from interlock.tools.changes.history import History, history
+from interlock.tools.changes.model import Change, FieldChange
 from interlock.tools.changes.templates import template_diff
 from interlock.tools.kubernetes.objects import locator
 from interlock.tools.kubernetes.texts import configs_named
@@ -66,10 +68,16 @@ class RolloutHistory(Tool[HistoryArgs]):
         newest = revisions[-1] if revisions else None
         if isinstance(newest, dict) and newest["earlier"] and rollouts.workload:
             newest["rolled_back"] = _progressed(rollouts.workload)
+        subject = ObjectRef(rollouts.kind, rollouts.namespace, rollouts.name)
+        cleaned = JsonView({"revisions": context.clean(revisions)}).nodes("revisions")
+        changes: list[JsonValue] = [
+            _change(subject, before, revision).model_dump(mode="json", exclude_defaults=True)
+            for before, revision in zip([None, *cleaned], cleaned, strict=False)
+        ]
         return Result(
             kind="report",
             subject=rollouts.subject,
-            data={"subject": rollouts.subject, "revisions": revisions},
+            data={"subject": rollouts.subject, "revisions": revisions, "changes": changes},
             locators=_locators(cluster.name, rollouts),
             limits=rollouts.limits,
             summary=f"{len(revisions)} revisions",
@@ -113,9 +121,36 @@ def _lines(data: JsonView) -> Iterator[str]:
     yield f"{data.text('subject')}: {len(revisions)} revisions can be seen"
     before: JsonView | None = None
     for revision in revisions:
-        head = f"revision {revision.text('revision')} ({_when(revision)}, {revision.text('holder')})"
-        yield from (f"{head}: {line}" for line in (*_facts(revision), *_changes(before, revision)))
+        yield from _lines_of(before, revision)
         before = revision
+
+
+def _lines_of(before: JsonView | None, revision: JsonView) -> tuple[str, ...]:
+    head = f"revision {revision.text('revision')} ({_when(revision)}, {revision.text('holder')})"
+    return tuple(f"{head}: {line}" for line in (*_facts(revision), *_changes(before, revision)))
+
+
+def _change(subject: ObjectRef, before: JsonView | None, revision: JsonView) -> Change:
+    """What a revision changed, from data that was redacted. The oldest revision has no fields."""
+    at = revision.time("created")
+    fields: list[FieldChange] = []
+    back = bool(revision.text("earlier"))
+    if before is not None:
+        template = revision.node("template").raw
+        fields += template_fields(template_diff(before.node("template").raw, template), template)
+        fields += _changed_settings(before.node("settings"), revision.node("settings"))
+        earlier = before.time("created")
+        back = back or bool(at and earlier and at < earlier)
+    return Change(
+        kind="rollback" if back else "rollout",
+        subject=subject,
+        at=revision.time("rolled_back") if back else at,
+        revision=revision.number("revision") or None,
+        previous_revision=(before.number("revision") or None) if before else None,
+        fields=tuple(fields),
+        note=revision.text("change-cause"),
+        lines=_lines_of(before, revision),
+    )
 
 
 def _when(revision: JsonView) -> str:
@@ -177,10 +212,18 @@ class RevisionSettings:
 
 def setting_changes(before: JsonView, after: JsonView) -> Iterator[str]:
     """`ConfigMap NAME KEY: old -> new` for each setting that differs between two revisions."""
+    for name, change in _differences(before, after):
+        sides = (cut_at_word(side, _LONGEST) for side in change.sides)
+        yield f"ConfigMap {name} {change.path}: {' -> '.join(sides)}"
+
+
+def _changed_settings(before: JsonView, after: JsonView) -> Iterator[FieldChange]:
+    for name, change in _differences(before, after):
+        yield named_field(f"ConfigMap {name} {change.path}", change.path, change.old, change.new)
+
+
+def _differences(before: JsonView, after: JsonView) -> Iterator[tuple[str, TextChange]]:
     for name in after.raw:
         old, new = before.strings(name), after.strings(name)
-        if not old:
-            continue
-        for change in sorted(text_changes(old, new), key=lambda change: change.path):
-            sides = (cut_at_word(side, _LONGEST) for side in change.sides)
-            yield f"ConfigMap {name} {change.path}: {' -> '.join(sides)}"
+        for change in sorted(text_changes(old, new), key=lambda change: change.path) if old else ():
+            yield name, change

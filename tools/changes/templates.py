@@ -36,20 +36,35 @@ _KEYS = ("name", "type", "mountPath", "key", "containerPort", "topologyKey")
 def template_diff(old: Mapping[str, JsonValue], new: Mapping[str, JsonValue]) -> list[TextChange]:
     """What differs between two pod templates, in the order of the newer one, then what only the older one had."""
     before, after = dict(_leaves("", dict(old))), dict(_leaves("", dict(new)))
-    return list(map(_hidden, text_changes(before, after)))
+    changes = text_changes(before, after)
+    paths = [change.path for change in changes]
+    return [_hidden(change) for change in changes if not _was_filled(change, paths)]
+
+
+def _was_filled(change: TextChange, paths: list[str]) -> bool:
+    """Whether an empty mapping got fields or lost its last ones: these fields are the change."""
+    return "{}" in (change.old, change.new) and any(path.startswith(f"{change.path}.") for path in paths)
 
 
 def _hidden(change: TextChange) -> TextChange:
     """The change without the values of what is named like a secret."""
     named = _NAMED.search(change.path)
-    said = says(named["variable"] or named["annotation"] or "") if named else SecretLikelihood.NO
-    if said is SecretLikelihood.NO:
+    if named is None:
         return change
+    name = named["variable"] or named["annotation"] or ""
+    return TextChange(change.path, *without_secrets(name, change.old, change.new))
+
+
+def without_secrets(name: str, old: str | None, new: str | None) -> tuple[str | None, str | None]:
+    """The old and the new value, or markers for them where the name announces a secret."""
+    likelihood = says(name)
+    if likelihood is SecretLikelihood.NO:
+        return old, new
     old, new = (
-        f"<secret:{when}>" if value and _is_secret(value, said) else value
-        for value, when in ((change.old, "before"), (change.new, "after"))
+        f"<secret:{when}>" if value and _is_secret(value, likelihood) else value
+        for value, when in ((old, "before"), (new, "after"))
     )
-    return TextChange(change.path, old, new)
+    return old, new
 
 
 def _is_secret(value: str, said: SecretLikelihood) -> bool:

@@ -1,16 +1,17 @@
-"""What a check is. Adding one is adding a module under `checks` with `CHECK = Check(find, clear, brief)` and its test."""
+"""What a check is. Adding one is adding a module under `checks` with `CHECK = Check(...)` and its test."""
 
 from __future__ import annotations
 
 import pkgutil
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import KW_ONLY, dataclass
 from functools import cache
 from importlib import import_module
 
 from interlock.core.patterns import Pattern
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 @dataclass(frozen=True)
@@ -20,13 +21,17 @@ class Check:
     `brief` puts a finding into one short clause and a next step. The clause follows the name of the subject and begins
     with a verb; it names no kind, namespace, pod or time. `explains` names the checks whose findings about the same
     workload follow from these. `pattern` is what a check looks for in logs: such lines have no other explanation.
+    `symptom` and `remedy` classify the clause and the step; a `Brief` may name others.
     """
 
     find: Callable[[DiagnosisContext], Iterable[Finding]]
     clear: Callable[[DiagnosisContext], str]
-    brief: Callable[[Finding], Brief] | None = None
+    brief: Callable[[Finding], Brief]
     explains: frozenset[str] = frozenset()
     pattern: Pattern | None = None
+    _: KW_ONLY
+    symptom: Symptom
+    remedy: RemedyKind
 
 
 @dataclass(frozen=True)
@@ -56,3 +61,9 @@ def all_checks() -> tuple[Registered, ...]:
 def log_patterns() -> tuple[Pattern, ...]:
     """What the checks look for in logs, of those that say so."""
     return tuple(each.check.pattern for each in all_checks() if each.check.pattern)
+
+
+@cache
+def check_named(name: str) -> Check:
+    """The check of this id."""
+    return next(each.check for each in all_checks() if each.id == name)

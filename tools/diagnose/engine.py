@@ -9,6 +9,7 @@ from itertools import pairwise
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Pattern, linear
+from interlock.tools.diagnose.causes.explain import explain
 from interlock.tools.diagnose.chains import LOGGED, ancestors, dependency_between, path_down, tie
 from interlock.tools.diagnose.check import all_checks
 from interlock.tools.diagnose.findings.activity import complete
@@ -17,7 +18,7 @@ from interlock.tools.diagnose.findings.collapse import collapse
 from interlock.tools.diagnose.findings.last_resort import is_last_resort, weighed
 from interlock.tools.diagnose.findings.log_findings import upstreams_of
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.model import CausalLink, Finding, Statement, the_object
+from interlock.tools.diagnose.model import CausalLink, Chain, Finding, Statement, the_object
 
 _TOLD = 8
 """Troubles that one diagnosis tells."""
@@ -63,21 +64,6 @@ class Looked:
 
 
 @dataclass(frozen=True)
-class Chain:
-    """A cause, what brought it about, and what followed, cause first."""
-
-    root: Finding
-    path: tuple[Finding, ...]
-    changes: tuple[Finding, ...] = ()
-    explains: int = 1
-
-    @property
-    def findings(self) -> tuple[Finding, ...]:
-        """All of it in order, changes first."""
-        return (*self.changes, *self.path)
-
-
-@dataclass(frozen=True)
 class Diagnosed:
     """Everything the checks say about a scene."""
 
@@ -114,6 +100,7 @@ def examine(scene: DiagnosisContext) -> Diagnosed:
     chains = _first(scene, relying(scene, active, edges, _chains(scene, active, edges)))
     used = {f.key for chain in chains for f in chain.findings} | _below(chains, edges)
     also = tuple(f for f in findings if f.key not in used and _apart_but_telling(scene, f))
+    chains = tuple(explain(scene, chain, edges, also) for chain in chains)
     over = tuple(f for f in findings if f.state in ("recovered", "expected") and concerns(scene, f))
     past = tie(scene, [f for f in findings if f.state == "recovered" and f.part != "context"])
     return Diagnosed(looked, chains, over, also, tuple(edges), _behind(scene, over, past), tuple(past))

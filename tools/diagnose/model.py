@@ -9,6 +9,8 @@ from functools import cached_property
 from typing import Literal
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.tools.changes.model import Change
+from interlock.tools.diagnose.problem import Cause, Remedy, RemedyKind, Symptom
 from interlock.tools.tool import ToolCall
 
 Category = Literal[
@@ -61,25 +63,9 @@ class Brief:
 
     what: str
     next: str = ""
-
-
-@dataclass(frozen=True)
-class ChangedField:
-    """One field of a rollout and the words for it, such as `memory limit 512Mi -> 128Mi`."""
-
-    path: str
-    words: str
-
-
-@dataclass(frozen=True)
-class Rollout:
-    """What a rollout changed. `previous` is the revision before it; 0 stands for a number that is not known."""
-
-    fields: tuple[ChangedField, ...]
-    revision: int = 0
-    previous: int = 0
-    at: datetime | None = None
-    cause: str = ""
+    symptom: Symptom | None = None
+    remedy: RemedyKind | None = None
+    """Symptom and kind of step, where they are not those that the check declares."""
 
 
 @dataclass(frozen=True)
@@ -103,8 +89,12 @@ class Finding:
     details: tuple[Statement, ...] = ()
     facts: Mapping[str, str] = field(default_factory=dict)
     sure: bool = True
-    rollout: Rollout | None = None
+    change: Change | None = None
     moments: tuple[Moment, ...] = ()
+    related: tuple[ObjectRef, ...] = ()
+    """Other objects that it is about."""
+    brief: Brief | None = None
+    """Words that go before those of its check."""
 
     @cached_property
     def key(self) -> tuple[str, ObjectRef, str]:
@@ -142,6 +132,34 @@ class CausalLink:
     why: str
     likely: bool = False
     """Whether this is only probable, and has to be said so."""
+
+
+@dataclass(frozen=True)
+class Chain:
+    """A root, what brought it about, and what followed, root first."""
+
+    root: Finding
+    path: tuple[Finding, ...]
+    changes: tuple[Finding, ...] = ()
+    explains: int = 1
+    cause: Cause | None = None
+    statements: tuple[Statement, ...] = ()
+    """What shows the cause, where no finding does."""
+    remedies: tuple[Remedy, ...] = ()
+    """Steps that follow from the cause; they take the place of the root's own."""
+    nearby: tuple[Finding, ...] = ()
+    """Rollouts of others at the beginning."""
+    changed_peer: Finding | None = None
+    """The rollout, hours before, of a workload that the error names."""
+
+    @property
+    def findings(self) -> tuple[Finding, ...]:
+        """All of it in order, changes first."""
+        return (*self.changes, *self.path)
+
+    def with_root(self, root: Finding) -> Chain:
+        """The same chain with its root in other words."""
+        return replace(self, root=root, path=(root, *self.path[1:]))
 
 
 @dataclass(frozen=True)

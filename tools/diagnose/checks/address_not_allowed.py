@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear, whole_words
 from interlock.tools.diagnose.findings.refusal_check import Refusal, refusal_check
+from interlock.tools.diagnose.problem import RemedyKind
 
 _LIST = r"(?:allow|white|access)[ _-]?list(?:ed)?"
 REFUSAL = Refusal(
@@ -27,4 +28,5 @@ CHECK = refusal_check(
     REFUSAL,
     "calls from an address that {provider} does not allow",
     "have {provider} allow the address, or run it where calls leave from an allowed one",
+    remedy=RemedyKind.CONTACT_PROVIDER,
 )

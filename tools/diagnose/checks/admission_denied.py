@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Category, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted, whose
 
 _DENIED = whole_words(
@@ -95,4 +96,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f"cannot create pods: {why}", "change the pod template to what admission allows")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.NOT_CREATED, remedy=RemedyKind.FIX_CONFIG)

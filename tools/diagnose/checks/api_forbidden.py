@@ -18,6 +18,7 @@ from interlock.tools.diagnose.findings.bindings import misbound
 from interlock.tools.diagnose.findings.log_findings import groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 
 _Q = r'\\?"'
@@ -72,4 +73,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.REFUSED, remedy=RemedyKind.GRANT_ACCESS)

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear, whole_words
 from interlock.tools.diagnose.findings.refusal_check import Refusal, refusal_check
+from interlock.tools.diagnose.problem import RemedyKind
 
 _ENDED = r"switched off|shut down|turned off|retired|sunset|discontinued|decommissioned|no longer (?:available|supported)"
 REFUSAL = Refusal(
@@ -28,4 +29,5 @@ CHECK = refusal_check(
     REFUSAL,
     "calls an API that {provider} has switched off",
     "move it to a version that {provider} still serves",
+    remedy=RemedyKind.FIX_CODE,
 )

@@ -37,6 +37,7 @@ from interlock.tools.diagnose.findings.log_findings import Group, error_groups, 
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import clause, quoted, whose
 
 _CRASH = linear(
@@ -133,4 +134,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f"fails in its own code: {quoted(said, 130)}", "fix the error in the code")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.LOG_ERROR, remedy=RemedyKind.FIX_CODE)

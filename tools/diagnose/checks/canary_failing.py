@@ -28,6 +28,7 @@ from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.pod_logs import read_container
 from interlock.tools.diagnose.model import Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted
 
 _CANARY = "nginx.ingress.kubernetes.io/canary"
@@ -140,4 +141,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.REQUEST_ERRORS, remedy=RemedyKind.FIX_CONFIG)

@@ -22,6 +22,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import is_internal, peer_in
 from interlock.tools.diagnose.inputs.hosts import peer as peer_of
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 
 PATTERN = whole_words(
@@ -164,4 +165,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.CERTIFICATE, remedy=RemedyKind.RENEW_CREDENTIAL)

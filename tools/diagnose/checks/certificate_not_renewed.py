@@ -27,6 +27,7 @@ from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.pod_logs import read_container
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted
 
 PATTERN = linear(
@@ -175,4 +176,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, pattern=PATTERN)
+CHECK = Check(find, clear, told, pattern=PATTERN, symptom=Symptom.CERTIFICATE, remedy=RemedyKind.FIX_CONFIG)

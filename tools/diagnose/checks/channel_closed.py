@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.log_findings import PROBED, Group, groups
 from interlock.tools.diagnose.findings.object_findings import told
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted
 
 PATTERN = whole_words(
@@ -66,4 +67,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"application_errors", "fell_silent"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"application_errors", "fell_silent"}),
+    symptom=Symptom.STALLED,
+    remedy=RemedyKind.RESTART,
+)

@@ -15,6 +15,7 @@ from interlock.tools.diagnose.findings.refusal_check import Refusal, refusal_che
 from interlock.tools.diagnose.findings.renewed import read_anew, with_newer_secret
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind
 
 REFUSAL = Refusal(
     words=whole_words(r"AADSTS70002(?:22|15)|invalid_client"),
@@ -36,4 +37,5 @@ CHECK = refusal_check(
     "has a client secret that {provider} refuses",
     "make a new client secret at {provider}, put it in the Secret and restart the workload",
     amend=_with_step,
+    remedy=RemedyKind.RENEW_CREDENTIAL,
 )

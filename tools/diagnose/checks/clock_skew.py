@@ -22,6 +22,7 @@ from interlock.tools.diagnose.findings.log_findings import Group, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"RequestTimeTooSkewed|\bclock skew (?:of|too|is|exceeds|between)\b.{0,40}|\btoken (?:was )?used before issued\b|\bissued in the future\b"
@@ -40,6 +41,8 @@ _LOGGED = log_check(
     PATTERN,
     "is refused because a clock is wrong",
     "check the clock and the NTP client of its node",
+    symptom=Symptom.REFUSED,
+    remedy=RemedyKind.REPAIR_NODE,
 )
 
 

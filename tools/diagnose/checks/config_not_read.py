@@ -20,6 +20,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _ALL_KEYS = ""
 
@@ -76,4 +77,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.MISCONFIGURED, remedy=RemedyKind.RESTART)

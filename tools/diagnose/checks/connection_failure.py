@@ -23,6 +23,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import Peer, is_internal, named_hosts, peer, peer_in
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import named, quoted, whose
 
 PATTERN = whole_words(
@@ -170,4 +171,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.UNREACHABLE, remedy=RemedyKind.REPAIR_DEPENDENCY)

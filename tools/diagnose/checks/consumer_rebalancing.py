@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"\bconsumer poll timeout has expired|\bmaximum poll interval \(\d+ ?ms\) exceeded|\bcannot be completed since the group has already rebalanced",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "is put out of its Kafka consumer group",
     "lower max.poll.records or raise max.poll.interval.ms",
+    symptom=Symptom.STALLED,
+    remedy=RemedyKind.FIX_CONFIG,
 )

@@ -24,6 +24,7 @@ from interlock.tools.diagnose.findings.log_findings import Group, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 
 _IS = r"[\"']?\s?[=:]\s?[\"']?(\d{1,18})\b"
@@ -92,4 +93,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(finding.facts["how"], "look at the record that it does not get past")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.STALLED, remedy=RemedyKind.INVESTIGATE)

@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Category, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import recorded
 
 _START = whole_words(
@@ -56,4 +57,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.CANNOT_START, remedy=RemedyKind.FIX_CONFIG)

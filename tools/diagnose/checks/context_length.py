@@ -16,9 +16,11 @@ from dataclasses import replace
 from datetime import timedelta
 
 from interlock.core.patterns import linear, whole_words
+from interlock.tools.changes.fields import in_short
 from interlock.tools.diagnose.findings.log_check import log_check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"maximum context length is \d{1,9} tokens|prompt is too long: \d{1,9} tokens > \d{1,9} maximum|exceeds the available context size \(\d{1,9} tokens\)"
@@ -26,7 +28,7 @@ PATTERN = linear(
     ignore_case=True,
 )
 _LIMIT_FLAG = linear(r"--(?:max[-_]model[-_]len|ctx-size|context-length)\b")
-_FROM_TO = linear(r" (\d{3,9}) -> (\d{3,9})$")
+
 _BAD_REQUEST = whole_words(r"400|Bad ?Request\w*")
 _AT_ONCE = timedelta(seconds=2)
 _CALLER, _SERVER = (
@@ -39,6 +41,8 @@ _LOGGED = log_check(
     PATTERN,
     _CALLER,
     "raise the context length of the model server, or send shorter prompts",
+    symptom=Symptom.REQUEST_ERRORS,
+    remedy=RemedyKind.FIX_CONFIG,
 )
 
 
@@ -59,12 +63,12 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
 
 def lowered(scene: DiagnosisContext, change: Finding, refusal: Finding) -> str:
     """A rollout that lowered a setting to the very number that the refusal names, however long ago."""
-    fields = change.rollout.fields if change.rollout and change.workload == refusal.workload else ()
+    fields = change.change.fields if change.change and change.workload == refusal.workload else ()
     numbers = refusal.facts["what"].replace("(", " ").replace(")", " ").replace('"', " ").split()
     for field in fields:
-        match = _FROM_TO.search(field.words)
-        if match and int(match[2]) < int(match[1]) and match[2] in numbers:
-            return f"the rollout of {change.workload} changed {field.words}"
+        old, new = field.old or "", field.new or ""
+        if old.isdecimal() and new.isdecimal() and int(new) < int(old) and new in numbers:
+            return f"the rollout of {change.workload} changed {in_short(field)}"
     return ""
 
 

@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.revisions import late_changes
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _METRICS = "pods.metrics.k8s.io"
 _LIMIT = ".resources.limits.cpu"
@@ -57,4 +58,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.SLOW, remedy=RemedyKind.SET_RESOURCES)

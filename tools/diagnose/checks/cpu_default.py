@@ -24,6 +24,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _METRICS = "pods.metrics.k8s.io"
 _ANNOTATION = "kubernetes.io/limit-ranger"
@@ -99,4 +100,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"slower_and_slower", "new_warning"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"slower_and_slower", "new_warning"}),
+    symptom=Symptom.SLOW,
+    remedy=RemedyKind.SET_RESOURCES,
+)

@@ -24,6 +24,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.views import Container, Pod
 from interlock.tools.diagnose.model import Brief, Category, Finding, Moment, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import ended, started, turned
 from interlock.tools.diagnose.report.phrases import plural, quoted, recorded, since
 
@@ -225,7 +226,7 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.CRASH, remedy=RemedyKind.INVESTIGATE)
 
 
 def last_words(lines: Sequence[WorkloadLogLine], container: Container) -> Statement | None:

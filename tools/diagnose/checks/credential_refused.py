@@ -22,6 +22,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import peer_in
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 
 _SMTP = r"\b535[ -](?:5\.7\.\d )?(?:Error: )?(?:Authentication|Username and Password)[\w ]{0,30}"
@@ -118,4 +119,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(what, read_anew(finding) or "renew the credential")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.REFUSED, remedy=RemedyKind.RENEW_CREDENTIAL)

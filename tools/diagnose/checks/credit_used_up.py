@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear, whole_words
 from interlock.tools.diagnose.findings.refusal_check import Refusal, refusal_check
+from interlock.tools.diagnose.problem import RemedyKind
 
 REFUSAL = Refusal(
     words=whole_words(
@@ -30,4 +31,5 @@ CHECK = refusal_check(
     REFUSAL,
     "is refused by {provider} for lack of credit",
     "top up the account at {provider}, then send again what was refused",
+    remedy=RemedyKind.CONTACT_PROVIDER,
 )

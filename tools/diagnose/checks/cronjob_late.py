@@ -20,6 +20,7 @@ from interlock.core.wording import cut_at_word
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Moment, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import noted, quoted
 
 _BY_NAME = {"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0"}
@@ -85,4 +86,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f"is late for its schedule {finding.facts['schedule']}", "check why no Job was started")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.JOB_LATE, remedy=RemedyKind.INVESTIGATE)

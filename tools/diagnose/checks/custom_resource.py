@@ -21,6 +21,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.custom import custom_resources, workloads_of
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted
 
 _TYPES = ("Ready", "Available", "Synced", "Healthy")
@@ -75,4 +76,4 @@ def clear(scene: DiagnosisContext) -> str:
     return f"no custom resource says that it is not ready: {len(found)} were read" if found else ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.NOT_READY, remedy=RemedyKind.INVESTIGATE)

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"\bdeadlock (?:detected|found)\b|Lock wait timeout exceeded|canceling statement due to lock timeout|\bProcess(?:es)? holding the lock: \d+|\bdatabase is locked\b|could not obtain lock on (?:row|relation)\b.{0,60}",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "waits for locks in its database",
     "find the transaction that holds the lock and end it",
+    symptom=Symptom.SLOW,
+    remedy=RemedyKind.INVESTIGATE,
 )

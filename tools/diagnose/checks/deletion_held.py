@@ -21,6 +21,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.inputs.volumes import user_of
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _LONG = timedelta(minutes=5)
 _IN_USE = "kubernetes.io/pvc-protection"
@@ -54,4 +55,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.STUCK_DELETION, remedy=RemedyKind.REPAIR_DEPENDENCY)

@@ -22,6 +22,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.scheduling import unplaced
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _NODES_NAMED = 3
 
@@ -102,4 +103,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"pending_resources"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"pending_resources"}),
+    symptom=Symptom.UNSCHEDULABLE,
+    remedy=RemedyKind.REPAIR_NODE,
+)

@@ -25,6 +25,7 @@ from interlock.tools.diagnose.inputs.hosts import LABEL, is_internal, named_host
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.pod_logs import RESOLVERS
 from interlock.tools.diagnose.model import Brief, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 
 PATTERN = whole_words(
@@ -162,4 +163,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.UNREACHABLE, remedy=RemedyKind.FIX_CONFIG)

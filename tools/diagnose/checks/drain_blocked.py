@@ -18,6 +18,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -53,4 +54,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.STUCK_DELETION, remedy=RemedyKind.SCALE)

@@ -22,6 +22,7 @@ from interlock.tools.diagnose.findings.activity import fresh
 from interlock.tools.diagnose.findings.signal_findings import SignalGroup, finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Moment, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_signal, turned
 
 _OVER = linear(
@@ -116,4 +117,11 @@ def brief(finding: Finding) -> Brief:
     return Brief(finding.facts["does"], fix)
 
 
-CHECK = Check(find, clear, brief, explains=frozenset({"evicted_pods"}))
+CHECK = Check(
+    find,
+    clear,
+    brief,
+    explains=frozenset({"evicted_pods"}),
+    symptom=Symptom.EVICTED,
+    remedy=RemedyKind.SET_RESOURCES,
+)

@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.activity import complete, fresh
 from interlock.tools.diagnose.findings.signal_findings import finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Moment, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import turned
 from interlock.tools.diagnose.report.phrases import whose
 
@@ -90,4 +91,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.EVICTED, remedy=RemedyKind.REPAIR_NODE)

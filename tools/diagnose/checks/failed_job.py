@@ -20,6 +20,7 @@ from interlock.tools.diagnose.findings.terminations import ending
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, Category, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import turned
 from interlock.tools.diagnose.report.phrases import quoted
 
@@ -109,4 +110,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f"{which} with reason {reason}" if reason else which, "read the log of its last pod")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.JOB_FAILED, remedy=RemedyKind.INVESTIGATE)

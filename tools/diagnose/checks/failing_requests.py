@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Moment, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _TIMES, _ALWAYS = 3, 0.2
 
@@ -45,4 +46,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.REQUEST_ERRORS, remedy=RemedyKind.INVESTIGATE)

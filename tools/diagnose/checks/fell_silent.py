@@ -19,6 +19,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import LogHistory
 from interlock.tools.diagnose.model import Brief, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_line
 from interlock.tools.diagnose.report.phrases import quoted
 from interlock.tools.logs.message import words
@@ -97,4 +98,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(finding.facts["what"], "see what it waits for, then restart it")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.STALLED, remedy=RemedyKind.RESTART)

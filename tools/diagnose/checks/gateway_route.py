@@ -18,6 +18,7 @@ from interlock.tools.diagnose.findings.object_findings import namesake, told, wr
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted
 
 _GROUP = "gateway.networking.k8s.io"
@@ -58,4 +59,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.ROUTING, remedy=RemedyKind.FIX_CONFIG)

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"CUDA driver version is insufficient for CUDA runtime version|Found no NVIDIA driver|Driver/library version mismatch|Failed to initialize NVML"
@@ -24,4 +25,6 @@ CHECK = log_check(
     PATTERN,
     "finds no GPU that it can use",
     "ask for a GPU in its limits, or match the driver of the node to the CUDA version of the image",
+    symptom=Symptom.GPU,
+    remedy=RemedyKind.FIX_CONFIG,
 )

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"NVRM: Xid \([^)]{1,40}\): \d+|\bXid (?:error )?\d{1,3}\b|GPU has fallen off the bus|uncorrectable ECC error|CUDA error: (?:an illegal memory access|unspecified launch failure|device-side assert)",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "reports a failing GPU",
     "move its pods to another node and reset the GPU",
+    symptom=Symptom.GPU,
+    remedy=RemedyKind.REPAIR_NODE,
 )

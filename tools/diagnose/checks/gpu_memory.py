@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"(?:CUDA|HIP) out of memory|CUDA error: out of memory|cudaErrorMemoryAllocation|CUBLAS_STATUS_ALLOC_FAILED|CUDA_ERROR_OUT_OF_MEMORY"
@@ -24,4 +25,6 @@ CHECK = log_check(
     PATTERN,
     "runs out of GPU memory",
     "lower its batch size or context length, or give it a larger GPU",
+    symptom=Symptom.GPU,
+    remedy=RemedyKind.FIX_CONFIG,
 )

@@ -14,6 +14,7 @@ from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 # A match ends before the value, which may be a credential.
 PATTERN = linear(
@@ -46,4 +47,6 @@ CHECK = log_check(
     "cannot send a header whose value holds a forbidden character",
     "remove the newline or other control character from the value of the header",
     refine=_refined,
+    symptom=Symptom.MISCONFIGURED,
+    remedy=RemedyKind.FIX_CONFIG,
 )

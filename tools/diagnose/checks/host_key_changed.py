@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import whole_words
 from interlock.tools.diagnose.findings.refusal_check import Refusal, refusal_check
+from interlock.tools.diagnose.problem import RemedyKind
 
 _CHANGED = whole_words(
     r"REMOTE HOST IDENTIFICATION HAS CHANGED|host key for (?:server )?\S+ (?:has changed|does not match)"
@@ -23,4 +24,5 @@ CHECK = refusal_check(
     REFUSAL,
     "does not trust the new SSH host key of {provider}",
     "have {provider} confirm the new fingerprint, then put the key in known_hosts",
+    remedy=RemedyKind.CONTACT_PROVIDER,
 )

@@ -19,6 +19,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.activity import fresh
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_events, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_event, turned
 from interlock.tools.diagnose.report.phrases import quoted
 
@@ -107,4 +108,4 @@ def brief(finding: Finding) -> Brief:
     return Brief("cannot read its metrics", "restore the metrics that it scales by")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.AUTOSCALING, remedy=RemedyKind.SCALE)

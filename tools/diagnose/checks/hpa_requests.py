@@ -19,6 +19,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -68,4 +69,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"hpa"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"hpa"}),
+    symptom=Symptom.AUTOSCALING,
+    remedy=RemedyKind.SET_RESOURCES,
+)

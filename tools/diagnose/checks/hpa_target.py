@@ -19,6 +19,7 @@ from interlock.tools.diagnose.findings.object_findings import namesake, told, wr
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _KINDS = {"Deployment": "deployments", "StatefulSet": "statefulsets"}
 
@@ -64,4 +65,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"hpa", "slower_and_slower", "usage_at_limit"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"hpa", "slower_and_slower", "usage_at_limit"}),
+    symptom=Symptom.AUTOSCALING,
+    remedy=RemedyKind.FIX_CONFIG,
+)

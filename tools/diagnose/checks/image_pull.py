@@ -20,6 +20,7 @@ from interlock.tools.diagnose.findings.activity import state_of
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.signals import Signal
 from interlock.tools.diagnose.model import Brief, Category, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_signal
 from interlock.tools.diagnose.report.phrases import clause, quoted, recorded
 
@@ -126,4 +127,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.IMAGE_PULL, remedy=RemedyKind.FIX_IMAGE)

@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import each, finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"(?:(?P<field>\bspec[\w.\[\]]*): (?:Invalid value|Forbidden).{0,1000})?"
@@ -59,4 +60,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(finding.facts["what"], finding.facts["next"])
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.ROLLOUT_STUCK, remedy=RemedyKind.FIX_CONFIG)

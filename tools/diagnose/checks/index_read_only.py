@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"\bdisk usage exceeded flood-stage watermark|\bindex read-only / allow delete|\bflood stage disk watermark \[[^\]]{1,20}\] exceeded",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "cannot write to a search index",
     "free or add disk on the data nodes of the search cluster",
+    symptom=Symptom.DISK_FULL,
+    remedy=RemedyKind.FREE_SPACE,
 )

@@ -20,6 +20,7 @@ from interlock.tools.diagnose.findings.object_findings import namesake, told, wr
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _SETTLED = timedelta(days=1)
 """Who lives with it for so long has a default certificate: any other trouble goes first."""
@@ -63,4 +64,4 @@ def clear(scene: DiagnosisContext) -> str:
     return f"no Ingress lacks the Secret of its certificate: {len(named)} use TLS" if named else ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.CERTIFICATE, remedy=RemedyKind.CREATE_OBJECT)

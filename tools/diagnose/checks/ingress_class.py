@@ -18,6 +18,7 @@ from interlock.tools.diagnose.findings.object_findings import namesake, told, wr
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -41,4 +42,4 @@ def clear(scene: DiagnosisContext) -> str:
     return f"every IngressClass that is named exists: {len(classed)} Ingresses name one" if classed else ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.ROUTING, remedy=RemedyKind.FIX_CONFIG)

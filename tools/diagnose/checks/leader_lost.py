@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"leader ?election lost|leader election lost|lost leader election|failed to renew lease [\w./-]{1,120}",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "loses its leader election",
     "check how fast the API server answers, and whether the pod has enough cpu",
+    symptom=Symptom.CRASH,
+    remedy=RemedyKind.INVESTIGATE,
 )

@@ -16,6 +16,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding, Statement, the_events
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted
 
 _FAILED = frozenset(
@@ -42,4 +43,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.ROUTING, remedy=RemedyKind.INVESTIGATE)

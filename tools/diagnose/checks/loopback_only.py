@@ -24,6 +24,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.views import Container, Pod
 from interlock.tools.diagnose.model import Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted
 
 PATTERN = linear(
@@ -148,4 +149,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"probe_failing"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"probe_failing"}),
+    symptom=Symptom.ROUTING,
+    remedy=RemedyKind.FIX_CONFIG,
+)

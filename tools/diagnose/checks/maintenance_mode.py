@@ -18,6 +18,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.dependencies import settings
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _KEY = linear(r"(?:^|[_.-])maintenance(?:[_.-]?(?:mode|enabled|on))?$", ignore_case=True)
 _ON = frozenset({"on", "true", "1", "yes", "enabled"})
@@ -41,5 +42,10 @@ def clear(scene: DiagnosisContext) -> str:
 
 
 CHECK = Check(
-    find, clear, told, explains=frozenset({"failing_requests", "server_errors", "application_errors"})
+    find,
+    clear,
+    told,
+    explains=frozenset({"failing_requests", "server_errors", "application_errors"}),
+    symptom=Symptom.REQUEST_ERRORS,
+    remedy=RemedyKind.FIX_CONFIG,
 )

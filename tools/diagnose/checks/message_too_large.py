@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"received message larger than max \(\d+ vs\. \d+\)|RecordTooLargeException|MessageSizeTooLarge|client intended to send too large body: \d+ bytes|\b413 (?:Request Entity|Content|Payload) Too Large",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "has messages refused for their size",
     "raise the size limit on both sides or send less at a time",
+    symptom=Symptom.REQUEST_ERRORS,
+    remedy=RemedyKind.FIX_CONFIG,
 )

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"Dirty database version \d+|Could not acquire change ?log lock|Waiting for changelog lock|Detected failed migration to version [\w.]+|Can't locate revision identified by '\w+'|Schema-validation: missing (?:table|column) \[\w+\]",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "cannot bring its database schema up to date",
     "repair the schema, then clear the mark that the migration left",
+    symptom=Symptom.CANNOT_START,
+    remedy=RemedyKind.FIX_DATA,
 )

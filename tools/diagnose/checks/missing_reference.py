@@ -22,6 +22,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.revisions import last_change
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import recorded
 
 PATTERN = linear(
@@ -141,4 +142,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(what, f"create {missing} or correct the reference")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.CANNOT_START, remedy=RemedyKind.CREATE_OBJECT)

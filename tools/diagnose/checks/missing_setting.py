@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.renewed import read_anew, secrets_read, w
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import clause, quoted, telling, whose
 
 PATTERN = whole_words(
@@ -99,4 +100,4 @@ def _step(finding: Finding) -> str:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.MISCONFIGURED, remedy=RemedyKind.FIX_CONFIG)

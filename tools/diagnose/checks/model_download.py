@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"(?:access(?: to)?(?: a)?|access) gated repo|GatedRepoError|RepositoryNotFoundError|LocalEntryNotFoundError|is not a valid model identifier"
@@ -24,4 +25,6 @@ CHECK = log_check(
     PATTERN,
     "cannot download its model",
     "check the token, the name of the model and the way to its hub",
+    symptom=Symptom.CANNOT_START,
+    remedy=RemedyKind.FIX_CONFIG,
 )

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"\bX has \d+ features, but \w+ is expecting \d+ features|\bfeature_names mismatch|\bfeature names should match those that were passed during fit"
@@ -25,4 +26,6 @@ CHECK = log_check(
     PATTERN,
     "gives its model other inputs than it expects",
     "deploy the model and the code that makes its features in matching versions",
+    symptom=Symptom.BAD_INPUT,
+    remedy=RemedyKind.FIX_CONFIG,
 )

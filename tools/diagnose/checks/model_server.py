@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"Engine core initialization failed|failed to load all models|failed to load '[\w./-]{1,80}' version \d+|\bunable to load (?:the )?model '?[\w./-]{1,80}"
@@ -24,4 +25,6 @@ CHECK = log_check(
     PATTERN,
     "serves no model",
     "read the error right before this one in its log",
+    symptom=Symptom.CANNOT_START,
+    remedy=RemedyKind.INVESTIGATE,
 )

@@ -17,6 +17,7 @@ from interlock.core.patterns import stands_in
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.tool import ToolCall
 
 
@@ -54,4 +55,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f'has a monitor that fires: "{finding.subject.name}"', "read what the monitor measures")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.ALERT, remedy=RemedyKind.INVESTIGATE)

@@ -17,6 +17,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _MORE = 1.25
 _RESOURCES = {"memory": "memory", "throttling": "CPU"}
@@ -53,4 +54,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(what, f"raise the {resource} limit or reduce the load")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.SATURATED, remedy=RemedyKind.SET_RESOURCES)

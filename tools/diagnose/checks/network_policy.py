@@ -23,6 +23,7 @@ from interlock.tools.diagnose.checks import connection_failure
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 
 _NAME = "kubernetes.io/metadata.name"
@@ -216,4 +217,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.UNREACHABLE, remedy=RemedyKind.FIX_CONFIG)

@@ -21,6 +21,7 @@ from interlock.tools.diagnose.checks.network_policy import types_of
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _UNANSWERED = linear(
     r"EAI_AGAIN|Temporary failure in name resolution|\blookup \S+(?: on \S+)?: (?:.{0,80}i/o timeout|server misbehaving)"
@@ -73,5 +74,10 @@ def clear(scene: DiagnosisContext) -> str:
 
 
 CHECK = Check(
-    find, clear, told, explains=frozenset({"dns_failure", "application_errors", "connection_failure"})
+    find,
+    clear,
+    told,
+    explains=frozenset({"dns_failure", "application_errors", "connection_failure"}),
+    symptom=Symptom.UNREACHABLE,
+    remedy=RemedyKind.FIX_CONFIG,
 )

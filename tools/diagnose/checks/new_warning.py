@@ -26,6 +26,7 @@ from interlock.tools.diagnose.findings.usual import is_stray
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted, whose
 
 PATTERN = linear(r"\bWARN(?:ING)?\b|\blevel=warn\w*", ignore_case=True)
@@ -132,4 +133,4 @@ def brief(finding: Finding) -> Brief:
     return application_errors.brief(finding)
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.LOG_ERROR, remedy=RemedyKind.INVESTIGATE)

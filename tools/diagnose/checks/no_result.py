@@ -22,6 +22,7 @@ from interlock.tools.diagnose.findings.log_numbers import Series, series
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import Saying
 from interlock.tools.diagnose.model import Brief, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_line
 from interlock.tools.diagnose.report.phrases import quoted
 from interlock.tools.logs.message import words
@@ -103,4 +104,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(finding.facts["what"], "look at what comes in")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.STALE_DATA, remedy=RemedyKind.INVESTIGATE)

@@ -18,6 +18,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.scheduling import unplaced
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -68,4 +69,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"pending_placement", "pending_resources"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"pending_placement", "pending_resources"}),
+    symptom=Symptom.UNSCHEDULABLE,
+    remedy=RemedyKind.FIX_CONFIG,
+)

@@ -18,6 +18,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _PLUGIN = linear(r"cni (?:plugin|config) (?:not initialized|uninitialized)|network plugin is not ready")
 
@@ -39,4 +40,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"node_not_ready"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"node_not_ready"}),
+    symptom=Symptom.NODE_DOWN,
+    remedy=RemedyKind.REPAIR_NODE,
+)

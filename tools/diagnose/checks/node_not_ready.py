@@ -19,6 +19,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Event
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_events, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_event, turned
 from interlock.tools.diagnose.report.phrases import at, quoted, since
 
@@ -114,4 +115,4 @@ def brief(finding: Finding) -> Brief:
     return Brief("is NotReady", "check the machine and its kubelet")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.NODE_DOWN, remedy=RemedyKind.REPAIR_NODE)

@@ -19,6 +19,7 @@ from interlock.tools.diagnose.findings.activity import fresh
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Event
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_events, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_event, turned
 from interlock.tools.diagnose.report.phrases import quoted
 
@@ -118,4 +119,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(what, step)
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.NODE_PRESSURE, remedy=RemedyKind.REPAIR_NODE)

@@ -22,6 +22,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.revisions import late_changes
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _VARIABLE = linear(r"\.env\[(?P<key>[A-Za-z0-9_]{1,80})\](?:\.value)?$")
 _TEST = linear(r"(?i)(?:^|[^a-z])(?:sandbox|staging|uat|testing|test|dummy|mock)(?:[^a-z]|$)")
@@ -53,4 +54,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.MISCONFIGURED, remedy=RemedyKind.FIX_CONFIG)

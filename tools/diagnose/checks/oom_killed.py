@@ -22,6 +22,7 @@ from interlock.tools.diagnose.findings.terminations import Termination, ending
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Container, Pod
 from interlock.tools.diagnose.model import Brief, Finding, Moment, State, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import ended
 from interlock.tools.diagnose.report.phrases import clause, plural, quoted, recorded
 
@@ -100,4 +101,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f"is killed for memory{at_limit}{said}", "raise the memory limit")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.OOM_KILLED, remedy=RemedyKind.SET_RESOURCES)

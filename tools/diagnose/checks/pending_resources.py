@@ -25,6 +25,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.names import workload_by_name
 from interlock.tools.diagnose.inputs.scheduling import nodes_clear, unscheduled
 from interlock.tools.diagnose.model import Brief, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(r"Insufficient (?P<what>[\w./-]*\w)|(?P<pods>Too many pods)", ignore_case=True)
 _MOST_NODES = 12
@@ -86,7 +87,7 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.UNSCHEDULABLE, remedy=RemedyKind.ADD_CAPACITY)
 
 
 @dataclass(frozen=True)

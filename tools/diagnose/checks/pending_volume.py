@@ -19,6 +19,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import SignalGroup, finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Category, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 
 PATTERN = whole_words(
@@ -111,4 +112,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.VOLUME, remedy=RemedyKind.INVESTIGATE)

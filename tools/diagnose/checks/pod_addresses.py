@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _FULL = linear(
     r"no IP addresses available in (?:range set|network)|failed to assign an IP address to container|no available IPs?\b|IP pool exhausted"
@@ -44,5 +45,10 @@ def brief(finding: Finding) -> Brief:
 
 
 CHECK = Check(
-    find, clear, brief, explains=frozenset({"container_cannot_start", "pods_not_ready", "replicas_mismatch"})
+    find,
+    clear,
+    brief,
+    explains=frozenset({"container_cannot_start", "pods_not_ready", "replicas_mismatch"}),
+    symptom=Symptom.CANNOT_START,
+    remedy=RemedyKind.ADD_CAPACITY,
 )

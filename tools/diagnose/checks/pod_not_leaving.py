@@ -19,6 +19,7 @@ from interlock.tools.diagnose.findings.activity import is_superseded
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _LONG = timedelta(minutes=10)
 
@@ -59,4 +60,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"pods_not_ready", "replicas_mismatch", "rollout_stuck"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"pods_not_ready", "replicas_mismatch", "rollout_stuck"}),
+    symptom=Symptom.STUCK_DELETION,
+    remedy=RemedyKind.INVESTIGATE,
+)

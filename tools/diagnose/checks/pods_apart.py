@@ -20,6 +20,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.scheduling import unplaced
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _RULES = ("spec", "affinity", "podAntiAffinity", "requiredDuringSchedulingIgnoredDuringExecution")
 _HOST = "kubernetes.io/hostname"
@@ -46,4 +47,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"pending_placement", "pending_resources"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"pending_placement", "pending_resources"}),
+    symptom=Symptom.UNSCHEDULABLE,
+    remedy=RemedyKind.ADD_CAPACITY,
+)

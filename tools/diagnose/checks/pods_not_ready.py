@@ -16,6 +16,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.activity import is_superseded
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import turned
 
 
@@ -54,4 +55,4 @@ def brief(finding: Finding) -> Brief:
     return Brief("has pods that are not Ready", "read the events and the log of its pods")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.NOT_READY, remedy=RemedyKind.INVESTIGATE)

@@ -18,6 +18,7 @@ from interlock.tools.diagnose.findings.database_clients import Growth, full_data
 from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 from interlock.tools.diagnose.report.trouble import place
 
@@ -91,4 +92,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.SATURATED, remedy=RemedyKind.FIX_CONFIG)

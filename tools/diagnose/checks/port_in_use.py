@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"EADDRINUSE\b.{0,60}|address already in use\b.{0,30}|port \d{2,5} (?:is|was) already in use",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "cannot open its port",
     "give the containers that share this network different ports",
+    symptom=Symptom.CRASH,
+    remedy=RemedyKind.FIX_CONFIG,
 )

@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.signal_findings import SignalGroup, findi
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.names import workload_by_name
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 
 PATTERN = linear(r"\bPreempted\b|PreemptionBy(?:Kube)?Scheduler", ignore_case=True)
@@ -86,4 +87,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.EVICTED, remedy=RemedyKind.ADD_CAPACITY)

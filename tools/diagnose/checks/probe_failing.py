@@ -22,6 +22,7 @@ from interlock.tools.diagnose.findings.signal_findings import SignalGroup, findi
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _SOON = timedelta(minutes=5)
 PATTERN = linear(
@@ -100,4 +101,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f"fails its {probe} probe{early}", f"{time}check the port and path of the {probe} probe")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.NOT_READY, remedy=RemedyKind.FIX_CONFIG)

@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -54,4 +55,6 @@ CHECK = Check(
     clear,
     told,
     explains=frozenset({"probe_failing", "pods_not_ready", "replicas_mismatch", "rollout_stuck"}),
+    symptom=Symptom.NOT_READY,
+    remedy=RemedyKind.FIX_CONFIG,
 )

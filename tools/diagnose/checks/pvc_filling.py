@@ -20,6 +20,7 @@ from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose as whose_logs
 
 PATTERN = whole_words(
@@ -100,4 +101,4 @@ def brief(finding: Finding) -> Brief:
     return Brief("has a full disk", "free space or grow the volume")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.DISK_FULL, remedy=RemedyKind.FREE_SPACE)

@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.revisions import late_changes
 from interlock.tools.diagnose.model import Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _SHARED = linear(
     r"\.env\[(?P<key>[A-Z0-9_]{0,60}(?:QUEUE|TOPIC|STREAM|CHANNEL|EXCHANGE|ROUTING_KEY|BUCKET)(?:_NAME)?)\](?:\.value)?$"
@@ -64,4 +65,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.STALLED, remedy=RemedyKind.FIX_CONFIG)

@@ -19,6 +19,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import SignalGroup, finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 
 PATTERN = linear(
@@ -86,4 +87,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f"cannot create pods: {name}{of} is used up", f"raise {name} or lower what the pods request")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.NOT_CREATED, remedy=RemedyKind.ADD_CAPACITY)

@@ -14,6 +14,7 @@ from __future__ import annotations
 from interlock.core.patterns import linear, whole_words
 from interlock.tools.diagnose.checks import credit_used_up
 from interlock.tools.diagnose.findings.refusal_check import Refusal, refusal_check
+from interlock.tools.diagnose.problem import RemedyKind
 
 REFUSAL = Refusal(
     words=whole_words(
@@ -36,4 +37,5 @@ CHECK = refusal_check(
     "has used up its quota at {provider}",
     "call {provider} less often or have the quota raised",
     lasts=False,
+    remedy=RemedyKind.CONTACT_PROVIDER,
 )

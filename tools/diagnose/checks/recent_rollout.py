@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.activity import complete
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.revisions import RolloutChange, last_change, rolled_back
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_events
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import clause, quoted, whose
 
 _LATELY = timedelta(days=7)
@@ -49,7 +50,7 @@ def _changed(ref: ObjectRef, change: RolloutChange) -> Finding:
         "recent_rollout", "unknown", ref, ref, first, severity="info", part="change", since=change.at,
         details=tuple(others[:3]), facts={"hash": change.new_hash, "fields": " ".join(f.path for f in change.fields),
                                           "replicaset": change.new},
-        rollout=change.rollout, moments=change.moments(ref),
+        change=change.typed(ref), moments=change.moments(ref),
     )  # fmt: skip
 
 
@@ -88,4 +89,4 @@ def brief(finding: Finding) -> Brief:
     return Brief("was rolled back" if finding.facts.get("rollback") else "was changed by its last rollout")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.NONE, remedy=RemedyKind.ROLLBACK)

@@ -20,6 +20,7 @@ from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.findings.object_findings import told
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted, whose
 
 PATTERN = whole_words(
@@ -84,4 +85,4 @@ def clear(scene: DiagnosisContext) -> str:
     )
 
 
-CHECK = Check(find, clear, told, pattern=PATTERN)
+CHECK = Check(find, clear, told, pattern=PATTERN, symptom=Symptom.STALE_DATA, remedy=RemedyKind.FIX_DATA)

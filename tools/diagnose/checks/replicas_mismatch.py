@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.activity import complete, counts
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import turned
 
 _MOST = 4
@@ -53,4 +54,4 @@ def brief(finding: Finding) -> Brief:
     return Brief("has fewer Ready pods than it wants", "read the events of its pods")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.NOT_READY, remedy=RemedyKind.INVESTIGATE)

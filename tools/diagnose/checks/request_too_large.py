@@ -21,6 +21,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.scheduling import unplaced
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -59,4 +60,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"pending_resources"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"pending_resources"}),
+    symptom=Symptom.UNSCHEDULABLE,
+    remedy=RemedyKind.SET_RESOURCES,
+)

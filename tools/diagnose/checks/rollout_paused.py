@@ -17,6 +17,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -39,4 +40,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"rollout_stuck"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"rollout_stuck"}),
+    symptom=Symptom.ROLLOUT_STUCK,
+    remedy=RemedyKind.RESUME,
+)

@@ -21,6 +21,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.activity import complete, current_hash
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Part, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_signal, turned
 from interlock.tools.diagnose.report.phrases import quoted
 
@@ -114,4 +115,4 @@ def brief(finding: Finding) -> Brief:
     return Brief("has a rollout that does not progress", "read the events of its new pods")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.ROLLOUT_STUCK, remedy=RemedyKind.INVESTIGATE)

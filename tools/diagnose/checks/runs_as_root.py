@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _ROOT = linear(
     r"container has runAsNonRoot and image (?:will run as root|has non-numeric user \((?P<user>[^)]{1,60})\))"
@@ -45,5 +46,10 @@ def brief(finding: Finding) -> Brief:
 
 
 CHECK = Check(
-    find, clear, brief, explains=frozenset({"container_cannot_start", "pods_not_ready", "replicas_mismatch"})
+    find,
+    clear,
+    brief,
+    explains=frozenset({"container_cannot_start", "pods_not_ready", "replicas_mismatch"}),
+    symptom=Symptom.CANNOT_START,
+    remedy=RemedyKind.FIX_CONFIG,
 )

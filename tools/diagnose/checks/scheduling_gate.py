@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _SETTLES = timedelta(minutes=5)
 
@@ -44,4 +45,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"pods_not_ready", "replicas_mismatch"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"pods_not_ready", "replicas_mismatch"}),
+    symptom=Symptom.UNSCHEDULABLE,
+    remedy=RemedyKind.INVESTIGATE,
+)

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"\[(?:parent|fielddata|request|in_?flight_requests)\] Data too large|\bcircuit_?breaking_?exception\b",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "is refused for lack of heap in the search cluster",
     "send smaller requests, or give the search nodes more heap",
+    symptom=Symptom.SATURATED,
+    remedy=RemedyKind.SET_RESOURCES,
 )

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"\breached maximum value of sequence \S{1,100}(?: \(\d+\))?",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "cannot add rows to a table",
     "change the column and its sequence to bigint",
+    symptom=Symptom.SATURATED,
+    remedy=RemedyKind.FIX_DATA,
 )

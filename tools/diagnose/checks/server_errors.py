@@ -25,6 +25,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.routes import is_controller, upstream_in
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_line
 from interlock.tools.diagnose.report.phrases import quoted, whose
 
@@ -129,4 +130,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(what, "look at what it calls: its own log gives no reason")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.REQUEST_ERRORS, remedy=RemedyKind.INVESTIGATE)

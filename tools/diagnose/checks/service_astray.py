@@ -19,6 +19,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _ON_PURPOSE = linear(
     r"(?i)(?:^|[-.])(?:canary|blue|green|stable|primary|preview|active|v\d+|proxy|gateway|pooler|cache)(?:[-.]|$)"
@@ -51,4 +52,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.ROUTING, remedy=RemedyKind.FIX_CONFIG)

@@ -16,6 +16,7 @@ from interlock.tools.diagnose.findings.log_check import log_check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.model import Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _LINK = r"tcp://(\d{1,3}(?:\.\d{1,3}){3}):\d{1,5}"
 PATTERN = linear(
@@ -48,4 +49,6 @@ CHECK = log_check(
     "gets the address of a Service where it expects a port number",
     "set the variable in the pod template, or set enableServiceLinks to false",
     refine=_refined,
+    symptom=Symptom.MISCONFIGURED,
+    remedy=RemedyKind.FIX_CONFIG,
 )

@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _ON_PURPOSE = linear(r"canary|blue|green|stable|primary|preview|baseline|shadow", ignore_case=True)
 _OF_A_TEST = linear(
@@ -162,4 +163,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.ROUTING, remedy=RemedyKind.FIX_CONFIG)

@@ -23,6 +23,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_line
 
 _BY_NAME = frozenset({"statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"})
@@ -94,4 +95,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.ROUTING, remedy=RemedyKind.FIX_CONFIG)

@@ -16,6 +16,7 @@ from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -76,4 +77,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f"has {ready} of {of} endpoints ready, which are kept by hand", f"check {address}")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.ROUTING, remedy=RemedyKind.FIX_CONFIG)

@@ -24,6 +24,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.revisions import last_change
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, Finding, Part, Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import noted, quoted, whose
 
 _LISTENS = linear(r"(?i)\blisten(?:s|ing)?\b[^\n]{0,60}?(?:port |port=|[:=])(\d{2,5})\b")
@@ -206,4 +207,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.ROUTING, remedy=RemedyKind.FIX_CONFIG)

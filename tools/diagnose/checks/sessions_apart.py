@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.dependencies import settings
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _KEY = linear(r"(?:^|[_.-])sessions?[_.-]?(?:store|storage|backend|driver|type|provider)$", ignore_case=True)
 _OWN = frozenset({"memory", "inmemory", "in-memory", "in_memory", "local", "file", "process"})
@@ -59,4 +60,4 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told)
+CHECK = Check(find, clear, told, symptom=Symptom.MISCONFIGURED, remedy=RemedyKind.FIX_CONFIG)

@@ -14,6 +14,7 @@ from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"(?:could not resize shared memory segment|</torch_\w+>|/dev/shm\b).{0,120}(?:No space left on device|ENOSPC)"
@@ -44,5 +45,12 @@ def _runs_postgres(image: str) -> bool:
 
 
 CHECK = log_check(
-    "shared_memory", "resource_exhaustion", PATTERN, "runs out of shared memory", _STEP, refine=_refined
+    "shared_memory",
+    "resource_exhaustion",
+    PATTERN,
+    "runs out of shared memory",
+    _STEP,
+    refine=_refined,
+    symptom=Symptom.DISK_FULL,
+    remedy=RemedyKind.FIX_CONFIG,
 )

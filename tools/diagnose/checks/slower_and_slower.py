@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.log_numbers import Series, series
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import LogHistory, Saying
 from interlock.tools.diagnose.model import Brief, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import first_line
 from interlock.tools.diagnose.report.phrases import quoted
 from interlock.tools.logs.message import words
@@ -112,4 +113,4 @@ def brief(finding: Finding) -> Brief:
     )
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.SLOW, remedy=RemedyKind.INVESTIGATE)

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"\bMISCONF (?:(?:Redis|Valkey) is configured to save RDB snapshots|Errors writing to the AOF file)",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "cannot write to a Redis that fails to save",
     "read in the log of Redis why it cannot save to its disk",
+    symptom=Symptom.REFUSED,
+    remedy=RemedyKind.INVESTIGATE,
 )

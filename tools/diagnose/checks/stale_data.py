@@ -21,6 +21,7 @@ from interlock.tools.diagnose.findings.producers import OLD
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted, telling, whose
 
 _NO_DATA = linear(
@@ -61,4 +62,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f"has old data: {quoted(finding.facts['said'], 100)}", "find out what brings its data")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.STALE_DATA, remedy=RemedyKind.INVESTIGATE)

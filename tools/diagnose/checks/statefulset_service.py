@@ -19,6 +19,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
@@ -38,4 +39,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"dns_failure", "application_errors"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"dns_failure", "application_errors"}),
+    symptom=Symptom.ROUTING,
+    remedy=RemedyKind.CREATE_OBJECT,
+)

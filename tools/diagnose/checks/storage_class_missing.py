@@ -20,6 +20,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.inputs.volumes import user_of, waiting_claims
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _DEFAULT = "storageclass.kubernetes.io/is-default-class"
 
@@ -55,4 +56,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"pending_volume"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"pending_volume"}),
+    symptom=Symptom.VOLUME,
+    remedy=RemedyKind.FIX_CONFIG,
+)

@@ -22,6 +22,7 @@ from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _SHOWN = 12
 
@@ -76,4 +77,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"application_errors", "crash_loop", "probe_failing"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"application_errors", "crash_loop", "probe_failing"}),
+    symptom=Symptom.MISCONFIGURED,
+    remedy=RemedyKind.FIX_IMAGE,
+)

@@ -14,6 +14,7 @@ from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"No usable temporary directory found|could not find a temporary directory|Unable to create tempDir\b",
@@ -38,5 +39,12 @@ def _refined(scene: DiagnosisContext, finding: Finding) -> Finding:
 
 
 CHECK = log_check(
-    "temp_directory", "configuration_error", PATTERN, _WHAT, "mount an emptyDir at /tmp", refine=_refined
+    "temp_directory",
+    "configuration_error",
+    PATTERN,
+    _WHAT,
+    "mount an emptyDir at /tmp",
+    refine=_refined,
+    symptom=Symptom.MISCONFIGURED,
+    remedy=RemedyKind.FIX_CONFIG,
 )

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"server gave HTTP response to HTTPS client|client sent an HTTP request to an HTTPS server|first record does not look like a TLS handshake|SSL routines:.{0,40}wrong version number|\bplain HTTP request was sent to HTTPS port",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "speaks TLS with a peer that does not, or the other way round",
     "use the scheme and the port that the peer expects",
+    symptom=Symptom.UNREACHABLE,
+    remedy=RemedyKind.FIX_CONFIG,
 )

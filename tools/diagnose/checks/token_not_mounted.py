@@ -17,6 +17,7 @@ from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Statement, the_object
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"/var/run/secrets/kubernetes\.io/serviceaccount/token\b.{0,10}no such file|unable to load in-cluster configuration|Service token file does not exist",
@@ -38,4 +39,6 @@ CHECK = log_check(
     "has no token to ask the API server with",
     "set automountServiceAccountToken to true in its pod template",
     why=_switched_off,
+    symptom=Symptom.MISCONFIGURED,
+    remedy=RemedyKind.FIX_CONFIG,
 )

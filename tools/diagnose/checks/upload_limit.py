@@ -23,6 +23,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.inputs.routes import host_in
 from interlock.tools.diagnose.model import Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"client intended to send too large body: (?P<size>\d{1,15}) bytes.{0,300}?request: \"\w+ (?P<path>/[^ \"?]{0,200})"
@@ -86,4 +87,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"message_too_large"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"message_too_large"}),
+    symptom=Symptom.REQUEST_ERRORS,
+    remedy=RemedyKind.FIX_CONFIG,
+)

@@ -17,6 +17,7 @@ from interlock.core.patterns import linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.tool import ToolCall
 
 _RESOURCE = linear(r"(?:^|[^a-z])(cpu|memory)(?:[^a-z]|$)", ignore_case=True)
@@ -53,4 +54,4 @@ def brief(finding: Finding) -> Brief:
     return Brief(f"uses all the {resource} it may", f"raise the {resource} limit or reduce the load")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.SATURATED, remedy=RemedyKind.SET_RESOURCES)

@@ -19,6 +19,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.usual import last_words, usual_errors
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted
 from interlock.tools.logs.message import words
 
@@ -51,4 +52,4 @@ def brief(finding: Finding) -> Brief:
     return Brief("logs errors that are no news")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.NONE, remedy=RemedyKind.INVESTIGATE)

@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _HELD = linear(
     r"Multi-Attach error for volume \"(?P<volume>[^\"]{1,120})\"(?:.{0,60}used by pod\(s\) (?P<pods>[\w., -]*\w))?"
@@ -46,4 +47,11 @@ def brief(finding: Finding) -> Brief:
     return Brief(finding.facts["does"], "let the pod that holds it end first, and use the strategy Recreate")
 
 
-CHECK = Check(find, clear, brief, explains=frozenset({"pending_volume", "pods_not_ready"}))
+CHECK = Check(
+    find,
+    clear,
+    brief,
+    explains=frozenset({"pending_volume", "pods_not_ready"}),
+    symptom=Symptom.VOLUME,
+    remedy=RemedyKind.DELETE_POD,
+)

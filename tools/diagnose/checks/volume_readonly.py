@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
 
 PATTERN = whole_words(r"Read-only file ?system|EROFS")
@@ -43,4 +44,4 @@ def brief(finding: Finding) -> Brief:
     return Brief("cannot write: its file system is read-only", "mount a volume that it may write to")
 
 
-CHECK = Check(find, clear, brief)
+CHECK = Check(find, clear, brief, symptom=Symptom.VOLUME, remedy=RemedyKind.FIX_CONFIG)

@@ -20,6 +20,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.scheduling import unplaced
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _ZONE = "/zone"
 """How the keys of all zone labels end: topology.kubernetes.io/zone, its older name, and those of storage drivers."""
@@ -96,4 +97,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"pending_placement", "pending_volume", "node_label"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"pending_placement", "pending_volume", "node_label"}),
+    symptom=Symptom.UNSCHEDULABLE,
+    remedy=RemedyKind.ADD_CAPACITY,
+)

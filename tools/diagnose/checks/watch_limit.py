@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"System limit for number of file watchers reached|inotify (?:watch(?:es)? )?limit (?:reached|exceeded)|(?:inotify_(?:init1?|add_watch)|fsnotify watcher)\b.{0,30}(?:too many open files|no space left on device)|inotify instances",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "cannot watch files",
     "raise fs.inotify.max_user_watches and max_user_instances on the node",
+    symptom=Symptom.SATURATED,
+    remedy=RemedyKind.REPAIR_NODE,
 )

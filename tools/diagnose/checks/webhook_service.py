@@ -17,6 +17,7 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _CALLED = linear(
     r"failed calling webhook \"(?P<hook>[\w.-]+)\".*?(?:service \"(?P<gone>[\w.-]+)\" not found"
@@ -47,5 +48,10 @@ def brief(finding: Finding) -> Brief:
 
 
 CHECK = Check(
-    find, clear, brief, explains=frozenset({"admission_denied", "replicas_mismatch", "rollout_stuck"})
+    find,
+    clear,
+    brief,
+    explains=frozenset({"admission_denied", "replicas_mismatch", "rollout_stuck"}),
+    symptom=Symptom.NOT_CREATED,
+    remedy=RemedyKind.REPAIR_DEPENDENCY,
 )

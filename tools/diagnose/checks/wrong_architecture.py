@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.findings.log_check import log_check
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = linear(
     r"exec format error",
@@ -23,4 +24,6 @@ CHECK = log_check(
     PATTERN,
     "runs an image that was built for another processor",
     "build the image for the architecture of its nodes",
+    symptom=Symptom.CANNOT_START,
+    remedy=RemedyKind.FIX_IMAGE,
 )

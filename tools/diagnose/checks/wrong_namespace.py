@@ -24,6 +24,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import ref_of
 from interlock.tools.diagnose.inputs.hosts import is_internal, service_names
 from interlock.tools.diagnose.model import Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _MOST = 5
 """Names that are looked for in other namespaces."""
@@ -104,4 +105,11 @@ def clear(scene: DiagnosisContext) -> str:
     return ""
 
 
-CHECK = Check(find, clear, told, explains=frozenset({"missing_reference", "dns_failure", "ingress_backend"}))
+CHECK = Check(
+    find,
+    clear,
+    told,
+    explains=frozenset({"missing_reference", "dns_failure", "ingress_backend"}),
+    symptom=Symptom.MISCONFIGURED,
+    remedy=RemedyKind.FIX_CONFIG,
+)

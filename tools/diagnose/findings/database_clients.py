@@ -24,7 +24,6 @@ from interlock.tools.diagnose.report.phrases import quoted
 _SLOTS = whole_words(r"too many (connections|clients)|remaining connection slots")
 _ENGINE = linear(r"(?:^|/)(?:postgres(?:ql)?|postgis|timescaledb[\w-]*|spilo[\w-]*|mysql|mariadb)(?:[:@]|$)")
 _PORTS = frozenset({5432, 3306})
-_NUMBERS = linear(r"^(?:variable )?(?P<name>\S+) (?P<old>\d{1,9}) -> (?P<new>\d{1,9})$")
 _POOL = linear(r"pool|conn", ignore_case=True)
 _NO_SIZE = linear(
     r"time|ttl|life|[_-]age|recycle|retr|wait|delay|interval|sec(?:ond)?s?$|[_-]ms$|[_-]port$|http|redis|thread",
@@ -108,11 +107,11 @@ def _raised(scene: DiagnosisContext, client: ObjectRef, begun: datetime) -> Iter
     change = last_change(scene, client)
     if change is None or not _just_before(change.at, begun):
         return
-    for field, statement in zip(change.rollout.fields, change.statements(client), strict=True):
-        match = _NUMBERS.search(field.words)
-        sizes = match and _POOL.search(match["name"]) and not _NO_SIZE.search(match["name"])
-        if match and sizes and int(match["new"]) > int(match["old"]):
-            yield Growth(client, match["name"], int(match["old"]), int(match["new"]), statement)
+    for field, statement in zip(change.typed(client).fields, change.statements(client), strict=True):
+        old, new = field.old or "", field.new or ""
+        sizes = _POOL.search(field.name) and not _NO_SIZE.search(field.name)
+        if sizes and old.isdecimal() and new.isdecimal() and int(new[:9]) > int(old[:9]):
+            yield Growth(client, field.name, int(old[:9]), int(new[:9]), statement)
 
 
 def _scaled(scene: DiagnosisContext, client: ObjectRef, begun: datetime) -> Iterator[Growth]:

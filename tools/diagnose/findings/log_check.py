@@ -11,6 +11,7 @@ from interlock.tools.diagnose.findings.log_findings import groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Category, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted, whose
 
 Reasons = Callable[[DiagnosisContext, ObjectRef], Iterable[Statement]]
@@ -24,6 +25,8 @@ def log_check(
     what: str,
     step: str,
     *,
+    symptom: Symptom,
+    remedy: RemedyKind,
     why: Reasons = lambda _scene, _workload: (),
     refine: Callable[[DiagnosisContext, Finding], Finding] = lambda _scene, finding: finding,
 ) -> Check:
@@ -50,4 +53,4 @@ def log_check(
     def brief(finding: Finding) -> Brief:
         return Brief(finding.facts["what"], finding.facts["next"])
 
-    return Check(find, clear, brief, pattern=pattern)
+    return Check(find, clear, brief, pattern=pattern, symptom=symptom, remedy=remedy)

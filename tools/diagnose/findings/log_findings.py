@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Match, Pattern, linear
+from interlock.core.wording import whole_words
 from interlock.tools.diagnose.findings.activity import RECENT, counts, fresh, is_superseded, ran
 from interlock.tools.diagnose.findings.first_sign import first_sign
 from interlock.tools.diagnose.findings.usual import is_stray, is_usual
@@ -23,6 +24,7 @@ _NAME = linear(r"[a-z][a-z0-9-]{2,62}")
 _QUIET_AFTER = timedelta(minutes=10)
 _SEVERAL = 3
 _NEWEST = 20
+_QUOTE = 400
 
 
 @dataclass(frozen=True)
@@ -110,7 +112,7 @@ def logged(
         details=(Statement(f"{line.pod or line.service or group.workload.name} logged {quoted(said)}", (shown,)),
                  *(first_sign(scene, group.workload, group.first) if state == "active" else ())),
         facts={"key": group.key, "fresh": "yes" if group.last is None or fresh(scene, group.last, RECENT) else "no", "lines": str(len(group.lines)), "hash": pod.template_hash if pod else "",
-               "container": line.container,
+               "container": line.container, "line": whole_words(line.body, _QUOTE),
                "node": pod.node if pod else "", "only": _only_pod(scene, group), "upstreams": _upstreams(scene, group),
                "names": " ".join(match[0] for match in _NAME.finditer(line.text)), **(facts or {})}, sure=False, moments=first_line(group.lines),
     )  # fmt: skip

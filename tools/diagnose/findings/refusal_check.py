@@ -19,6 +19,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import HOST
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted, whose
 
 _NAMED = linear(
@@ -93,6 +94,7 @@ def refusal_check(
     what: str,
     step: str,
     *,
+    remedy: RemedyKind,
     lasts: bool = True,
     amend: Callable[[DiagnosisContext, Finding], Finding] = lambda _scene, finding: finding,
 ) -> Check:
@@ -124,7 +126,7 @@ def refusal_check(
         name = check.replace("_", " ")
         return f"no {name} in logs{whose(scene)}: {len(scene.lines)} lines were read" if scene.lines else ""
 
-    return Check(find, clear, told, pattern=refusal)
+    return Check(find, clear, told, pattern=refusal, symptom=Symptom.REFUSED, remedy=remedy)
 
 
 def _provider(text: str, refused: Match) -> str:

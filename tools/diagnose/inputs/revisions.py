@@ -9,16 +9,17 @@ from datetime import datetime, timedelta
 from pydantic import JsonValue
 
 from interlock.core.clusters.object_diff import TextChange
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.revisions import Revision, only_restarts
 from interlock.core.errors import InterlockError
-from interlock.core.patterns import linear
+from interlock.tools.changes.fields import template_fields, without_keys
 from interlock.tools.changes.history import history
+from interlock.tools.changes.model import Change
 from interlock.tools.changes.templates import template_diff
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
-from interlock.tools.diagnose.model import ChangedField, Moment, Rollout, Statement, the_object
+from interlock.tools.diagnose.model import Moment, Statement, the_object
 from interlock.tools.tool import ToolCall
 
 _ROLLED = ("Deployment", "StatefulSet", "DaemonSet")
@@ -41,17 +42,12 @@ class RolloutChange:
     template: Mapping[str, JsonValue] = field(default_factory=dict, repr=False, compare=False)
     """The newer one, which tells the flag that a changed argument belongs to."""
 
-    @property
-    def rollout(self) -> Rollout:
-        """The change as data, in short words."""
-        whole = dict(_whole_containers(self.fields))
-        fields = tuple(
-            ChangedField(
-                f.path, whole.get(f.path.partition("]")[0]) or _of_flag(f, self.template) or short(f)
-            )
-            for f in self.fields
-        )
-        return Rollout(fields, self.number, self.previous, self.at, self.cause)
+    def typed(self, ref: ObjectRef) -> Change:
+        """The change as data."""
+        return Change(
+            kind="rollout", subject=ref, at=self.at, revision=self.number or None, previous_revision=self.previous or None,
+            fields=template_fields(self.fields, self.template), note=self.cause,
+        )  # fmt: skip
 
     def moments(self, ref: ObjectRef) -> tuple[Moment, ...]:
         """When the revision was made; where only pods tell of it, when its first known pod was."""
@@ -74,57 +70,6 @@ class RolloutChange:
 def _words(field: TextChange) -> str:
     old, new = field.sides
     return f"{field.path} from {old} to {new}"
-
-
-_SHORT = (
-    (linear(r"\.resources\.(limits|requests)\.(\w+)$"), lambda m: f"{m[2]} {m[1].removesuffix('s')}"),
-    (linear(r"ontainers\[[^\]]*\]\.image$"), lambda m: "image"),
-    (linear(r"\.env\[([^\]]+)\]"), lambda m: f"variable {m[1]}"),
-    (linear(r"\.((?:liveness|readiness|startup)Probe)\.(?:.*\.)?(\w+)$"), lambda m: f"{m[1]} {m[2]}"),
-    (linear(r"ontainers\[[^\]]*\]\.(.+)$"), lambda m: m[1]),
-    (linear(r"\.annotations\.checksum/(.+)$"), lambda m: f"checksum of {m[1]}"),
-    (linear(r"^(?:spec|metadata)\.(.+)$"), lambda m: m[1]),
-)
-
-
-def short(field: TextChange) -> str:
-    """`memory limit 512Mi -> 128Mi`: the field in the words people use for it."""
-    name = next(
-        (words(match) for pattern, words in _SHORT if (match := pattern.search(field.path))), field.path
-    )
-    return f"{name} {str(field).removeprefix(f'{field.path}: ')}"
-
-
-_IMAGE = linear(r"^(?P<path>spec\.(?:initC|c)ontainers\[(?P<name>[^\]]*))\]\.image$")
-
-
-def _whole_containers(fields: tuple[TextChange, ...]) -> Iterator[tuple[str, str]]:
-    """The start of the paths of each container that came or went, and the words for all its fields."""
-    for change in fields:
-        image = _IMAGE.search(change.path)
-        if image and change.old is None:
-            yield image["path"], f"added container {image['name']} with image {change.new}"
-        elif image and change.new is None:
-            yield image["path"], f"removed container {image['name']}"
-
-
-_ARGUMENT = linear(r"ontainers\[([^\]]*)\]\.(args|command)\[(\d+)\]$")
-
-
-def _of_flag(change: TextChange, template: Mapping[str, JsonValue]) -> str:
-    """`--max-model-len 16384 -> 4096` for an argument whose flag is known; else ''."""
-    at = _ARGUMENT.search(change.path)
-    if at is None or change.old is None or change.new is None:
-        return ""
-    old, new = change.sides
-    flag, _, value = new.partition("=")
-    if flag.startswith("-"):
-        same = value and old.startswith(f"{flag}=")
-        return f"{flag} {old.removeprefix(f'{flag}=')} -> {value}" if same else ""
-    containers = JsonView(template).nodes("spec", "containers")
-    given = next((c.names(at[2]) for c in containers if c.text("name") == at[1]), [])
-    before = given[int(at[3]) - 1] if 0 < int(at[3]) < len(given) else ""
-    return f"{before} {old} -> {new}" if before.startswith("-") and "=" not in before else ""
 
 
 def revisions_of(scene: DiagnosisContext, ref: ObjectRef) -> tuple[Revision, ...]:
@@ -151,7 +96,9 @@ def last_change(scene: DiagnosisContext, ref: ObjectRef) -> RolloutChange | None
     if len(revisions) < 2:
         return None if revisions else _of_pods(scene, ref)
     old, new = revisions[-2], revisions[-1]
-    changed = (c for c in template_diff(old.template, new.template) if not only_restarts(c.path))
+    changed = (
+        c for c in without_keys(template_diff(old.template, new.template)) if not only_restarts(c.path)
+    )
     fields = tuple(sorted(changed, key=lambda change: _weight(change.path)))
     labels = new.holder.labels
     return RolloutChange(

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+from pydantic import JsonValue
+
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.patterns import linear
+from interlock.tools.diagnose.causes.rollouts import rollback
 from interlock.tools.diagnose.chains import brings_about
 from interlock.tools.diagnose.findings.activity import desired
+from interlock.tools.diagnose.findings.briefs import brief_of, remedy_of
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.model import Finding, Rollout
+from interlock.tools.diagnose.model import Chain, Finding
+from interlock.tools.diagnose.problem import Remedy, RemedyKind
 
 CHECKSUM = ".annotations.checksum"
 """By convention the checksum of a ConfigMap or Secret. An earlier pod template does not bring back what they held."""
@@ -21,27 +26,65 @@ _REFERENCES = (
     ("configMapRef", "name", "ConfigMap"), ("configMapKeyRef", "name", "ConfigMap"), ("configMap", "name", "ConfigMap"),
     ("secretRef", "name", "Secret"), ("secretKeyRef", "name", "Secret"), ("secret", "secretName", "Secret"),
 )  # fmt: skip
+_ACTIONS = {
+    (RemedyKind.RESTART, "Deployment"): "rollout-restart",
+    (RemedyKind.RESTART, "StatefulSet"): "rollout-restart",
+    (RemedyKind.RESTART, "DaemonSet"): "rollout-restart",
+    (RemedyKind.DELETE_POD, "Pod"): "delete-pod",
+    (RemedyKind.RESUME, "Deployment"): "rollout-resume",
+    (RemedyKind.RESUME, "CronJob"): "cronjob-resume",
+    (RemedyKind.UNCORDON, "Node"): "uncordon",
+}
 _MOVING = linear(r" or move (?:the )?pods(?: away)?$")
 
 
-def next_step(scene: DiagnosisContext, root: Finding, rollout: Rollout | None, step: str) -> str:
-    """The step of the root's check, and the way back where the pod template brought the trouble."""
-    if root.subject.kind == "Node":
-        return _MOVING.sub("", step) if _carries_the_last(scene, root.subject.name) else step
-    if root.check == "evicted_pods" and sum(pod.ready for pod in scene.pods_of(root.workload)) == 1:
-        return _MOVING.sub("", step)
-    telling = (
-        [field.path for field in rollout.fields if brings_about(field.path, root.check)] if rollout else []
+def own_remedy(finding: Finding) -> tuple[Remedy, ...]:
+    """The step of a finding's check, with the catalogue's action where the finding gives all its arguments."""
+    step, kind, target = brief_of(finding).next, remedy_of(finding), finding.workload
+    if only := finding.facts.get("only"):
+        step = f"delete that pod; if the new one fails too, {step}" if step else "delete that pod"
+        kind, target = RemedyKind.DELETE_POD, ObjectRef("Pod", target.namespace, only)
+    elif kind in (RemedyKind.UNCORDON, RemedyKind.DELETE_POD):
+        wanted = "Node" if kind is RemedyKind.UNCORDON else "Pod"
+        target = next((ref for ref in finding.related if ref.kind == wanted), target)
+    action = _ACTIONS.get((kind, target.kind), "")
+    arguments: dict[str, JsonValue] = {"name": target.name} if action else {}
+    if action and target.namespace:
+        arguments["namespace"] = target.namespace
+    if action == "rollout-restart":
+        arguments["kind"] = target.kind
+    return (
+        (Remedy(kind=kind, target=target, summary=step, action=action, arguments=arguments),) if step else ()
     )
+
+
+def remedies(scene: DiagnosisContext, chain: Chain) -> tuple[Remedy, ...]:
+    """The steps of the cause, else that of the root's check, and the way back where the pod template brought the problem."""
+    root, own = chain.root, own_remedy(chain.root)
+    if chain.remedies:
+        return chain.remedies
+    last = root.check == "evicted_pods" and sum(pod.ready for pod in scene.pods_of(root.workload)) == 1
+    if last or (root.subject.kind == "Node" and _carries_the_last(scene, root.subject.name)):
+        return tuple(_worded(remedy, _MOVING.sub("", remedy.summary)) for remedy in own)
+    if root.subject.kind == "Node":
+        return own
+    rollout = next((finding.change for finding in chain.changes if finding.change), None)
+    telling = [f.path for f in rollout.fields if brings_about(f.path, root.check)] if rollout else []
     stops = _stops_the_last(scene, root.workload)
     if telling and all(CHECKSUM in path for path in telling):
-        step = _put_back(scene, root) or step
-    elif rollout and rollout.previous and not stops:
-        back = f"roll back to revision {rollout.previous}"
-        step = f"{back} or {step}" if step else back
-    if step and stops and root.check in _NEW_TEMPLATE:
-        return f"{step} at a time when it may stop, because a rollout stops every pod that serves"
-    return step
+        if step := _put_back(scene, root):
+            own = (Remedy(kind=RemedyKind.REVERT_EDIT, target=root.workload, summary=step),)
+    elif rollout and rollout.previous_revision and not stops:
+        before = rollout.previous_revision
+        return (rollback(rollout.subject, before, f"roll back to revision {before}"), *own)
+    if stops and root.check in _NEW_TEMPLATE:
+        caution = "at a time when it may stop, because a rollout stops every pod that serves"
+        return tuple(_worded(remedy, f"{remedy.summary} {caution}") for remedy in own)
+    return own
+
+
+def _worded(remedy: Remedy, summary: str) -> Remedy:
+    return remedy.model_copy(update={"summary": summary})
 
 
 def _put_back(scene: DiagnosisContext, root: Finding) -> str:

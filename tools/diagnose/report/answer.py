@@ -8,8 +8,9 @@ value also names the workload; a match by words alone is no finding.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from datetime import datetime
 
 from pydantic import JsonValue
 
@@ -17,14 +18,16 @@ from interlock.core.clock import format_time
 from interlock.core.clusters.objects import JsonView, ObjectRef
 from interlock.core.errors import InterlockError
 from interlock.core.evidence import Evidence, QueryLocator
-from interlock.tools.diagnose.engine import Chain, Diagnosed
-from interlock.tools.diagnose.findings.coincidence import as_coincidence
+from interlock.tools.diagnose.causes.rollouts import as_coincidence
+from interlock.tools.diagnose.engine import Diagnosed
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.model import Claim, Finding, Moment
+from interlock.tools.diagnose.model import Chain, Claim, Finding, Moment
+from interlock.tools.diagnose.problem import Problem, Support
 from interlock.tools.diagnose.report.code_owner import claims_of_owner
 from interlock.tools.diagnose.report.phrases import quoted
+from interlock.tools.diagnose.report.problems import brief_facts
+from interlock.tools.diagnose.report.sentences import advice, brief, cause_of, condition, impact
 from interlock.tools.diagnose.report.suggest import suggestions
-from interlock.tools.diagnose.report.trouble import Trouble, brief
 from interlock.tools.diagnose.report.verbatim import carries, names_stand_in, says_a_change
 from interlock.tools.diagnose.report.verdict import Diagnosis
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -45,10 +48,13 @@ def answer(
     if diagnosed.chains and verdict.state == "active":
         told = (*claims_of_code(diagnosed.chains[0], context), *claims_of_owner(diagnosed.chains[0], context))
         verdict = replace(verdict, claims=(*verdict.claims, *told))
+    cited = {claim.text: tuple(shown.ids(claim.text, claim.needs)) for claim in verdict.claims}
     claims: list[JsonValue] = [
-        {"text": claim.text, "evidence": list(shown.ids(claim.text, claim.needs)), "role": claim.role}
+        {"text": claim.text, "evidence": list(cited[claim.text]), "role": claim.role}
         for claim in verdict.claims
     ]
+    problems = [_with_evidence(problem, cited) for problem in verdict.problems]
+    chains = diagnosed.chains if any(problem.ongoing for problem in problems) else ()
     timeline: list[JsonValue] = [
         {
             "at": format_time(m.at),
@@ -58,8 +64,8 @@ def answer(
         for m in verdict.timeline
     ]
     suggested = suggestions(scene, diagnosed)
-    first = brief([Trouble.read(JsonView(facts.as_json())) for facts in verdict.briefs], scene.now)
-    if verdict.state == "unknown" and not verdict.briefs:
+    first = brief(problems, scene.now)
+    if verdict.state == "unknown" and not problems:
         first = list(verdict.summary[:1])
     limits = tuple(dict.fromkeys((*scene.not_looked_at(), *_unread(scene), *shown.limits)))
     data: dict[str, JsonValue] = {
@@ -71,8 +77,11 @@ def answer(
             "timeline": timeline,
             "ruled_out": list(verdict.ruled_out),
             "confidence": verdict.confidence,
-            "brief_facts": [brief.as_json() for brief in verdict.briefs],
+            "brief_facts": [
+                brief_facts(*pair) for pair in zip(problems, (*chains, *[None] * len(problems)), strict=False)
+            ],
         },
+        "problems": [problem.model_dump(mode="json") for problem in problems],
         "claims": claims,
         "findings": [_finding(f) for f in diagnosed.findings if _counts(diagnosed, f)][:60],
         "also_seen": list[JsonValue]([f.headline.text for f in diagnosed.also[:10]]),
@@ -80,11 +89,26 @@ def answer(
         "limits": list(limits),
         "suggested": suggested,
         "brief": " ".join(first),
-        "report": [*first, *_report(diagnosed, verdict)],
+        "report": [*first, *_report(diagnosed, verdict, _sentences(problems, scene.now, first))],
     }
     locator = QueryLocator(system="diagnose", query=subject or ", ".join(scene.namespaces[:5]) or "everything",
                            start=scene.now - scene.window, end=scene.now)  # fmt: skip
     return Result("report", subject, data, (locator,), limits, f"{verdict.state}: {verdict.category}")
+
+
+def _with_evidence(problem: Problem, cited: Mapping[str, tuple[str, ...]]) -> Problem:
+    """The problem with the evidence of those of its statements that the verdict claims."""
+    texts = dict.fromkeys(each.text for each in problem.support if each.text in cited)
+    support = tuple(Support(text=text, evidence=cited[text]) for text in texts)
+    evidence = tuple(dict.fromkeys((*(one for each in support for one in each.evidence), SELF)))
+    return problem.model_copy(update={"support": support, "evidence": evidence})
+
+
+def _sentences(problems: Sequence[Problem], now: datetime, first: Sequence[str]) -> list[str]:
+    """The sentences about the problems that the brief has no room for."""
+    ongoing = (problem for problem in problems if problem.ongoing)
+    every = (s for p in ongoing for s in (condition(p, now), cause_of(p), advice(p), impact(p)))
+    return [sentence for sentence in every if sentence and sentence not in first]
 
 
 class _Shown:
@@ -154,10 +178,11 @@ def _unread(scene: DiagnosisContext) -> Iterator[str]:
         yield f"not looked at: logs of {', '.join(scene.unread_logs[:3])}{more}"
 
 
-def _report(diagnosed: Diagnosed, verdict: Diagnosis) -> Iterator[str]:
+def _report(diagnosed: Diagnosed, verdict: Diagnosis, sentences: Sequence[str]) -> Iterator[str]:
     """One statement a line; every claim stands here in its own words."""
     claims: dict[str, Claim] = {claim.text: claim for claim in verdict.claims}
     yield from claims
+    yield from sentences
     for moment in verdict.timeline:
         yield f"{format_time(moment.at)} {moment.statement.text}"
     for edge in diagnosed.edges[:40]:

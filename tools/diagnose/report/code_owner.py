@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
-from interlock.tools.diagnose.engine import Chain
-from interlock.tools.diagnose.model import Claim
+from interlock.tools.diagnose.model import Chain, Claim
 from interlock.tools.knowledge.code import code_of
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.tool import Context, ToolCall

@@ -1,9 +1,8 @@
-"""A trouble in plain sentences: what is wrong, since when, what changed, whom it affects, what to do next."""
+"""`verdict.brief_facts` read back, for evidence that was stored without `problems`."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
@@ -230,27 +229,3 @@ def change_in_words(change: str) -> str:
         old, new = old.rpartition(":")[2], new.rpartition(":")[2]
     article = "" if what.isupper() or "_" in what else "the "
     return f"changed {article}{what} from {old} to {new}"
-
-
-def brief(troubles: Sequence[Trouble], now: datetime) -> list[str]:
-    """The first sentences about what a diagnosis found: at most three, 400 characters in all."""
-    active = [t for t in troubles if t.active]
-    if len(active) == 1:
-        first = active[0]
-        said = [first.condition(now), first.cause(), first.advice(), first.impact()]
-    elif active:
-        said = [*(t.condition(now) for t in active[:2]), active[0].advice()]
-    elif unknown := [t for t in troubles if t.state == "unknown"]:
-        said = [unknown[0].condition(now), "No known cause explains it."]
-    else:
-        over = [t for t in troubles if t.state == "recovered"]
-        said = ["Nothing is wrong now.", *(f"{place(t.subject)} {t.what}; that is over." for t in over[:1])]
-    return _fitting([sentence for sentence in said if sentence])
-
-
-def _fitting(sentences: Sequence[str]) -> list[str]:
-    chosen: list[str] = []
-    for sentence in sentences:
-        if len(chosen) < MOST_SENTENCES and len(" ".join([*chosen, sentence])) <= MOST_CHARACTERS:
-            chosen.append(sentence)
-    return chosen or [cut_at_word(sentences[0], MOST_CHARACTERS)]

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import Literal
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.tools.diagnose.causes.rollouts import as_coincidence, rollouts_at
 from interlock.tools.diagnose.chains import guesses
-from interlock.tools.diagnose.engine import Chain, Diagnosed, beside
+from interlock.tools.diagnose.engine import Diagnosed, beside
 from interlock.tools.diagnose.findings.activity import complete, counts, fresh, is_superseded, ran
-from interlock.tools.diagnose.findings.coincidence import as_coincidence, changed_peer, changed_then, in_short
 from interlock.tools.diagnose.findings.onset import onset
 from interlock.tools.diagnose.findings.past import ready_again
 from interlock.tools.diagnose.inputs.alerted import about_alert, always_fires
@@ -21,6 +21,7 @@ from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import (
     Category,
     CausalLink,
+    Chain,
     Claim,
     Finding,
     Moment,
@@ -30,8 +31,9 @@ from interlock.tools.diagnose.model import (
     the_events,
     the_object,
 )
-from interlock.tools.diagnose.report.brief import BriefFacts, of_chain, of_finding, of_healthy, of_past
+from interlock.tools.diagnose.problem import Problem
 from interlock.tools.diagnose.report.phrases import at, quoted
+from interlock.tools.diagnose.report.problems import of_chain, of_finding, of_healthy, of_past
 from interlock.tools.diagnose.report.ruled_out import ruled_out
 
 Confidence = Literal["high", "medium", "low"]
@@ -51,7 +53,8 @@ class Diagnosis:
     ruled_out: tuple[str, ...]
     confidence: Confidence
     claims: tuple[Claim, ...]
-    briefs: tuple[BriefFacts, ...] = ()
+    problems: tuple[Problem, ...] = ()
+    """One for each chain, in their order; then, or without chains, what is over, healthy or merely known."""
 
 
 def judge(scene: DiagnosisContext, diagnosed: Diagnosed) -> Diagnosis:
@@ -91,10 +94,8 @@ def _active(scene: DiagnosisContext, diagnosed: Diagnosed) -> Diagnosis:
     claims = [*_claims_of(main), *(claim for chain in others for claim in _claims_of(chain))]
     briefs = tuple(of_chain(scene, each, diagnosed.edges) for each in diagnosed.chains)
     likely = guesses(main.root, diagnosed.edges)
-    then = _changed_then(diagnosed, main, briefs[0])
-    briefs, more = _with_changes(diagnosed, diagnosed.chains, briefs)
-    beside = [*_likely(likely), *map(as_coincidence, then)]
-    claims += more
+    beside = [*_likely(likely), *map(as_coincidence, main.nearby)]
+    claims += _around(diagnosed.chains)
     claims += [Claim(s.text, "context", s.needs) for s in beside]
     chain = [c.text for c in claims if c.role in ("cause", "symptom")]
     negative = ruled_out(scene, diagnosed, beside)
@@ -113,33 +114,13 @@ def _active(scene: DiagnosisContext, diagnosed: Diagnosed) -> Diagnosis:
     )
 
 
-def _begun(chain: Chain, brief: BriefFacts) -> datetime | None:
-    return min((at for at in (brief.since, chain.root.since) if at), default=None)
-
-
-def _changed_then(diagnosed: Diagnosed, chain: Chain, brief: BriefFacts) -> list[Finding]:
-    """What changed elsewhere when a chain began that no change of its own explains."""
-    return [] if chain.changes else changed_then(diagnosed, _begun(chain, brief))
-
-
-def _with_changes(
-    diagnosed: Diagnosed, chains: Sequence[Chain], briefs: Sequence[BriefFacts]
-) -> tuple[tuple[BriefFacts, ...], list[Claim]]:
-    """The briefs of the chains with what changed elsewhere when or before each began, and the claims that say so."""
-    shown: list[BriefFacts] = []
-    statements: list[Statement] = []
-    for chain, brief in zip(chains, briefs, strict=True):
-        then = _changed_then(diagnosed, chain, brief)
-        peer = None if chain.changes else changed_peer(diagnosed, chain.root, _begun(chain, brief))
-        statements += map(as_coincidence, then)
-        if peer:
-            statements.append(as_coincidence(peer, "Changed before, and named by the error"))
-        shown.append(
-            replace(
-                brief, changed_then=tuple(map(in_short, then)), changed_peer=in_short(peer) if peer else ""
-            )
-        )
-    return tuple(shown), [Claim(s.text, "context", s.needs) for s in statements]
+def _around(chains: Sequence[Chain]) -> Iterator[Claim]:
+    """What changed elsewhere when or before each chain began."""
+    for chain in chains:
+        statements = list(map(as_coincidence, chain.nearby))
+        if chain.changed_peer:
+            statements.append(as_coincidence(chain.changed_peer, "Changed before, and named by the error"))
+        yield from (Claim(statement.text, "context", statement.needs) for statement in statements)
 
 
 def _likely(edges: Sequence[CausalLink]) -> Iterator[Statement]:
@@ -171,6 +152,7 @@ def _claims_of(chain: Chain) -> Iterator[Claim]:
     for change in chain.changes:
         for statement in (change.headline, *change.details[:2]):
             yield Claim(statement.text, "cause", statement.needs)
+    yield from (Claim(statement.text, "cause", statement.needs) for statement in chain.statements)
     for finding in chain.path:
         role: Role = "cause" if finding is chain.root else "symptom"
         details = finding.details[:3] if finding.part == "fault" else finding.details[:1]
@@ -212,7 +194,7 @@ def _explained_by_rest(scene: DiagnosisContext, diagnosed: Diagnosed) -> Diagnos
     ]
     briefs = _briefs_of_the_well(scene, diagnosed, told, state)
     # First, so that who repeats when it was and how long can show it.
-    past = [Claim(f"{b.subject} {b.what}", "context") for b in briefs if b.state == "recovered"]
+    past = [Claim(f"{b.subject} {b.summary}", "context") for b in briefs if b.state == "recovered"]
     return Diagnosis(
         "healthy",
         state,
@@ -232,12 +214,12 @@ def _explained_by_rest(scene: DiagnosisContext, diagnosed: Diagnosed) -> Diagnos
 
 def _briefs_of_the_well(
     scene: DiagnosisContext, diagnosed: Diagnosed, findings: list[Finding], state: VerdictState
-) -> tuple[BriefFacts, ...]:
+) -> tuple[Problem, ...]:
     """The troubles that are over, one for each subject, or the workloads that are well."""
     past = (
         [f for f in findings if f.state == "recovered" and f.part == "fault"] if state == "recovered" else []
     )
-    by_subject: dict[ObjectRef, BriefFacts] = {}
+    by_subject: dict[ObjectRef, Problem] = {}
     for brief in (of_past(scene, finding, diagnosed.past) for finding in past):
         by_subject.setdefault(brief.subject, brief)
     return tuple(by_subject.values()) or of_healthy(scene, sorted(scene.target_workloads))
@@ -387,11 +369,10 @@ def _unknown(scene: DiagnosisContext, diagnosed: Diagnosed) -> Diagnosis:
     ]
     claims += [Claim(s.text, "context", s.needs) for f in known for s in (f.headline, *f.details)]
     alert = scene.scope.alert
-    then = list(map(as_coincidence, changed_then(diagnosed, alert.starts_at if alert else None)))
+    then = list(map(as_coincidence, rollouts_at(diagnosed.also, alert.starts_at if alert else None)[:2]))
     claims += [Claim(s.text, "context", s.needs) for s in then]
     briefs = [of_chain(scene, each, diagnosed.edges, "unknown") for each in diagnosed.chains]
-    told, more = _with_changes(diagnosed, diagnosed.chains, briefs)
-    claims += more
+    claims += _around(diagnosed.chains)
     where = (
         ", ".join(str(ref) for ref in sorted(scene.target_workloads or scene.targets)[:2])
         or ", ".join(scene.namespaces[:3])
@@ -418,7 +399,7 @@ def _unknown(scene: DiagnosisContext, diagnosed: Diagnosed) -> Diagnosis:
         "low",
         (Claim(first, "context"), *_unique(claims), *(Claim(text, "ruled_out") for text in negative)),
         (
-            *told,
+            *briefs,
             *(of_finding(scene, finding, "unknown") for finding in known),
         ),
     )

@@ -1,0 +1,24 @@
+"""Runs the rules about causes over a chain, in order."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from interlock.tools.diagnose.causes.case import Case
+from interlock.tools.diagnose.causes.rollouts import other_rollouts, own_rollout
+from interlock.tools.diagnose.findings.briefs import begun, symptom_of
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.model import CausalLink, Chain, Finding
+
+_RULES: tuple[Callable[[Case, Chain], Chain], ...] = (own_rollout, other_rollouts)
+
+
+def explain(
+    scene: DiagnosisContext, chain: Chain, edges: Sequence[CausalLink], apart: Sequence[Finding]
+) -> Chain:
+    """The chain with its cause, and the remedies that follow from it."""
+    first = min((at for at in (begun(scene, chain), chain.root.since) if at), default=None)
+    case = Case(scene, edges, apart, chain.root.workload, symptom_of(chain.root), first)
+    for rule in _RULES:
+        chain = rule(case, chain)
+    return chain
