@@ -25,7 +25,7 @@ from interlock.tools.logs.access import may_ask
 from interlock.tools.logs.settings import LogsSettings
 
 if TYPE_CHECKING:
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
 
 Answer = Mapping[str, JsonValue]
 
@@ -41,25 +41,25 @@ class AnswerSources:
     measured: frozenset[Measurement] = frozenset()
 
 
-def may_see(runtime: Runtime, reader: Principal, answer: Answer) -> bool:
+def may_see(runtime: Services, reader: Principal, answer: Answer) -> bool:
     """Whether `reader` could have read everything that the answer rests on."""
     return _allowed(runtime, reader, sources_of(runtime, answer))
 
 
-def all_may_see(runtime: Runtime, readers: Iterable[Principal], answer: Answer) -> bool:
+def all_may_see(runtime: Services, readers: Iterable[Principal], answer: Answer) -> bool:
     """Whether every one of them could."""
     sources = sources_of(runtime, answer)
     return all(_allowed(runtime, reader, sources) for reader in readers)
 
 
-def all_may_read(runtime: Runtime, readers: Iterable[Principal], cluster: str, namespace: str) -> bool:
+def all_may_read(runtime: Services, readers: Iterable[Principal], cluster: str, namespace: str) -> bool:
     """Whether every one of them may read the objects of a namespace."""
     ask = AuthzRequest("kubernetes_get", cluster, namespace=namespace)
     sources = AnswerSources(frozenset({ask}), frozenset({(cluster, namespace)}), frozenset())
     return all(_allowed(runtime, reader, sources) for reader in readers)
 
 
-def sources_of(runtime: Runtime, answer: Answer) -> AnswerSources:
+def sources_of(runtime: Services, answer: Answer) -> AnswerSources:
     """What an answer rests on, as its evidence tells."""
     reads, namespaces, pages = set[AuthzRequest](), set[tuple[str, str]](), set[tuple[str, str]]()
     stores: set[str] = set()
@@ -104,7 +104,7 @@ def _places(item: JsonView, cluster: str) -> Iterator[tuple[str, str]]:
             yield each.text("cluster") or cluster, each.text("namespace")
 
 
-def _allowed(runtime: Runtime, reader: Principal, sources: AnswerSources) -> bool:
+def _allowed(runtime: Services, reader: Principal, sources: AnswerSources) -> bool:
     if not all(authorize(runtime.policy, reader, each).allowed for each in sources.reads):
         return False
     if not runtime.knowledge.may_see_cited(may_read(runtime.policy, reader), sources.pages):
@@ -120,7 +120,7 @@ def _allowed(runtime: Runtime, reader: Principal, sources: AnswerSources) -> boo
     return all(_reads(runtime, reader, cluster, namespace) for cluster, namespace in own)
 
 
-def _reads(runtime: Runtime, reader: Principal, cluster: str, namespace: str) -> bool:
+def _reads(runtime: Services, reader: Principal, cluster: str, namespace: str) -> bool:
     try:
         runtime.clusters.reader(cluster, reader).metadata("pods", namespace, limit=1)
     except InterlockError:

@@ -26,7 +26,7 @@ from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:
     from interlock.agent.question import Question
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
     from interlock.approvals.client import ChangeClient
     from interlock.approvals.state.changes import Change
     from interlock.core.identity import Principal
@@ -91,7 +91,9 @@ class ChangeRequester:
         return [shown(change, self.change_client.link(change)) for change in self.made]
 
 
-def asking_of(runtime: Runtime, question: Question, conversation: str, author: str) -> ChangeRequester | None:
+def asking_of(
+    runtime: Services, question: Question, conversation: str, author: str
+) -> ChangeRequester | None:
     """What a question may ask for changes with; None while changes are off."""
     if runtime.approvals is None:
         return None

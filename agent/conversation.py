@@ -40,7 +40,7 @@ from interlock.tools.tool import Tool
 if TYPE_CHECKING:
     from interlock.agent.builtin.question.inquiry import Inquiry
     from interlock.agent.llm.model_calls import FallbackModel
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
 
 NO_MODEL = "no language model is configured: fixed checks ran and sources are quoted"
 NOT_KEPT = "not on record: our own database could not be written"
@@ -51,7 +51,7 @@ GIVEN = "given"
 
 
 def converse(
-    runtime: Runtime, question: Question, before: Sequence[Turn], conversation: str
+    runtime: Services, question: Question, before: Sequence[Turn], conversation: str
 ) -> Iterator[Event]:
     """Answer `question` in the light of the turns `before` it; the last event is the answer."""
     turn = _Turn(runtime, question, before, conversation)
@@ -76,7 +76,7 @@ class _Turn:
     """One question on its way: what was read, what was spent, which model answers."""
 
     def __init__(
-        self, runtime: Runtime, question: Question, before: Sequence[Turn], conversation: str
+        self, runtime: Services, question: Question, before: Sequence[Turn], conversation: str
     ) -> None:
         self.runtime, self.question, self.before, self.conversation = runtime, question, before, conversation
         self.rungs = rungs(runtime)
@@ -316,7 +316,7 @@ class _Turn:
         )
 
 
-def rungs(runtime: Runtime) -> list[FallbackModel]:
+def rungs(runtime: Services) -> list[FallbackModel]:
     """The configured models to ask, best first; none where the built-in one answers.
 
     Raises:
@@ -376,7 +376,7 @@ def _one(alert: Alert) -> dict[str, JsonValue]:
     return {**said, **times, "labels": dict(alert.labels), "annotations": dict(alert.annotations)}
 
 
-def _keep(runtime: Runtime, turn: Turn, question: Question) -> bool:
+def _keep(runtime: Services, turn: Turn, question: Question) -> bool:
     """Keep the turn, and put on record that it was; whether both could be done."""
     try:
         runtime.conversations.add(turn, question.principal, shared=question.shared)

@@ -15,14 +15,14 @@ from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
     from interlock.core.store.conversations import Turn
 
 _DIAGNOSIS = "diagnose"
 _SINCE, _NEXT = re.compile(r"\b[Ss]ince \d"), re.compile(r"\bNext: ")
 
 
-def essentials(runtime: Runtime, turn: Turn) -> list[str]:
+def essentials(runtime: Services, turn: Turn) -> list[str]:
     """The sentences that the brief of trouble lacks; none where nothing is wrong."""
     answer = JsonView(turn.answer)
     brief, verdict = answer.text("brief"), answer.node("verdict")
@@ -33,7 +33,7 @@ def essentials(runtime: Runtime, turn: Turn) -> list[str]:
     return [*since, *([] if _NEXT.search(brief) else _next(runtime, turn, answer))]
 
 
-def _next(runtime: Runtime, turn: Turn, answer: JsonView) -> list[str]:
+def _next(runtime: Services, turn: Turn, answer: JsonView) -> list[str]:
     """The first step that the diagnosis names for something that is wrong now."""
     ref = next((each.text("ref") for each in answer.nodes("evidence") if each.text("tool") == _DIAGNOSIS), "")
     try:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING
 
+from interlock.agent.health_finding import Health
 from interlock.agent.llm.models import check_usable
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit.reading import verified
@@ -19,11 +19,10 @@ from interlock.tools.knowledge.library import NOT_SEARCHED
 from interlock.tools.mcp.settings import McpServersSettings, called
 
 if TYPE_CHECKING:
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
     from interlock.core.settings import Settings
     from interlock.tools.logs.sources import LogSources
 
-State = Literal["ok", "warn", "fail"]
 MOST_NOTES = 20
 MOST_AT_ONCE = 8
 GOVERNED = frozenset({"cluster", "logs", "metrics", "changes", "knowledge", "index"})
@@ -32,22 +31,12 @@ MEND = "mend or remove it under `knowledge` in the settings; the others are sear
 NO_FOLDER = "name folders of runbooks and code under `knowledge` or with --knowledge"
 
 
-@dataclass(frozen=True)
-class Health:
-    """One finding; `hint` is the next step, '' when there is none."""
-
-    name: str
-    state: State
-    detail: str
-    hint: str = ""
-
-
-def examine(runtime: Runtime, *, unruled: InterlockError | None = None) -> list[Health]:
+def examine(runtime: Services, *, unruled: InterlockError | None = None) -> list[Health]:
     """Every finding, in the order a question would need them.
 
     `unruled` is why no policy is in force. What the policy governs is then not looked at.
     """
-    looks: dict[str, Callable[[Runtime], Iterator[Health]]] = {
+    looks: dict[str, Callable[[Services], Iterator[Health]]] = {
         "settings": _settings,
         "store": _store,
         "model": _model,
@@ -73,20 +62,20 @@ def examine(runtime: Runtime, *, unruled: InterlockError | None = None) -> list[
     return findings
 
 
-def _looked(name: str, look: Callable[[Runtime], Iterator[Health]], runtime: Runtime) -> Iterator[Health]:
+def _looked(name: str, look: Callable[[Services], Iterator[Health]], runtime: Services) -> Iterator[Health]:
     try:
         yield from look(runtime)
     except InterlockError as error:
         yield Health(name, "fail", runtime.redactor.clean_text(error.message), error.hint or "")
 
 
-def _settings(runtime: Runtime) -> Iterator[Health]:
+def _settings(runtime: Services) -> Iterator[Health]:
     settings = runtime.settings
     settings.check()
     yield Health("settings", "ok", ", ".join(settings.sources) or "no file; defaults and environment")
 
 
-def _store(runtime: Runtime) -> Iterator[Health]:
+def _store(runtime: Services) -> Iterator[Health]:
     if runtime.store_problem:
         hint = "answers work, but nothing is kept; check the state directory and store.url"
         yield Health("store", "fail", runtime.store_problem, hint)
@@ -103,7 +92,7 @@ def _store(runtime: Runtime) -> Iterator[Health]:
         yield Health("record", "warn", problem, "see audit.checkpoints in the settings")
 
 
-def _model(runtime: Runtime) -> Iterator[Health]:
+def _model(runtime: Services) -> Iterator[Health]:
     limits = runtime.limits
     if not limits.model:
         hint = "set INTERLOCK_MODEL, for example anthropic:claude-sonnet-4-5, or go on without"
@@ -114,7 +103,7 @@ def _model(runtime: Runtime) -> Iterator[Health]:
         yield Health("model", "ok", f"{name} can be asked (it was not)")
 
 
-def _mcp_servers(runtime: Runtime) -> Iterator[Health]:
+def _mcp_servers(runtime: Services) -> Iterator[Health]:
     """Nothing is asked of them: that is what `interlock mcp-servers list` does."""
     listed = runtime.settings.section(McpServersSettings).servers
     for server in sorted(listed):
@@ -128,7 +117,7 @@ def _mcp_servers(runtime: Runtime) -> Iterator[Health]:
             yield Health("mcp servers", "ok", f"{server}: {said}")
 
 
-def _clusters(runtime: Runtime) -> Iterator[Health]:
+def _clusters(runtime: Services) -> Iterator[Health]:
     clusters = runtime.clusters
     if not clusters.names:
         yield Health(
@@ -143,7 +132,7 @@ def _clusters(runtime: Runtime) -> Iterator[Health]:
         yield Health("replay", "warn", runtime.redactor.clean_text(problem))
 
 
-def _logs(runtime: Runtime) -> Iterator[Health]:
+def _logs(runtime: Services) -> Iterator[Health]:
     """A line for each store. A replay has its own logs."""
     if runtime.log_sources is None:
         said = (
@@ -164,7 +153,7 @@ def _logs(runtime: Runtime) -> Iterator[Health]:
         yield Health("logs", "warn", f"{name}: not asked, you are none of its readers")
 
 
-def _log_store(runtime: Runtime, seen: LogSources, name: str) -> Health:
+def _log_store(runtime: Services, seen: LogSources, name: str) -> Health:
     try:
         return Health("logs", "ok", f"{name} {runtime.redactor.clean_text(seen.check(name))}")
     except InterlockError as error:
@@ -173,7 +162,7 @@ def _log_store(runtime: Runtime, seen: LogSources, name: str) -> Health:
         )
 
 
-def _changes(runtime: Runtime) -> Iterator[Health]:
+def _changes(runtime: Services) -> Iterator[Health]:
     settings = runtime.settings
     section = settings.section(ApprovalsSettings)
     opened = runtime.approvals
@@ -194,14 +183,14 @@ def _changes(runtime: Runtime) -> Iterator[Health]:
         yield Health("changes", "warn", "no cluster may be changed", "name one in approvals.clusters")
 
 
-def _metrics(runtime: Runtime) -> Iterator[Health]:
+def _metrics(runtime: Services) -> Iterator[Health]:
     from interlock.agent.metric_health import metric_health
 
     for state, said, hint in metric_health(runtime):
         yield Health("metrics", state, runtime.redactor.clean_text(said), hint)
 
 
-def _alerts(runtime: Runtime) -> Iterator[Health]:
+def _alerts(runtime: Services) -> Iterator[Health]:
     from interlock.agent.incidents.health import alert_health
 
     if not runtime.store_problem:
@@ -228,7 +217,7 @@ def _deciders(settings: Settings, section: ApprovalsSettings) -> Iterator[Health
         yield Health("changes", "warn", said, "set it to where people decide, as browsers see it")
 
 
-def _identity(runtime: Runtime) -> Iterator[Health]:
+def _identity(runtime: Services) -> Iterator[Health]:
     from interlock.core.clock import SystemClock
     from interlock.core.identity.oidc import Issuer
     from interlock.core.outbound import Outbound
@@ -248,7 +237,7 @@ def _identity(runtime: Runtime) -> Iterator[Health]:
         yield Health("identity provider", "ok", f"{oidc.issuer} answers, with {count} keys")
 
 
-def _cluster(runtime: Runtime, name: str) -> Health:
+def _cluster(runtime: Services, name: str) -> Health:
     clusters = runtime.clusters
     default = " (the default)" if len(clusters.names) > 1 and name == clusters.default else ""
     try:
@@ -260,7 +249,7 @@ def _cluster(runtime: Runtime, name: str) -> Health:
     return Health("cluster", "ok", f"{name}{default} answers, version {version}")
 
 
-def _knowledge(runtime: Runtime) -> Iterator[Health]:
+def _knowledge(runtime: Services) -> Iterator[Health]:
     library = runtime.knowledge
     folders = ", ".join(str(folder.path) for folder in library.folders)
     notes = library.notes
@@ -273,7 +262,7 @@ def _knowledge(runtime: Runtime) -> Iterator[Health]:
         yield Health("knowledge", "warn", f"{note.path}: {note.message}")
 
 
-def _index(runtime: Runtime) -> Iterator[Health]:
+def _index(runtime: Services) -> Iterator[Health]:
     from interlock.index.building import state
 
     library = runtime.knowledge
@@ -286,7 +275,7 @@ def _index(runtime: Runtime) -> Iterator[Health]:
             yield Health("index", "ok", said + (f", {found.vectors} vectors" if found.vectors else ""))
 
 
-def _embedder(runtime: Runtime) -> Iterator[Health]:
+def _embedder(runtime: Services) -> Iterator[Health]:
     """Every byte of a local model is checked; a hosted one is not asked, since that costs money."""
     from interlock.index.embedding.local import LocalEmbedder, verify
 
@@ -304,7 +293,7 @@ def _embedder(runtime: Runtime) -> Iterator[Health]:
     yield Health("embedder", "ok", f"{found.id}: {checked}")
 
 
-def _sandbox(_: Runtime) -> Iterator[Health]:
+def _sandbox(_: Services) -> Iterator[Health]:
     problem = sandbox_problem()
     lost = "history of code and drift of charts and kustomizations are refused"
     if problem:

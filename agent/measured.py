@@ -21,7 +21,7 @@ from interlock.tools.metrics.watchers import Alertmanagers
 from interlock.tools.registry import ToolRunner, all_tools
 
 if TYPE_CHECKING:
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
 
 _READ = frozenset({"metrics", "monitors"})
 Measurement = tuple[str, str]
@@ -66,7 +66,7 @@ def measurements(item: JsonView) -> set[Measurement]:
     return {place for place in places if place[0].startswith(label(""))}
 
 
-def may_see_measured(runtime: Runtime, reader: Principal, asked: Iterable[Measurement]) -> bool:
+def may_see_measured(runtime: Services, reader: Principal, asked: Iterable[Measurement]) -> bool:
     """Whether a reader's own matchers stand in every query: otherwise the answer may hold more than they may see."""
     asked = list(asked)
     if not asked:

@@ -13,14 +13,14 @@ from interlock.tools.metrics.sources import MetricSources
 from interlock.tools.metrics.watchers import Alertmanagers
 
 if TYPE_CHECKING:
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
 
 Line = tuple[Literal["ok", "warn", "fail"], str, str]
 """How it is, what is said, and the next step."""
 _AT_ONCE = 8
 
 
-def metric_health(runtime: Runtime) -> Iterator[Line]:
+def metric_health(runtime: Services) -> Iterator[Line]:
     """A line for each; those that this principal may not read are named."""
     section = runtime.settings.section(MetricsSettings)
     if runtime.replay or not (section.sources or section.alertmanagers):

@@ -23,5 +23,5 @@ def accepting_parts(cls: _Dataclass) -> _Dataclass:
             args, kwargs = (), {field.name: getattr(parts, field.name) for field in fields(cls)}
         by_field(self, *args, **kwargs)
 
-    cls.__init__ = initialize  # type: ignore[method-assign]
+    cls.__init__ = initialize  # type: ignore[assignment]
     return cls

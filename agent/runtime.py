@@ -10,66 +10,42 @@ import json
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, replace
-from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
 from interlock.agent.alert import Alert, alert_from, parse_alert
 from interlock.agent.audience import may_see
-from interlock.agent.clusters import Clusters, open_cluster, opened_clusters
-from interlock.agent.health import Health, examine
+from interlock.agent.clusters import open_cluster, opened_clusters
+from interlock.agent.health import examine
+from interlock.agent.health_finding import Health
 from interlock.agent.own_secrets import own_secrets
 from interlock.agent.parts import accepting_parts
 from interlock.agent.question import Question
-from interlock.agent.settings import AgentSettings
+from interlock.agent.services import Services
 from interlock.agent.wiring import (
-    open_backends,
-    open_change_side,
     open_knowledge,
-    open_log_sources,
-    open_metrics,
-    open_servers,
-    open_workspaces,
     opened_store,
 )
-from interlock.core.audit import AuditLog
 from interlock.core.audit.opened import open_audit
-from interlock.core.clock import Clock, SystemClock
+from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
 from interlock.core.events import Event
 from interlock.core.evidence import Evidence
 from interlock.core.identity import Principal
-from interlock.core.identity.people import IdentityMap
-from interlock.core.identity.settings import IdentitySettings
-from interlock.core.policy import Policy
 from interlock.core.policy.authority import open_authority
-from interlock.core.policy.budgets import Budgets
-from interlock.core.policy.egress import Origins
 from interlock.core.policy.halt import HaltedPolicy
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
-from interlock.core.store import Store
-from interlock.core.store.conversations import Conversations, Turn, new_conversation_id
-from interlock.core.store.evidence import EvidenceStore
+from interlock.core.store.conversations import Turn, new_conversation_id
 from interlock.replay.manifest import Replay
-from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.pages import noted
-from interlock.tools.logs.sources import LogSources
-from interlock.tools.mcp.servers import McpServers
-from interlock.tools.mcp.tool import remote_tools
-from interlock.tools.metrics.sources import MetricSources
-from interlock.tools.metrics.watchers import Alertmanagers
-from interlock.tools.registry import NOT_ON_RECORD, ToolRunner, Wiring
-from interlock.tools.terraform.workspaces import Workspaces
-from interlock.tools.tool import Tool
+from interlock.tools.registry import NOT_ON_RECORD
 
 if TYPE_CHECKING:
     from langchain_core.language_models import BaseChatModel
 
-    from interlock.agent.builtin.exact.semantic_match import Meaning
-    from interlock.approvals.bootstrap import Approvals
     from interlock.index.search import Hit
 
 __all__ = ["Alert", "Health", "Question", "Runtime", "open_cluster", "open_runtime"]
@@ -77,29 +53,8 @@ __all__ = ["Alert", "Health", "Question", "Runtime", "open_cluster", "open_runti
 
 @accepting_parts
 @dataclass(frozen=True, eq=False, repr=False)
-class Runtime:
-    """One opened product. Safe to ask again and again; a question's view of the world lasts as long as the question.
-
-    `principal` asks where a question does not say who does. `audit` carries the machine's time, on a replay too: it says
-    when somebody asked. `store_problem` is why the store cannot be used, '' when it can.
-    """
-
-    settings: Settings
-    principal: Principal
-    environment: Mapping[str, str]
-    replay: Replay | None
-    store: Store
-    store_problem: str
-    audit: AuditLog
-    state_dir: Path
-    clusters: Clusters
-    redactor: Redactor
-    policy: Policy
-    budgets: Budgets
-    clock: Clock
-    knowledge: KnowledgeBase
-    cache_dir: Path
-    model: Callable[[], BaseChatModel] | None = None
+class Runtime(Services):
+    """One opened product. Safe to ask again and again; a question's view of the world lasts as long as the question."""
 
     def ask(self, question: Question | str, *, continued: bool = False) -> Iterator[Event]:
         """Answer a question; the last event is the `AnswerEvent`.
@@ -181,109 +136,6 @@ class Runtime:
         """The runtime itself, for programs that read `runtime.parts.store` or call `Runtime(runtime.parts)`."""
         return self
 
-    @property
-    def limits(self) -> AgentSettings:
-        """The agent's settings."""
-        return self.settings.section(AgentSettings)
-
-    @cached_property
-    def approvals(self) -> Approvals | None:
-        """What this process holds of the approvals; None while changes are off.
-
-        Raises:
-            BadInput: when their key or settings cannot be used.
-        """
-        return open_change_side(self)
-
-    def close(self) -> None:
-        """Stop what was started."""
-        opened = self.__dict__.get("approvals")
-        if opened is not None:
-            opened.close()
-        if stores := self.__dict__.get("log_sources"):
-            stores.close()
-        for backend in self.__dict__.get("_backends", ()):
-            if isinstance(backend, MetricSources | Alertmanagers):
-                backend.close()
-
-    @cached_property
-    def people(self) -> IdentityMap:
-        """Who is who: the ids that the settings give to users, tokens and certificates."""
-        return IdentityMap(self.settings.section(IdentitySettings).people)
-
-    @cached_property
-    def evidence(self) -> EvidenceStore:
-        """What was read, for those who may read it again."""
-        return EvidenceStore(self.store)
-
-    @cached_property
-    def conversations(self) -> Conversations:
-        """The turns so far."""
-        return Conversations(self.store, SystemClock())
-
-    @cached_property
-    def meaning(self) -> Meaning | None:
-        """Likeness of meaning by the local embedding model, when it is set up; loaded at the first comparison."""
-        from interlock.agent.builtin.exact.semantic_match import Meaning
-        from interlock.index.embedding.local import LocalEmbedder, open_local
-
-        found = open_local(self.cache_dir)
-        return Meaning(found, self.cache_dir) if isinstance(found, LocalEmbedder) else None
-
-    def calls(
-        self,
-        principal: Principal,
-        conversation: str,
-        watch: Callable[[Evidence], None] = lambda _: None,
-        *,
-        cluster: str = "",
-        origins: Callable[[], Origins] = Origins,
-        more: Mapping[str, Tool[Any]] | None = None,
-        tell: Callable[[str], None] | None = None,
-        sources: Collection[str] = (),
-    ) -> ToolRunner:
-        """One question's door to the tools; `watch` is told of each evidence, nested calls' included.
-
-        `cluster` is asked where a call names none; empty: the configured default. `origins` tells whose data a search's
-        words may hold. `more` are tools of this one question. `tell` hears what a long call is at.
-        `sources` are the patterns of `Question.sources`.
-        """
-        wiring = Wiring(
-            policy=self.policy,
-            redactor=self.redactor,
-            clock=self.clock,
-            clusters=self.clusters.snapshot(principal),
-            default_cluster=cluster or self.clusters.default,
-            backends=tuple(_told(backend, origins, tell, sources) for backend in self._backends),
-            evidence=self.evidence,
-            audit=self.audit,
-            watch=watch,
-            remote={**self.remote, **(more or {})},
-        )
-        return ToolRunner(wiring, principal, conversation)
-
-    @cached_property
-    def remote(self) -> Mapping[str, Tool[Any]]:
-        """The tools of other MCP servers that are listed and accepted; none beside a replay, which is all there is."""
-        return remote_tools(self._servers) if self._servers else {}
-
-    @cached_property
-    def _servers(self) -> McpServers | None:
-        return None if self.replay else open_servers(self.settings, self.store, self.redactor)
-
-    @cached_property
-    def _backends(self) -> tuple[object, ...]:
-        servers = [self._servers] if self._servers else []
-        workspaces = [] if self.replay else [open_workspaces(self.settings, self.environment)]
-        logs = [self.log_sources] if self.log_sources else []
-        metrics = () if self.replay else open_metrics(self.settings, self.environment)
-        return (*open_backends(self.replay, self.knowledge), *logs, *metrics, *workspaces, *servers)
-
-    @cached_property
-    def log_sources(self) -> LogSources | None:
-        """The configured log stores; None beside a replay, which is all there is."""
-        return None if self.replay else open_log_sources(self.settings, self.environment)
-
     def _turns(self, question: Question, *, continued: bool) -> list[Turn]:
         if question.conversation:
             return self._turns_of(question)
@@ -312,20 +164,6 @@ class Runtime:
             clean = self.redactor.clean_text
             error.message, error.hint = clean(error.message), clean(error.hint) if error.hint else None
             raise
-
-
-def _told(
-    backend: object,
-    origins: Callable[[], Origins],
-    tell: Callable[[str], None] | None,
-    sources: Collection[str],
-) -> object:
-    """Knowledge and other servers that know whose data they are asked with: it may leave for somebody else's."""
-    if isinstance(backend, Workspaces):
-        return backend.following(tell) if tell else backend
-    if isinstance(backend, KnowledgeBase):
-        return backend.limited_to(sources).asked_with(origins)
-    return backend.asked_with(origins) if isinstance(backend, McpServers) else backend
 
 
 @contextmanager

@@ -6,13 +6,9 @@ Tools find a backend by its type; a missing one becomes a limit of the answer.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
 
-from interlock.agent.clusters import REPLAY_CLUSTER
-from interlock.approvals.settings import ApprovalsSettings
-from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreFailed
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.redactor import rules_id
@@ -33,9 +29,7 @@ from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
 
 if TYPE_CHECKING:
-    from interlock.agent.runtime import Runtime
-    from interlock.approvals.bootstrap import Approvals
-    from interlock.index.code.opened import Code
+    pass
 
 
 class NoStore(Store):
@@ -123,33 +117,4 @@ def open_knowledge(
             section, redactor.clean_text, rules_id(), cache_dir, environment or {}, may_embed, database
         ),
         use_shipped_runbooks=section.use_shipped_runbooks,
-    )
-
-
-def open_change_side(runtime: Runtime) -> Approvals | None:
-    """What this process holds of the approvals: everything, the change client alone in split mode, None while off."""
-    section = runtime.settings.section(ApprovalsSettings)
-    if not section.enabled:
-        return None
-    from interlock.approvals.bootstrap import open_approvals
-    from interlock.tools.relations import ClusterSurroundings, code_owner
-
-    def code() -> Code:
-        return runtime.knowledge.code.now()
-
-    owner = code_owner(code, runtime.knowledge.unread)
-    recorded = runtime.replay is not None and runtime.replay.cluster is not None
-    return open_approvals(
-        runtime.settings,
-        store=runtime.store,
-        audit=runtime.audit,
-        clock=SystemClock(),
-        redactor=runtime.redactor,
-        surroundings=partial(ClusterSurroundings, code=owner),
-        environment=runtime.environment,
-        state_dir=runtime.state_dir,
-        recordings={REPLAY_CLUSTER: lambda: runtime.clusters.reader(REPLAY_CLUSTER, runtime.principal)}
-        if recorded
-        else {},
-        deciding=not section.split,
     )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from interlock.agent.health import Health
+    from interlock.agent.health_finding import Health
     from interlock.agent.runtime import Runtime
 
 

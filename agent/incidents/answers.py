@@ -15,13 +15,13 @@ from interlock.core.identity import Principal
 from interlock.core.policy.authorization import TRIAGE
 
 if TYPE_CHECKING:
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
 
 MOST_TURNS = 200
 NOT_KEPT = "The answer of the triage is not kept any more, so nobody can say who may see it."
 
 
-def triage_answer(runtime: Runtime, incident: Incident, triaged_by: str) -> Mapping[str, JsonValue]:
+def triage_answer(runtime: Services, incident: Incident, triaged_by: str) -> Mapping[str, JsonValue]:
     """What the newest triage said, whatever people asked in the thread since; empty when it is no longer kept."""
     if not incident.conversation:
         return {}
@@ -33,7 +33,7 @@ def triage_answer(runtime: Runtime, incident: Incident, triaged_by: str) -> Mapp
     return next((turn.answer for turn in reversed(turns) if turn.principal == triaged_by), {})
 
 
-def seen_by(runtime: Runtime, reader: Principal, incident: Incident, triaged_by: str) -> Incident | None:
+def seen_by(runtime: Services, reader: Principal, incident: Incident, triaged_by: str) -> Incident | None:
     """The incident as `reader` may see it; None when they may not see everything that its brief rests on.
 
     Where nobody can say what the brief rests on, nobody sees it; the alerts stay.

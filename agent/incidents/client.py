@@ -32,7 +32,7 @@ from interlock.core.policy import AuthzRequest, authorize, enforce
 
 if TYPE_CHECKING:
     from interlock.agent.incidents.postmortem import Postmortem
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
 
 TOOL = "incidents"
 MOST_CHARACTERS = 500
@@ -41,7 +41,7 @@ MOST_CHARACTERS = 500
 class IncidentClient:
     """The incidents of a runtime."""
 
-    def __init__(self, runtime: Runtime) -> None:
+    def __init__(self, runtime: Services) -> None:
         self._runtime = runtime
         self.settings = runtime.settings.section(AlertsSettings)
         self.incidents = IncidentStore(runtime.store, SystemClock())

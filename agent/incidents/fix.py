@@ -19,7 +19,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
     from interlock.approvals.state.changes import Change
 
 TOOL = "recent_changes"
@@ -47,7 +47,7 @@ def fixed(fix: Mapping[str, JsonValue]) -> str:
     return f"{lead}: {fix['text']}"
 
 
-def changes_of(runtime: Runtime, incident: Incident, who: Principal) -> list[Change]:
+def changes_of(runtime: Services, incident: Incident, who: Principal) -> list[Change]:
     """The changes asked for while the incident went on, in its conversation or where it is; the oldest first."""
     held = runtime.approvals
     if held is None:
@@ -63,7 +63,7 @@ def changes_of(runtime: Runtime, incident: Incident, who: Principal) -> list[Cha
     ]
 
 
-def fix_of(runtime: Runtime, incident: Incident, who: Principal, answer: JsonView) -> Fix | None:
+def fix_of(runtime: Services, incident: Incident, who: Principal, answer: JsonView) -> Fix | None:
     """What ended a resolved incident; None when no record tells. `answer` is that of its triage."""
     executed = [change for change in changes_of(runtime, incident, who) if change.state == "SUCCEEDED"]
     if executed:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import select
 
-from interlock.agent.health import Health
+from interlock.agent.health_finding import Health
 from interlock.agent.incidents.intake import JOB
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
@@ -18,13 +18,13 @@ from interlock.core.policy.authorization import TRIAGE
 from interlock.core.store.tables import job
 
 if TYPE_CHECKING:
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
 
 GUIDE = "docs/alerts.md says how to point Alertmanager here"
 NAME = "alerts"
 
 
-def alert_health(runtime: Runtime) -> Iterator[Health]:
+def alert_health(runtime: Services) -> Iterator[Health]:
     """One line on what came, and one on each thing that keeps it from being triaged or told."""
     incidents = IncidentStore(runtime.store, SystemClock())
     newest = incidents.list(limit=1)
@@ -38,7 +38,7 @@ def alert_health(runtime: Runtime) -> Iterator[Health]:
     yield from _stuck(runtime)
 
 
-def _refused(runtime: Runtime) -> Iterator[Health]:
+def _refused(runtime: Services) -> Iterator[Health]:
     name = runtime.settings.section(AlertsSettings).principal
     who = Principal(name, kind="service", surface=TRIAGE)
     for cluster in runtime.clusters.names:
@@ -48,7 +48,7 @@ def _refused(runtime: Runtime) -> Iterator[Health]:
             yield Health(NAME, "warn", said, f'permit Interlock::Service::"{name}" to read, in policy.bundle')
 
 
-def _stuck(runtime: Runtime) -> Iterator[Health]:
+def _stuck(runtime: Services) -> Iterator[Health]:
     failing = job.c.name.startswith(f"{JOB}:") & job.c.error.is_not(None)
     with runtime.store.read() as connection:
         rows = connection.execute(select(job.c.name, job.c.error).where(failing).limit(3)).all()

@@ -16,7 +16,7 @@ from interlock.core.clusters.objects import JsonView
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
-    from interlock.agent.runtime import Runtime
+    from interlock.agent.services import Services
     from interlock.approvals.state.changes import Change
 
 _LINKS = ("runbook_url", "runbook", "dashboard", "dashboard_url", "link")
@@ -59,7 +59,7 @@ class Postmortem:
         }
 
 
-def collect(runtime: Runtime, incident: Incident, reader: Principal, triaged_by: str) -> Postmortem:
+def collect(runtime: Services, incident: Incident, reader: Principal, triaged_by: str) -> Postmortem:
     """The records of an incident that `reader` may see, changes included. `triaged_by` is whose the triage's answer is."""
     answer = JsonView(triage_answer(runtime, incident, triaged_by))
     verdict = answer.node("verdict")

@@ -11,7 +11,7 @@ from interlock.core.errors import InterlockError
 from interlock.surfaces.cli.options import RuntimeOptions, json_option, source_options
 
 if TYPE_CHECKING:
-    from interlock.agent.health import Health
+    from interlock.agent.health_finding import Health
 
 _COLOURS = {"ok": "green", "warn": "yellow", "fail": "red"}
 

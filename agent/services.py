@@ -1,0 +1,226 @@
+"""What an opened product holds: settings, store, clusters, backends, redactor and policy.
+
+Code that `Runtime` calls takes `Services`, so it never imports the runtime. Everything heavy is opened when first used.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass
+from functools import cached_property, partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from interlock.agent.clusters import REPLAY_CLUSTER, Clusters
+from interlock.agent.settings import AgentSettings
+from interlock.agent.wiring import (
+    open_backends,
+    open_log_sources,
+    open_metrics,
+    open_servers,
+    open_workspaces,
+)
+from interlock.approvals.settings import ApprovalsSettings
+from interlock.core.audit import AuditLog
+from interlock.core.clock import Clock, SystemClock
+from interlock.core.evidence import Evidence
+from interlock.core.identity import Principal
+from interlock.core.identity.people import IdentityMap
+from interlock.core.identity.settings import IdentitySettings
+from interlock.core.policy import Policy
+from interlock.core.policy.budgets import Budgets
+from interlock.core.policy.egress import Origins
+from interlock.core.redaction import Redactor
+from interlock.core.settings import Settings
+from interlock.core.store import Store
+from interlock.core.store.conversations import Conversations
+from interlock.core.store.evidence import EvidenceStore
+from interlock.replay.manifest import Replay
+from interlock.tools.knowledge.library import KnowledgeBase
+from interlock.tools.logs.sources import LogSources
+from interlock.tools.mcp.servers import McpServers
+from interlock.tools.mcp.tool import remote_tools
+from interlock.tools.metrics.sources import MetricSources
+from interlock.tools.metrics.watchers import Alertmanagers
+from interlock.tools.registry import ToolRunner, Wiring
+from interlock.tools.terraform.workspaces import Workspaces
+from interlock.tools.tool import Tool
+
+if TYPE_CHECKING:
+    from langchain_core.language_models import BaseChatModel
+
+    from interlock.agent.builtin.exact.semantic_match import Meaning
+    from interlock.approvals.bootstrap import Approvals
+    from interlock.index.code.opened import Code
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Services:
+    """The opened backends and stores.
+
+    `principal` asks where a question does not say who does. `audit` carries the machine's time, on a replay too: it says
+    when somebody asked. `store_problem` is why the store cannot be used, '' when it can.
+    """
+
+    settings: Settings
+    principal: Principal
+    environment: Mapping[str, str]
+    replay: Replay | None
+    store: Store
+    store_problem: str
+    audit: AuditLog
+    state_dir: Path
+    clusters: Clusters
+    redactor: Redactor
+    policy: Policy
+    budgets: Budgets
+    clock: Clock
+    knowledge: KnowledgeBase
+    cache_dir: Path
+    model: Callable[[], BaseChatModel] | None = None
+
+    @property
+    def limits(self) -> AgentSettings:
+        """The agent's settings."""
+        return self.settings.section(AgentSettings)
+
+    @cached_property
+    def approvals(self) -> Approvals | None:
+        """What this process holds of the approvals; None while changes are off.
+
+        Raises:
+            BadInput: when their key or settings cannot be used.
+        """
+        return _open_change_side(self)
+
+    def close(self) -> None:
+        """Stop what was started."""
+        opened = self.__dict__.get("approvals")
+        if opened is not None:
+            opened.close()
+        if stores := self.__dict__.get("log_sources"):
+            stores.close()
+        for backend in self.__dict__.get("_backends", ()):
+            if isinstance(backend, MetricSources | Alertmanagers):
+                backend.close()
+
+    @cached_property
+    def people(self) -> IdentityMap:
+        """Who is who: the ids that the settings give to users, tokens and certificates."""
+        return IdentityMap(self.settings.section(IdentitySettings).people)
+
+    @cached_property
+    def evidence(self) -> EvidenceStore:
+        """What was read, for those who may read it again."""
+        return EvidenceStore(self.store)
+
+    @cached_property
+    def conversations(self) -> Conversations:
+        """The turns so far."""
+        return Conversations(self.store, SystemClock())
+
+    @cached_property
+    def meaning(self) -> Meaning | None:
+        """Likeness of meaning by the local embedding model, when it is set up; loaded at the first comparison."""
+        from interlock.agent.builtin.exact.semantic_match import Meaning
+        from interlock.index.embedding.local import LocalEmbedder, open_local
+
+        found = open_local(self.cache_dir)
+        return Meaning(found, self.cache_dir) if isinstance(found, LocalEmbedder) else None
+
+    def calls(
+        self,
+        principal: Principal,
+        conversation: str,
+        watch: Callable[[Evidence], None] = lambda _: None,
+        *,
+        cluster: str = "",
+        origins: Callable[[], Origins] = Origins,
+        more: Mapping[str, Tool[Any]] | None = None,
+        tell: Callable[[str], None] | None = None,
+        sources: Collection[str] = (),
+    ) -> ToolRunner:
+        """One question's door to the tools; `watch` is told of each evidence, nested calls' included.
+
+        `cluster` is asked where a call names none; empty: the configured default. `origins` tells whose data a search's
+        words may hold. `more` are tools of this one question. `tell` hears what a long call is at.
+        `sources` are the patterns of `Question.sources`.
+        """
+        wiring = Wiring(
+            policy=self.policy,
+            redactor=self.redactor,
+            clock=self.clock,
+            clusters=self.clusters.snapshot(principal),
+            default_cluster=cluster or self.clusters.default,
+            backends=tuple(_for_question(backend, origins, tell, sources) for backend in self._backends),
+            evidence=self.evidence,
+            audit=self.audit,
+            watch=watch,
+            remote={**self.remote, **(more or {})},
+        )
+        return ToolRunner(wiring, principal, conversation)
+
+    @cached_property
+    def remote(self) -> Mapping[str, Tool[Any]]:
+        """The tools of other MCP servers that are listed and accepted; none beside a replay, which is all there is."""
+        return remote_tools(self._servers) if self._servers else {}
+
+    @cached_property
+    def _servers(self) -> McpServers | None:
+        return None if self.replay else open_servers(self.settings, self.store, self.redactor)
+
+    @cached_property
+    def _backends(self) -> tuple[object, ...]:
+        servers = [self._servers] if self._servers else []
+        workspaces = [] if self.replay else [open_workspaces(self.settings, self.environment)]
+        logs = [self.log_sources] if self.log_sources else []
+        metrics = () if self.replay else open_metrics(self.settings, self.environment)
+        return (*open_backends(self.replay, self.knowledge), *logs, *metrics, *workspaces, *servers)
+
+    @cached_property
+    def log_sources(self) -> LogSources | None:
+        """The configured log stores; None beside a replay, which is all there is."""
+        return None if self.replay else open_log_sources(self.settings, self.environment)
+
+
+def _for_question(
+    backend: object,
+    origins: Callable[[], Origins],
+    tell: Callable[[str], None] | None,
+    sources: Collection[str],
+) -> object:
+    """Knowledge and other servers that know whose data they are asked with: it may leave for somebody else's."""
+    if isinstance(backend, Workspaces):
+        return backend.following(tell) if tell else backend
+    if isinstance(backend, KnowledgeBase):
+        return backend.limited_to(sources).asked_with(origins)
+    return backend.asked_with(origins) if isinstance(backend, McpServers) else backend
+
+
+def _open_change_side(services: Services) -> Approvals | None:
+    """What this process holds of the approvals: everything, the change client alone in split mode, None while off."""
+    section = services.settings.section(ApprovalsSettings)
+    if not section.enabled:
+        return None
+    from interlock.approvals.bootstrap import open_approvals
+    from interlock.tools.relations import ClusterSurroundings, code_owner
+
+    def code() -> Code:
+        return services.knowledge.code.now()
+
+    owner = code_owner(code, services.knowledge.unread)
+    recorded = services.replay is not None and services.replay.cluster is not None
+    return open_approvals(
+        services.settings,
+        store=services.store,
+        audit=services.audit,
+        clock=SystemClock(),
+        redactor=services.redactor,
+        surroundings=partial(ClusterSurroundings, code=owner),
+        environment=services.environment,
+        state_dir=services.state_dir,
+        recordings={REPLAY_CLUSTER: lambda: services.clusters.reader(REPLAY_CLUSTER, services.principal)}
+        if recorded
+        else {},
+        deciding=not section.split,
+    )
