@@ -59,7 +59,7 @@ def measure(entry: Entry, arguments: Sequence[str], *, unseen: bool) -> tuple[in
         written_by=entry.written_by,
         judged_by=entry.judged_by,
         figures=tuple(result.figures),
-        passed=code == 0 and all(figure.holds for figure in result.figures),
+        passed=None if result.counts else code == 0 and all(figure.holds for figure in result.figures),
         seconds=round(time.monotonic() - begun, 1),
     )
 

@@ -8,7 +8,7 @@ import sys
 import tempfile
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import wraps
 from pathlib import Path
 from typing import TypeVar
@@ -51,12 +51,14 @@ class Product:
     program: Path | None = None
     model: str = ""
     base_url: str = ""
+    more_settings: Mapping[str, JsonValue] = field(default_factory=dict)
 
     @property
-    def agent_settings(self) -> dict[str, JsonValue]:
-        """The section `agent` of the settings."""
+    def settings(self) -> dict[str, JsonValue]:
+        """The whole settings file."""
         named: dict[str, JsonValue] = {"model": self.model, "base_url": self.base_url}
-        return {"max_seconds": MAX_SECONDS, **{key: value for key, value in named.items() if value}}
+        agent: dict[str, JsonValue] = {key: value for key, value in named.items() if value}
+        return {"agent": {**agent, "max_seconds": MAX_SECONDS}, **self.more_settings}
 
     def ask(
         self,
@@ -95,7 +97,7 @@ class Product:
                 knowledge=knowledge,
                 cache=cache_dir(os.environ),
                 environment=self._environment(Path(folder), None),
-                settings=Settings({"agent": self.agent_settings}),
+                settings=Settings(self.settings),
             ) as runtime,
         ):
             yield lambda questions: self._checked(_ask_runtime(runtime, questions))
@@ -117,7 +119,7 @@ class Product:
     ) -> Iterator[Answer]:
         program = (self.program or Path(sys.executable).with_name("interlock")).absolute()
         config = scratch / "interlock.yaml"
-        config.write_text(json.dumps({"agent": self.agent_settings}), encoding="utf-8")
+        config.write_text(json.dumps(self.settings), encoding="utf-8")
         for number, text in enumerate(questions):
             follows = ["--continue"] if number else []
             done = run(

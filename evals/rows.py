@@ -76,7 +76,7 @@ class Row(StrictModel):
     written_by: str = ""
     judged_by: str = ""
     figures: tuple[Measurement, ...] = ()
-    passed: bool | None = Field(None, description="The run ended with 0 and every figure met its target.")
+    passed: bool | None = Field(None, description="A bench or proof ended with 0 and met its targets.")
     seconds: float | None = None
 
     def line(self) -> str:

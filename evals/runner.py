@@ -33,6 +33,7 @@ from interlock.core.strict_model import StrictModel
 
 Outcome = Literal["right", "partly", "wrong", "abstained", "unjudged"]
 COUNTED: tuple[Outcome, ...] = ("right", "partly", "wrong", "abstained")
+UNKNOWN = ("I do not know", "I cannot tell", "No known cause", "I found no answer")
 ASKER = Principal(id="local:eval")
 _Case = TypeVar("_Case", bound=StrictModel)
 
@@ -107,6 +108,11 @@ def verified(answer: Mapping[str, JsonValue]) -> list[str]:
     claims = answer["claims"]
     assert isinstance(claims, list)
     return [str(claim["text"]) for claim in claims if isinstance(claim, dict) and claim["verified"]]
+
+
+def says_unknown(text: str) -> bool:
+    """Whether an answer begins by saying that it does not know, and offers no unrelated problem instead."""
+    return text.startswith(UNKNOWN) and "perhaps unrelated" not in text
 
 
 def totals(scores: Sequence[Scored]) -> Iterator[str]:

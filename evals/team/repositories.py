@@ -1,0 +1,90 @@
+"""Asks the team's questions about four public repositories and a saved Terraform plan, without a cluster."""
+
+from __future__ import annotations
+
+import io
+import tarfile
+import tempfile
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import click
+from pydantic import JsonValue
+
+from evals.places import ROOT, cache
+from evals.product import Product, asks_product
+from evals.runner import Scored, read_cases, scored
+from evals.team.grading import TeamQuestion, grade
+from interlock.core.errors import BadInput
+from interlock.core.process import run
+
+PLAN = ROOT / "tests" / "terraform" / "plans" / "shop"
+
+
+@dataclass(frozen=True)
+class Repository:
+    """A repository on GitHub, the commit of which the answers are true, and the folder that is searched."""
+
+    owner: str
+    name: str
+    commit: str
+    folder: str = "."
+
+
+REPOSITORIES = (
+    Repository("awslabs", "data-on-eks", "a546a1905d017a93a11fb44d17d08d286f7bfb44", "infra"),
+    Repository(
+        "gruntwork-io", "terragrunt-infrastructure-live-example", "d106b47ad1e22cae3a841cd495eae48e9bbe3a03"
+    ),
+    Repository("fluxcd", "flux2-kustomize-helm-example", "4f1a5b1051b469108d1bdf0ebec6c814427e3834"),
+    Repository("prometheus-operator", "runbooks", "a685d14cf5128bb30e2bf935c3983decd772d885", "content"),
+)
+
+
+def files_of(repository: Repository, clones: Path) -> Path:
+    """The repository's files in the cache, taken from its clone the first time.
+
+    Raises:
+        BadInput: when `clones` lacks the clone or its commit.
+    """
+    folder = cache() / "repositories" / repository.commit[:8] / repository.name
+    if folder.is_dir():
+        return folder
+    clone = clones / repository.name
+    done = run(
+        ["git", "-C", str(clone), "archive", repository.commit, repository.folder], seconds=300, limit=2**28
+    )
+    if done.code:
+        raise BadInput(
+            f"{clone} is no clone with commit {repository.commit[:8]}",
+            hint=f"git clone https://github.com/{repository.owner}/{repository.name} {clone}",
+        )
+    folder.parent.mkdir(parents=True, exist_ok=True)
+    with (
+        tempfile.TemporaryDirectory(dir=folder.parent) as scratch,
+        tarfile.open(fileobj=io.BytesIO(done.out)) as archive,
+    ):
+        archive.extractall(Path(scratch, "files"), filter="data")
+        Path(scratch, "files").rename(folder)
+    return folder
+
+
+@click.command("repositories")
+@click.option(
+    "--repos",
+    type=click.Path(file_okay=False, path_type=Path),
+    help="The folder with the four clones, needed once (default: clones in the cache).",
+)
+@scored()
+@asks_product
+def main(repos: Path | None, product: Product) -> Iterator[Scored]:
+    """Ask about Terraform, Helm values, Flux, runbooks and a plan."""
+    knowledge = [files_of(repository, repos or cache() / "clones") for repository in REPOSITORIES]
+    workspace: JsonValue = {"path": str(PLAN / "after"), "plan": str(PLAN / "plan.json")}
+    with_plan = replace(product, more_settings={"terraform": {"workspaces": {"prod": workspace}}})
+    with with_plan.asker(knowledge=knowledge) as ask:
+        for number, case in enumerate(
+            read_cases(Path(__file__).with_name("repositories.jsonl"), TeamQuestion), 1
+        ):
+            yield grade(number, case, *ask([case.question]))
