@@ -46,6 +46,15 @@ class Entry:
 _ENTRIES = (
     Entry(
         "suite",
+        "lab",
+        "Real applications broken on a real cluster (as root, or with --kubeconfig or --recorded)",
+        "evals.lab.score",
+        real=True,
+        written_by=A_MODEL,
+        judged_by="keywords",
+    ),
+    Entry(
+        "suite",
         "cloudopsbench",
         "Faults injected into two real applications, from the public Cloud-OpsBench",
         "evals.cloudopsbench.suite",
@@ -256,6 +265,15 @@ _ENTRIES = (
         "model-bytes",
         "The bytes of evidence that a question puts before a model",
         "evals.model_bytes",
+    ),
+    Entry(
+        "proof",
+        "lab-changes",
+        "In the lab, a change that gets the pod killed is not verified, and a rollback is",
+        "evals.lab.changes",
+        arguments=("--all",),
+        written_by=A_MODEL,
+        judged_by="a program",
     ),
     Entry(
         "proof",

@@ -1,0 +1,90 @@
+"""Deploys scenarios, breaks them, and deletes their namespaces. It touches no namespace that it did not create."""
+
+from __future__ import annotations
+
+import json
+import secrets
+import shlex
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+
+import yaml
+
+from evals.lab.cluster import Cluster, report
+from evals.lab.programs import uninterrupted
+from evals.lab.scenarios import App, Command, Edit, LabError, Scenario
+
+VISITORS = "visitors"
+_LABEL = "lab.example.com/batch"
+
+
+@contextmanager
+def deployed(cluster: Cluster, app: App, scenarios: Sequence[Scenario]) -> Iterator[None]:
+    """Run the scenarios and the shared namespace, healthy and with visitors, for the length of the block."""
+    everything = {each.name: each for each in (app.scenarios[app.spec.shared], *scenarios) if each.parts}
+    names, batch = [*everything, VISITORS], secrets.token_hex(4)
+    if taken := cluster.kubectl("get", "namespace", *names, "--ignore-not-found", "-o", "name").split():
+        raise LabError(f"the cluster already has {', '.join(taken)}: use an empty cluster")
+    report(f"deploying {', '.join(everything)}")
+    namespaces = [
+        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {_LABEL: batch}}}
+        for name in names
+    ]
+    try:
+        cluster.kubectl("create", "-f", "-", stdin=yaml.safe_dump_all(namespaces))
+        for stage in app.spec.stages:
+            _deploy_stage(cluster, app, list(everything.values()), stage)
+        _start_visitors(cluster, app, [each for each in scenarios if app.spec.visitors.part in each.parts])
+        yield
+    finally:
+        with uninterrupted():
+            report("deleting the namespaces")
+            cluster.kubectl("delete", "namespace", "-l", f"{_LABEL}={batch}", "--timeout=600s")
+
+
+def inject_faults(cluster: Cluster, scenarios: Sequence[Scenario]) -> None:
+    """Run each scenario's fault, and return when all have set in."""
+    for scenario in scenarios:
+        for step in scenario.fault:
+            _run_step(cluster, scenario, step)
+    for scenario in scenarios:
+        for condition in scenario.set_in:
+            cluster.wait_for(scenario.name, condition)
+        if scenario.fault:
+            report(f"set in: {scenario.name}")
+
+
+def _deploy_stage(cluster: Cluster, app: App, scenarios: Sequence[Scenario], parts: Sequence[str]) -> None:
+    objects = [
+        item | {"metadata": item["metadata"] | {"namespace": scenario.name}}
+        for scenario in scenarios
+        for part in scenario.parts
+        if part in parts
+        for item in yaml.safe_load_all(app.manifest(scenario, part))
+    ]
+    if objects:
+        cluster.kubectl("apply", "-f", "-", stdin=yaml.safe_dump_all(objects))
+    if workloads := [item for item in objects if item["kind"] in ("Deployment", "StatefulSet", "DaemonSet")]:
+        cluster.kubectl("rollout", "status", "--timeout=900s", "-f", "-", stdin=yaml.safe_dump_all(workloads))
+
+
+def _start_visitors(cluster: Cluster, app: App, scenarios: Sequence[Scenario]) -> None:
+    if not scenarios:
+        return
+    visitors = app.spec.visitors
+    command = [*visitors.command, *(scenario.name for scenario in scenarios)]
+    cluster.kubectl("-n", VISITORS, "create", "job", VISITORS, f"--image={visitors.image}", "--", *command)
+    for scenario in scenarios:
+        cluster.wait_for(scenario.name, visitors.served)
+
+
+def _run_step(cluster: Cluster, scenario: Scenario, step: Command | Edit) -> None:
+    if isinstance(step, Command):
+        patch = [] if step.patch is None else ["--patch", json.dumps(step.patch)]
+        cluster.kubectl("-n", scenario.name, *shlex.split(step.kubectl), *patch, cwd=scenario.folder)
+        return
+    before = cluster.kubectl("-n", scenario.name, "get", step.edit, "-o", "json")
+    old, new = (json.dumps(text)[1:-1] for text in (step.old, step.new))
+    if old not in before:
+        raise LabError(f"{step.edit} does not hold {step.old!r}: correct the fault of {scenario.name}")
+    cluster.kubectl("-n", scenario.name, "replace", "-f", "-", stdin=before.replace(old, new))

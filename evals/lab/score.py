@@ -1,0 +1,116 @@
+"""The suite `lab`: deploys and breaks scenarios, asks Interlock about them, and grades each answer."""
+
+from __future__ import annotations
+
+import tarfile
+import tempfile
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+import click
+
+from evals.lab.cluster import ClusterOptions, open_cluster, report
+from evals.lab.deploy import deployed, inject_faults
+from evals.lab.judge import grade
+from evals.lab.options import on_cluster
+from evals.lab.programs import run, this_interlock
+from evals.lab.scenarios import App, LabError, Scenario, load_app
+from evals.product import Product, asks_product, brief
+from evals.result import current_result
+from evals.runner import Scored, scored
+from interlock.core.clusters.objects import JsonView
+
+
+@click.command()
+@click.argument("names", metavar="[SCENARIO]...", nargs=-1)
+@click.option("--app", "app_name", default="shop", show_default=True, help="A folder of evals/lab/apps.")
+@click.option("--recorded", is_flag=True, help="Ask about the recordings: needs no root and no cluster.")
+@click.option("--batch", default=15, type=click.IntRange(1), show_default=True, help="Scenarios at a time.")
+@click.option(
+    "--record", type=click.Path(path_type=Path), help="Ask nothing; record the cluster into this new folder."
+)
+@scored()
+@asks_product
+@on_cluster
+def main(
+    names: Sequence[str],
+    app_name: str,
+    recorded: bool,
+    batch: int,
+    record: Path | None,
+    product: Product,
+    where: ClusterOptions,
+) -> Iterator[Scored]:
+    """Break real applications on a real cluster, and grade what Interlock says about them."""
+    app = load_app(app_name)
+    scenarios = app.select(names)
+    if recorded and (record or where != ClusterOptions()):
+        raise LabError(
+            "--recorded uses no cluster: leave out --record, --kubeconfig, --load-with and --cache"
+        )
+    if record:
+        _record(app, scenarios, where, record)
+        return
+    faults = sum(bool(scenario.cause) for scenario in scenarios)
+    source = "recorded" if recorded else f"live, {min(batch, len(scenarios))} at a time"
+    current_result().cases = (
+        f"{app_name}, {source}: {faults} faults, {len(scenarios) - faults} healthy namespaces"
+    )
+    if recorded:
+        yield from _ask_recorded(product, app, scenarios)
+    else:
+        yield from _ask_live(product, app, scenarios, where, batch)
+
+
+def _ask_recorded(product: Product, app: App, scenarios: Sequence[Scenario]) -> Iterator[Scored]:
+    with tempfile.TemporaryDirectory(prefix="lab-") as folder:
+        for path in {app.recording(scenario) for scenario in scenarios}:
+            with tarfile.open(path) as archive:
+                archive.extractall(folder, filter="data")
+        for scenario in scenarios:
+            replay = Path(folder, app.recording(scenario).name.removesuffix(".tar.xz"))
+            yield from _ask(product, app, scenario, replay=replay)
+
+
+def _ask_live(
+    product: Product, app: App, scenarios: Sequence[Scenario], where: ClusterOptions, size: int
+) -> list[Scored]:
+    # No generator: an error in the caller must not find the cluster running.
+    scores: list[Scored] = []
+    with open_cluster(app, where) as cluster:
+        for start in range(0, len(scenarios), size):
+            batch = scenarios[start : start + size]
+            with deployed(cluster, app, batch):
+                inject_faults(cluster, batch)
+                for scenario in batch:
+                    graded = list(_ask(product, app, scenario, kubeconfig=cluster.kubeconfig))
+                    report(f"asked about {scenario.name}: {', '.join(score.outcome for score in graded)}")
+                    scores += graded
+    return scores
+
+
+def _ask(
+    product: Product,
+    app: App,
+    scenario: Scenario,
+    *,
+    replay: Path | None = None,
+    kubeconfig: Path | None = None,
+) -> Iterator[Scored]:
+    for number, question in enumerate(scenario.questions, 1):
+        [answer] = product.ask(question, replay=replay, kubeconfig=kubeconfig)
+        state = JsonView(answer).text("verdict", "state")
+        result = grade(scenario, brief(answer), state, app.false_statements(scenario))
+        why = f"{result.why}; " * bool(result.why) + f"truth: {scenario.truth}"
+        group = "faults" if scenario.cause else "healthy"
+        yield Scored(f"{scenario.name}/{number}", question, result.outcome, why, brief(answer), group)
+
+
+def _record(app: App, scenarios: Sequence[Scenario], where: ClusterOptions, folder: Path) -> None:
+    if folder.exists():
+        raise LabError(f"{folder} exists: name a new folder")
+    with open_cluster(app, where) as cluster, deployed(cluster, app, scenarios):
+        inject_faults(cluster, scenarios)
+        report(f"recording into {folder}")
+        command = [str(this_interlock()), "replay", "record", "--logs=all", str(folder.resolve())]
+        run(command, environment=cluster.environment(), cwd=cluster.scratch)
