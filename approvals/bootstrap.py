@@ -146,6 +146,7 @@ def open_approvals(
         lambda cluster: Credentials(connector.endpoint(cluster), connector.alertmanager()),
         redactor,
         verify_within=timedelta(seconds=section.verify_seconds),
+        stable_for=timedelta(seconds=section.stable_seconds),
         stop=stop,
     )
     worker = Worker(

@@ -50,6 +50,7 @@ class ApprovalsSettings(StrictModel):
 
     `solo`, for one person on a toy cluster: they may approve what they asked for, and it is marked in every record.
     `url` is where people decide, as browsers see it; `key` the file that signs decisions.
+    An effect has failed after `verify_seconds` without progress; it is verified when its pods have stayed Ready for `stable_seconds`.
     """
 
     enabled: bool = False
@@ -60,6 +61,7 @@ class ApprovalsSettings(StrictModel):
     clusters: dict[str, ChangesCluster] = Field(default_factory=dict)
     alertmanager: AlertmanagerAccess | None = None
     verify_seconds: int = Field(300, ge=1, le=3600)
+    stable_seconds: int = Field(60, ge=0, le=3600)
     poll_seconds: float = Field(
         2.0, gt=0, le=60, description="between two looks for requests of other processes"
     )

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from pydantic import JsonValue
 from typing_extensions import override
 
@@ -12,6 +14,7 @@ from interlock.approvals.framework.model import EffectStatus, Target, UndoReques
 from interlock.approvals.framework.writes import Create
 from interlock.core.canonical import Digest
 from interlock.core.clusters.object_diff import STAMP
+from interlock.core.clusters.objects import KubeObject
 
 KIND = "cronjobs.batch"
 _MANUAL = "cronjob.kubernetes.io/instantiate"
@@ -22,7 +25,7 @@ class CronJobRun(Action[CronJobArgs]):
 
     name = "cronjob-run"
     title = "Run a CronJob now"
-    effect_is = "the Job exists and has not failed"
+    effect_is = "the Job is complete, or exists and does not fail while it is watched"
     undone_by = "nothing: what a Job did is its own matter"
     risks = ("medium",)
     args = CronJobArgs
@@ -57,13 +60,18 @@ class CronJobRun(Action[CronJobArgs]):
 
     @override
     def effect(self, args: CronJobArgs, context: ActionContext, intent: WriteIntent) -> EffectStatus:
-        held = context.cluster.list("jobs.batch", args.namespace).objects
-        job = next((each for each in held if each.annotations.get(STAMP) == intent.digest), None)
+        job = _job(args, context, intent)
         if job is None:
             return effect_status("failed", f"no Job in {args.namespace} is of this proposal")
         ended = [c.text("type") for c in job.nodes("status", "conditions") if c.text("status") == "True"]
         said = f"{job}: {', '.join(ended) or 'running'}, {job.number('status', 'active') or 0} active pods"
         return effect_status("failed" if "Failed" in ended else "verified", said)
+
+    @override
+    def running(self, args: CronJobArgs, context: ActionContext, intent: WriteIntent) -> Sequence[KubeObject]:
+        # The Job, not its pods: a Job may retry a pod, and its own condition says when it has failed.
+        job = _job(args, context, intent)
+        return [job] if job is not None and not job.has_condition("Complete") else []
 
     @override
     def inverse(self, args: CronJobArgs, before: ObservedState, digest: Digest) -> UndoRequest:
@@ -75,6 +83,11 @@ class CronJobRun(Action[CronJobArgs]):
         policy = seen.object.text("spec", "concurrencyPolicy") or "Allow"
         alone = policy != "Allow" and active
         return (f"{active} of its Jobs run now, and its concurrencyPolicy is {policy}",) if alone else ()
+
+
+def _job(args: CronJobArgs, context: ActionContext, intent: WriteIntent) -> KubeObject | None:
+    jobs = context.cluster.list("jobs.batch", args.namespace).objects
+    return next((each for each in jobs if each.annotations.get(STAMP) == intent.digest), None)
 
 
 ACTIONS = (CronJobRun(),)

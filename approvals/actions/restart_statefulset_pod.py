@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from pydantic import Field, JsonValue
@@ -36,7 +37,7 @@ class RestartStatefulSetPod(Action[Member]):
 
     name = "restart-statefulset-pod"
     title = "Restart one pod of a StatefulSet"
-    effect_is = "a new pod of that name is Ready"
+    effect_is = "a new pod of that name is Ready and stays so"
     undone_by = "nothing: the pod is replaced by one like it"
     risks = ("medium",)
     args = Member
@@ -67,12 +68,15 @@ class RestartStatefulSetPod(Action[Member]):
         ended = gone(context, args.model_copy(update={"name": intent.target.name}), str(intent.marks["uid"]))
         if ended.state != "verified":
             return replace(ended, progress=0)
-        pods = context.cluster.list(
-            "pods", args.namespace, fields=f"metadata.name={intent.target.name}"
-        ).objects
-        ready = any(map(is_ready, pods))
+        ready = any(map(is_ready, self.running(args, context, intent)))
         said = f"Pod {intent.target.name}: {'ready' if ready else 'not ready'} since it was replaced"
         return effect_status("verified" if ready else "not yet", said, progress=1)
+
+    @override
+    def running(self, args: Member, context: ActionContext, intent: WriteIntent) -> Sequence[KubeObject]:
+        return context.cluster.list(
+            "pods", args.namespace, fields=f"metadata.name={intent.target.name}"
+        ).objects
 
     @override
     def inverse(self, args: Member, before: ObservedState, digest: Digest) -> UndoRequest:

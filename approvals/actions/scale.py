@@ -38,7 +38,7 @@ class Scale(WorkloadAction[ScaleTo]):
 
     name = "scale"
     title = "Scale a workload"
-    effect_is = "as many pods as asked are ready, and no more exist"
+    effect_is = "as many pods as asked are Ready and stay so, and no more exist"
     undone_by = "scale to the number before"
     risks = ("medium", "high")
     args = ScaleTo

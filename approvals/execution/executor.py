@@ -34,6 +34,7 @@ from interlock.approvals.framework.verification import verified
 from interlock.approvals.framework.writers import Mutator
 from interlock.approvals.policy.checks import HOUR, ProposalInvalid, RetryLater, check_moment, check_valid
 from interlock.approvals.policy.effective_policy import Rules
+from interlock.approvals.state.changes import NOT_WORKING
 from interlock.approvals.state.decisions import SignedDecision, Signer
 from interlock.approvals.state.states import Event, State, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, read_intent
@@ -75,6 +76,7 @@ class Executor:
         redactor: Redactor,
         *,
         verify_within: timedelta = timedelta(minutes=5),
+        stable_for: timedelta = timedelta(0),
         stop: threading.Event | None = None,
         mutator: Callable[[Credentials], Held] = over_http,
     ) -> None:
@@ -88,6 +90,7 @@ class Executor:
             credentials: of a cluster, by name.
             redactor: cleans what is kept of evidence.
             verify_within: how long an effect is waited for.
+            stable_for: how long its pods have to stay Ready.
             stop: set when the process is to end: a run stops where it may be gone on with.
             mutator: makes the client of one run; it is closed after it.
         """
@@ -95,6 +98,7 @@ class Executor:
         self._preflight = PreflightValidator(change_store, rules, signer, connector)
         self._credentials = credentials
         self._within = verify_within
+        self._stable_for = stable_for
         self._stop = stop or threading.Event()
         self._open_mutator = mutator
         self.owner = f"executor-{secrets.token_hex(6)}"
@@ -252,12 +256,19 @@ class Executor:
             return self._stop.wait(seconds)
 
         status = verified(
-            ready.action, ready.args, ready.connection.context, intent, within=self._within, wait=wait
+            ready.action,
+            ready.args,
+            ready.connection.context,
+            intent,
+            within=self._within,
+            wait=wait,
+            lasting=self._stable_for,
         )
         if status.state == "not yet":
             return self._recorder.let_go(id)
         good = status.state == "verified"
-        note = "made and verified" if good else "made, but its effect is not there"
+        failure = NOT_WORKING if status.not_working else "made, but its effect is not there"
+        note = "made and verified" if good else failure
         return self._recorder.ended(
             id, ExecutionResult(True, good, status.evidence, note, intent), "succeed" if good else "fail"
         )

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from pydantic import JsonValue
+from pydantic import JsonValue, TypeAdapter
 
 from interlock.approvals.execution.audit_lookup import intended
 from interlock.approvals.execution.journal import LEASE, steps_of
 from interlock.approvals.execution.preflight import ExecutionResult
 from interlock.approvals.policy.checks import ProposalInvalid
+from interlock.approvals.state.changes import Outcome
 from interlock.approvals.state.proposal import stored_time
 from interlock.approvals.state.states import Event, State, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, read_intent
@@ -19,6 +20,7 @@ from interlock.core.untrusted import Untrusted
 SETTLE_AFTER = timedelta(seconds=75)
 """How long a lost request may still be under way: the client's deadline (20 s) and a server's own (60 s by default)."""
 NOTHING = Untrusted("")
+_OUTCOME = TypeAdapter(Outcome)
 
 
 class ExecutionRecorder:
@@ -49,15 +51,16 @@ class ExecutionRecorder:
         """A run of ours came to its end; nothing is written where the claim is somebody else's by now."""
         evidence = self._redactor.clean(end.evidence).text
         note = self._redactor.clean_text(end.note)
+        outcome = self._outcome(end, evidence)
         with self._change_store.transaction(id) as transaction:
             if transaction.row.state == "CLAIMED" and transaction.row.owner == self.owner:
                 transaction.move(
                     event,
                     by=self.owner,
                     note=note,
-                    text=f"{note}\n{evidence}".strip(),
+                    text="\n".join([note, *_OUTCOME.validate_python(outcome).lines()]),
                     said={"changed": end.changed, "verified": end.verified},
-                    outcome=self._outcome(end, evidence),
+                    outcome=outcome,
                 )
         return transaction.row.state
 

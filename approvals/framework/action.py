@@ -7,7 +7,7 @@ would undo it (`inverse`). This base makes of that the preview, the precondition
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
 from typing import ClassVar, Generic, TypeVar
@@ -97,6 +97,10 @@ class Action(ABC, Generic[ArgsT]):
     @abstractmethod
     def inverse(self, args: ArgsT, before: ObservedState, digest: Digest) -> UndoRequest:
         """What would undo the change that `digest` names."""
+
+    def running(self, args: ArgsT, context: ActionContext, intent: WriteIntent) -> Sequence[KubeObject]:
+        """The pods, or the Job, that have to keep running for the effect to count. With none it counts at once."""
+        return ()
 
     def marks(self, args: ArgsT, seen: ObservedState) -> dict[str, JsonValue]:
         """The few facts by which the effect will be known again."""

@@ -93,13 +93,14 @@ class EffectStatus:
     """Whether the effect is there, and what was read to say so.
 
     For "not yet": `progress` grows as the effect comes nearer; None where it cannot be counted. `busy` says that the
-    controller is at work and has not run out of its own deadline.
+    controller is at work and has not run out of its own deadline. For "failed": `not_working` says that its pods do not run.
     """
 
     state: Literal["verified", "not yet", "failed"]
     evidence: Untrusted
     progress: int | None = None
     busy: bool = False
+    not_working: bool = False
 
 
 @dataclass(frozen=True)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Literal, TypeVar
 
 from pydantic import Field, JsonValue
@@ -53,11 +53,18 @@ class WorkloadAction(Action[W]):
     def radius(self, args: W, seen: ObservedState, context: ActionContext) -> BlastRadius:
         return rollout_radius(context, seen)
 
+    @override
+    def running(self, args: W, context: ActionContext, intent: WriteIntent) -> Sequence[KubeObject]:
+        return own_pods(context, read_workload(args, context))
+
 
 class TemplateAction(WorkloadAction[W]):
     """An action that changes the pod template, and so starts a rollout; a former template undoes it."""
 
-    effect_is = "the template is as asked, and its rollout is complete as `kubectl rollout status` judges it"
+    effect_is = (
+        "the template is as asked, its rollout is complete as `kubectl rollout status` judges it, "
+        "and the new pods stay Ready"
+    )
     undone_by = "rollout-undo to the revision before"
 
     def usable(self, args: W, context: ActionContext) -> KubeObject:
@@ -79,6 +86,13 @@ class TemplateAction(WorkloadAction[W]):
         return rolled_out(workload, str(intent.marks["stuck_before"]))
 
     @override
+    def running(self, args: W, context: ActionContext, intent: WriteIntent) -> Sequence[KubeObject]:
+        workload = read_workload(args, context)
+        if on_delete(workload):
+            return ()
+        return [pod for pod in own_pods(context, workload) if _ordinal(pod) >= first_replaced(workload)]
+
+    @override
     def inverse(self, args: W, before: ObservedState, digest: Digest) -> UndoRequest:
         return undo_to(args, before)
 
@@ -98,6 +112,17 @@ def pods_of(context: ActionContext, workload: KubeObject) -> tuple[KubeObject, .
     labels = query(workload.node("spec", "selector"))
     listed = context.cluster.list("pods", workload.namespace, labels=labels).objects
     return tuple(pod for pod in listed if pod.controller)
+
+
+def own_pods(context: ActionContext, workload: KubeObject) -> list[KubeObject]:
+    """The pods that the workload controls. Its selector may also select others, such as those of a migration Job."""
+
+    def controller(pod: KubeObject) -> tuple[str, str]:
+        if workload.kind == "Deployment":
+            return "ReplicaSet", f"{workload.name}-{pod.labels.get('pod-template-hash')}"
+        return workload.kind, workload.name
+
+    return [pod for pod in pods_of(context, workload) if pod.controller == controller(pod)]
 
 
 def containers(template: JsonView) -> list[JsonView]:

@@ -9,9 +9,13 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from interlock.approvals.state.card import Card
+from interlock.approvals.state.command import command_of
 from interlock.approvals.state.decisions import Decision
 from interlock.approvals.state.proposal import stored_time
 from interlock.approvals.state.states import OPEN, State
+
+NOT_WORKING = "made and not working"
+"""The note of a change that was made and whose pods do not run."""
 
 
 @dataclass(frozen=True)
@@ -26,6 +30,11 @@ class Outcome:
     def as_json(self) -> dict[str, JsonValue]:
         """As it is kept and shown."""
         return asdict(self)
+
+    def lines(self) -> list[str]:
+        """What was seen and, for a change that was made and not verified, the command that undoes it."""
+        undo = command_of(self.inverse) if self.inverse and not self.verified else ""
+        return [line for line in (self.evidence, undo and f"to undo: {undo}") if line]
 
 
 @dataclass(frozen=True)
@@ -64,7 +73,8 @@ class Change:
             f"people decide at {link or f'interlock show {self.id}'}" if self.open else "nothing will happen"
         )
         card = self.card.text() if self.card else ""
-        lines = [f"{self.id} is {self.state}: {self.action} {self.target}", self.note, card, where]
+        ending = self.outcome.lines() if self.outcome and self.outcome.changed else [where]
+        lines = [f"{self.id} is {self.state}: {self.action} {self.target}", self.note, card, *ending]
         return "\n".join(line for line in lines if line)
 
     def as_json(self) -> dict[str, JsonValue]:

@@ -70,6 +70,7 @@ def card(change: Change, link: str, *, hidden: bool = False) -> Mapping[str, Jso
     """The message of a change: where it stands, the card, who decided, and the way to the page."""
     lines = [f"{change.id} is {change.state}: {change.action} {change.target if not hidden else ''}".rstrip()]
     lines += [change.note] if change.note and not hidden else []
+    lines += change.outcome.lines() if change.state == "FAILED" and change.outcome and not hidden else []
     lines += [
         f"{each.principal}: {each.verdict}{f', {each.reason}' if each.reason else ''}"
         for each in change.decisions

@@ -55,6 +55,7 @@ def sections(cluster_url: str, policy: Path | None, **approvals: Any) -> dict[st
             "clusters": {"toy": write},
             "poll_seconds": 5,
             "verify_seconds": 5,
+            "stable_seconds": 0,
             **approvals,
         },
     }

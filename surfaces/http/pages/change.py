@@ -11,7 +11,7 @@ from urllib.parse import quote
 from pydantic import JsonValue
 
 from interlock.approvals.state.card import SHOWN_DIGEST, Card
-from interlock.approvals.state.changes import Change, Outcome
+from interlock.approvals.state.changes import NOT_WORKING, Change, Outcome
 from interlock.surfaces.change_json import command_of
 from interlock.surfaces.http.pages.forms import View, deciding, revoking, settling
 from interlock.surfaces.http.pages.html import NOTHING, Html, el, together
@@ -34,6 +34,11 @@ STATES: Mapping[str, str] = {
     "REVOKED": "taken back",
     "STALE": "void: the object is no longer what was previewed",
 }
+
+
+def state_words(change: Change) -> str:
+    """Where a change stands. "Failed" alone would hide that a broken change is still in place."""
+    return NOT_WORKING if change.note == NOT_WORKING else STATES[change.state]
 
 
 def change_page(change: Change, history: Sequence[Mapping[str, JsonValue]], view: View) -> str:
@@ -78,7 +83,7 @@ def _state(change: Change, view: View) -> Html:
     waits = change.card is not None and change.state == "PROPOSED"
     until = together([", until ", view.time(change.card.expires_at)]) if change.card and waits else None
     word = el("strong", change.state.replace("_", " "))
-    return el("p", word, f": {STATES[change.state]}", until, role="status")
+    return el("p", word, f": {state_words(change)}", until, role="status")
 
 
 def _card(card: Card, view: View) -> Html:

@@ -8,7 +8,7 @@ from urllib.parse import quote
 
 from interlock.approvals.state.changes import Change
 from interlock.surfaces.change_json import HOW
-from interlock.surfaces.http.pages.change import STATES, name_of
+from interlock.surfaces.http.pages.change import name_of, state_words
 from interlock.surfaces.http.pages.html import Html, el
 from interlock.surfaces.http.pages.layout import alert, coded, page, section
 from interlock.surfaces.http.pages.places import CHANGES, Site
@@ -62,5 +62,5 @@ def _item(change: Change, now: datetime) -> Html:
         "li",
         el("a", name_of(change), href=f"/changes/{quote(change.id)}"),
         moment(change.requested_at, clock_of(change.requested_at, now)),
-        el("p", STATES[change.state], by),
+        el("p", state_words(change), by),
     )

@@ -193,7 +193,12 @@ class Scene:
             "policy": {"bundle": str(policy)},
             "identity": {"people": {who: list(aliases) for who, aliases in PEOPLE.items()}},
             "clusters": {"named": {NAME: named}},
-            "approvals": {"enabled": True, "verify_seconds": 60, "clusters": {NAME: {"write": credential}}},
+            "approvals": {
+                "enabled": True,
+                "verify_seconds": 60,
+                "stable_seconds": 0,
+                "clusters": {NAME: {"write": credential}},
+            },
         }
         (self.folder / "settings.json").write_text(json.dumps(settings))
 

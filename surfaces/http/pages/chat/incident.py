@@ -13,7 +13,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.wording import moment as read_moment
 from interlock.surfaces.http.auth.authn import Caller
-from interlock.surfaces.http.pages.change import STATES
+from interlock.surfaces.http.pages.change import state_words
 from interlock.surfaces.http.pages.chat.answer import ShownTurn, brief, state_of, statements
 from interlock.surfaces.http.pages.chat.chain import drawing, station, without_paths
 from interlock.surfaces.http.pages.chat.context import ChatContext
@@ -76,7 +76,7 @@ def _decisions(changes: Sequence[Change]) -> Html:
                 f"{each.card.title if each.card else each.action}: {each.target}",
                 href=f"/changes/{quote(each.id)}",
             ),
-            f" {STATES[each.state]}",
+            f" {state_words(each)}",
         )
         for each in changes
     ]
