@@ -12,8 +12,9 @@ import click
 from evals.entries import ENTRIES, Entry
 from evals.invented_sets import restored
 from evals.launch import launch, measure
-from evals.places import RESULTS, cache
-from evals.rows import append_row
+from evals.places import RESULTS, ROOT, cache
+from evals.rows import append_row, read_rows
+from evals.tables import PAGES, with_tables
 from interlock.core.errors import InterlockError
 
 HELP = ("-h", "--help")
@@ -92,6 +93,14 @@ def fetch() -> None:
     """Restore all 85 invented sets from git history into the cache, and print the folder."""
     with _advice():
         click.echo(restored())
+
+
+@main.command()
+def table() -> None:
+    """Write the tables in README.md and docs/figures.md from the rows in evals/results."""
+    rows = read_rows(RESULTS)
+    for page in (ROOT / name for name in PAGES):
+        page.write_text(with_tables(page.read_text(encoding="utf-8"), rows), encoding="utf-8")
 
 
 @contextmanager

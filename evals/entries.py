@@ -28,7 +28,7 @@ class Entry:
         arguments: come before those of the caller.
         fetch: gets what the entry needs before it runs.
         servers: it needs the programs that `make test-deps` installs.
-        real: real programs produced the cases; nobody invented them.
+        real: the cases are faults of real programs on a real cluster.
     """
 
     kind: Kind
@@ -56,7 +56,7 @@ _ENTRIES = (
     Entry(
         "suite",
         "cloudopsbench",
-        "Faults injected into two real applications, from the public Cloud-OpsBench",
+        "Faults injected into two applications (Cloud-OpsBench)",
         "evals.cloudopsbench.suite",
         fetch=needs.embedder,
         real=True,
@@ -66,17 +66,16 @@ _ENTRIES = (
     Entry(
         "suite",
         "repositories",
-        "An ML platform team's questions about public repositories and a Terraform plan",
+        "Questions about public repositories and a Terraform plan",
         "evals.team.repositories",
         fetch=needs.embedder,
-        real=True,
         written_by=A_MODEL,
         judged_by="keywords",
     ),
     Entry(
         "suite",
         "team",
-        "An ML platform team's questions about the shipped recordings",
+        "An ML platform team's questions",
         "evals.team.recordings",
         fetch=needs.embedder,
         written_by=A_MODEL,
@@ -85,7 +84,7 @@ _ENTRIES = (
     Entry(
         "suite",
         "everyday",
-        "Questions as people type them, on invented clusters; a reader judges the answers",
+        "Questions and symptoms as people type them",
         "evals.everyday",
         written_by=A_MODEL,
         judged_by="another language model",
@@ -94,7 +93,7 @@ _ENTRIES = (
     Entry(
         "suite",
         "questions",
-        "Sixty exact questions against an oracle that reads the raw objects",
+        "Exact questions: counts, lists, versions",
         "evals.questions.score",
         written_by=A_MODEL,
         judged_by="an oracle",
@@ -102,7 +101,7 @@ _ENTRIES = (
     Entry(
         "suite",
         "intent",
-        "Requests in other words: is the object, scope or page that is meant looked at?",
+        "Requests in other words",
         "evals.intent.score",
         written_by=A_MODEL,
         judged_by="a program",
@@ -127,7 +126,7 @@ _ENTRIES = (
     Entry(
         "suite",
         "ready",
-        "Broken workloads and their healthy twins on a real API server",
+        "Broken workloads and their healthy twins",
         "tests/cluster/ready.py",
         written_by=A_MODEL,
         judged_by="keywords",
@@ -144,7 +143,7 @@ _ENTRIES = (
     Entry(
         "suite",
         "code",
-        "Questions about public infrastructure code",
+        "Which file defines what, in public infrastructure code",
         "evals.code.score",
         written_by=A_MODEL,
         judged_by="a program",

@@ -16,6 +16,7 @@ from pydantic import Field
 from interlock.core.strict_model import StrictModel
 
 BUILT_IN = "built-in"
+RELEASES = ("35b23e1a", "10d21f2b")
 Z_95 = 1.96
 
 
@@ -58,26 +59,36 @@ class Measurement(StrictModel):
     unit: str
     target: str
     holds: bool
+    peer: str = ""
 
 
 class Row(StrictModel):
     """One run of a suite, bench or proof."""
 
     suite: str
-    cases: str = Field("", description="Which of the suite's cases were asked.")
+    cases: str = Field(default="", description="Which of the suite's cases were asked.")
     arguments: tuple[str, ...] = ()
     commit: str = Field(description="Of the product that answered; `+` marks uncommitted changes.")
+    release: str = Field(default="", description="The first release after that commit, once there is one.")
     date: str
     machine: str
     model: str = BUILT_IN
     counts: Counts | None = None
     interval: tuple[float, float] | None = None
-    unseen: bool = Field(False, description="Nobody had used these cases to develop that commit.")
+    unseen: bool = Field(default=False, description="Nobody had used these cases to develop that commit.")
     written_by: str = ""
     judged_by: str = ""
     figures: tuple[Measurement, ...] = ()
-    passed: bool | None = Field(None, description="A bench or proof ended with 0 and met its targets.")
+    passed: bool | None = Field(
+        default=None, description="A bench or proof ended with 0 and met its targets."
+    )
     seconds: float | None = None
+    note: str = Field(default="", description="What else a reader of the figures has to know.")
+
+    @property
+    def released_in(self) -> str:
+        """The release that holds the measured commit; empty for an unreleased one."""
+        return self.commit if self.commit in RELEASES else self.release
 
     def line(self) -> str:
         """The row as one line of JSON, without empty fields."""

@@ -32,7 +32,12 @@ def report(figures: Sequence[Figure]) -> None:
         click.echo(f"beside: {peer}")
     current_result().figures += [
         Measurement(
-            name=f.name, value=round(float(f.value), 4), unit=f.unit, target=f.target, holds=bool(f.holds)
+            name=f.name,
+            value=round(float(f.value), 4),
+            unit=f.unit,
+            target=f.target,
+            holds=bool(f.holds),
+            peer=f.peer,
         )
         for f in figures
     ]

@@ -1,7 +1,7 @@
 """Asks the question of each incident that shows only in logs, and judges the first words of the answer.
 
 An answer is right when it holds what the case `says` and nothing that it `denies`. Which of the others are wrong and
-which are only unhelpful is read by people or models; `evals/results/log-incidents.txt` has those verdicts.
+which are only unhelpful is read by people or models.
 """
 
 from __future__ import annotations

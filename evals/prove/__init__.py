@@ -1,1 +1,1 @@
-"""Long proofs, each a module of its own; their results are in evals/results."""
+"""Long proofs, each a module of its own."""
