@@ -18,7 +18,12 @@ from types import SimpleNamespace
 from typing import TYPE_CHECKING, Literal, cast
 
 HERE = Path(__file__).resolve().parent
-sys.path[:] = [str(HERE.parent), str(HERE.parent / "diagnose"), *(p for p in sys.path if p != str(HERE))]
+sys.path[:] = [
+    str(HERE.parents[1]),
+    str(HERE.parent),
+    str(HERE.parent / "diagnose"),
+    *(p for p in sys.path if p != str(HERE)),
+]
 
 from cluster.binaries import NotHere  # noqa: E402  the path is set above
 from cluster.restored import Restored  # noqa: E402

@@ -22,7 +22,7 @@ from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, cast
 
 HERE = Path(__file__).resolve().parent
-sys.path[:] = [str(HERE.parent), *(p for p in sys.path if p != str(HERE))]
+sys.path[:] = [str(HERE.parents[1]), str(HERE.parent), *(p for p in sys.path if p != str(HERE))]
 
 import yaml  # noqa: E402  the path is set above
 from cluster.harness import KubeCluster, ServerSaid  # noqa: E402

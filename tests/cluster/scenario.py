@@ -9,7 +9,7 @@ from importlib import import_module
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:] = [str(HERE.parent), *(p for p in sys.path if p != str(HERE))]
+sys.path[:] = [str(HERE.parents[1]), str(HERE.parent), *(p for p in sys.path if p != str(HERE))]
 
 from cluster.harness import KubeCluster  # noqa: E402  the path is set above
 from cluster.run import running  # noqa: E402

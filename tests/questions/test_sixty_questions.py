@@ -46,7 +46,7 @@ def test_the_oracle_knows_nothing_of_the_product() -> None:
         tree = ast.parse((HERE / name).read_text())
         imported = {node.module or "" for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)}
         imported |= {a.name for node in ast.walk(tree) if isinstance(node, ast.Import) for a in node.names}
-        assert {m for m in imported if m.startswith("interlock")} <= {
+        assert {m for m in imported if m.startswith(("interlock", "evals"))} <= {
             "evals.questions.oracle",
             "evals.questions.raw",
         }
