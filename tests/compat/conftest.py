@@ -17,7 +17,7 @@ from typing import Any
 import httpx
 import pytest
 from cli.conftest import interlock  # noqa: F401  a fixture
-from compat.release import FIXTURES, ISSUER, KUBE, serving, write_keys
+from compat.release import ISSUER, KUBE, RELEASES, fixtures, serving, write_keys
 from fakes.changing_kube import ChangingKube, changing_kube
 from fakes.identity_provider import running_provider
 
@@ -27,6 +27,7 @@ class Upgraded:
     """The folder of somebody who has just installed this version; `ids` are the changes by their state."""
 
     folder: Path
+    fixtures: Path
     run: Callable[..., Any]
     ids: dict[str, str]
     kube: ChangingKube
@@ -48,32 +49,33 @@ class Upgraded:
             database.row_factory = sqlite3.Row
             return [dict(row) for row in database.execute(f"SELECT * FROM {table} ORDER BY rowid")]
 
+    def released(self, name: str) -> Any:
+        """What a command of the release answered."""
+        return json.loads((self.fixtures / "answers" / f"{name}.json").read_text())
 
-def released(name: str) -> Any:
-    """What a command of the release answered."""
-    return json.loads((FIXTURES / "answers" / f"{name}.json").read_text())
 
-
-@pytest.fixture
+@pytest.fixture(params=RELEASES)
 def upgraded(
+    request: pytest.FixtureRequest,
     interlock: Callable[..., Any],  # noqa: F811
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
 ) -> Iterator[Upgraded]:
     """Everything that the release stored, and a cluster as it was."""
     monkeypatch.setenv("LOGNAME", "ana")
-    shutil.copytree(FIXTURES, tmp_path, dirs_exist_ok=True)
+    stored = fixtures(request.param)
+    shutil.copytree(stored, tmp_path, dirs_exist_ok=True)
     write_keys(tmp_path / "state")
     (tmp_path / "state" / "interlock.db").write_bytes(
-        gzip.decompress((FIXTURES / "interlock.db.gz").read_bytes())
+        gzip.decompress((stored / "interlock.db.gz").read_bytes())
     )
-    shutil.copy(FIXTURES / "audit-checkpoints.jsonl", tmp_path / "state")
-    ids = json.loads((FIXTURES / "changes.json").read_text())
+    shutil.copy(stored / "audit-checkpoints.jsonl", tmp_path / "state")
+    ids = json.loads((stored / "changes.json").read_text())
     with changing_kube() as kube, running_provider() as provider:
         for state in ids:
             kube.add("vault" if state == "PROPOSED" else "shop", state.lower())
-        settings = (FIXTURES / "interlock.yaml").read_text()
+        settings = (stored / "interlock.yaml").read_text()
         (tmp_path / "interlock.yaml").write_text(
             settings.replace(KUBE, kube.url).replace(ISSUER, provider.issuer)
         )
-        yield Upgraded(tmp_path, interlock, ids, kube)
+        yield Upgraded(tmp_path, stored, interlock, ids, kube)

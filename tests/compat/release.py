@@ -1,4 +1,4 @@
-"""Makes the fixtures with the commands of a release: `python tests/compat/release.py INTERLOCK`, its program. See README.md.
+"""Makes the fixtures with the commands of a release: `python tests/compat/release.py COMMIT PROGRAM`. See README.md.
 
 The cluster and the identity provider are the tests' own, on loopback; the people are invented.
 """
@@ -19,6 +19,7 @@ import tempfile
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -36,11 +37,23 @@ PUBLISHED = (
 KUBE, ISSUER = "http://kube.test", "http://id.test"
 """Stand in the fixtures for the servers on loopback."""
 HERE = Path(__file__).resolve().parent
-FIXTURES = HERE / "fixtures"
+RELEASES = ("35b23e1", "10d21f2b")
 COMMANDS: Mapping[str, str] = yaml.safe_load((HERE / "commands.yaml").read_text())
 REQUESTS: Mapping[str, list[Any]] = yaml.safe_load((HERE / "requests.yaml").read_text())
 TEXT = "login with password=hunter2-hunter2 and card 4111 1111 1111 1111\n"
 """What `redact` is given."""
+
+
+def fixtures(release: str) -> Path:
+    """The folder with what a release stored, answered and promised."""
+    return HERE / "releases" / release
+
+
+@cache
+def listed(release: str, name: str) -> dict[str, Any]:
+    """The `surface` or the `signatures` of a release."""
+    text = (fixtures(release) / f"{name}.yaml").read_text()
+    return dict(yaml.load(text, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader)))
 
 
 def write_keys(state: Path) -> None:
@@ -230,7 +243,9 @@ def make(program: Path, folder: Path) -> None:
 
     release = Release(program, folder)
     for name in GIVEN:
-        shutil.copytree(FIXTURES / name, folder / name, ignore=shutil.ignore_patterns("signatures.json"))
+        shutil.copytree(
+            fixtures(RELEASES[0]) / name, folder / name, ignore=shutil.ignore_patterns("signatures.json")
+        )
     write_keys(folder / "state")
     with changing_kube() as kube, running_provider() as provider, collecting() as collector:
         for state in STATES:
@@ -269,19 +284,19 @@ def make(program: Path, folder: Path) -> None:
         (folder / "replies.json").write_text(said + "\n")
 
 
-def publish(folder: Path) -> None:
+def publish(folder: Path, target: Path) -> None:
     """What was made becomes the fixtures: no private key, no token, no port of this run."""
     held = yaml.safe_load((folder / "interlock.yaml").read_text())
     ports = {held["clusters"]["named"]["shop-eu"]["url"]: KUBE, held["identity"]["oidc"]["issuer"]: ISSUER}
     packed = gzip.compress((folder / "interlock.db").read_bytes(), mtime=0)
     (folder / "interlock.db.gz").write_bytes(packed)
-    for name in PUBLISHED:
-        shutil.rmtree(FIXTURES / name, ignore_errors=True)
+    for name in {*PUBLISHED, *GIVEN}:
+        shutil.rmtree(target / name, ignore_errors=True)
         if (folder / name).is_dir():
-            shutil.copytree(folder / name, FIXTURES / name)
+            shutil.copytree(folder / name, target / name)
         else:
-            shutil.copyfile(folder / name, FIXTURES / name)
-    for file in (FIXTURES / "interlock.yaml", FIXTURES / "replies.json", *(FIXTURES / "answers").iterdir()):
+            shutil.copyfile(folder / name, target / name)
+    for file in (target / "interlock.yaml", target / "replies.json", *(target / "answers").iterdir()):
         text = file.read_text()
         for url, name in ports.items():
             text = text.replace(url, name)
@@ -289,6 +304,6 @@ def publish(folder: Path) -> None:
 
 
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as made:
-        make(Path(sys.argv[1]).absolute(), Path(made))
-        publish(Path(made))
+    with tempfile.TemporaryDirectory() as scratch:
+        make(Path(sys.argv[2]).absolute(), Path(scratch))
+        publish(Path(scratch), fixtures(sys.argv[1]))

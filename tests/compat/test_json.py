@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from compat.conftest import Upgraded, released
-from compat.release import COMMANDS, FIXTURES, TEXT, replies
+from compat.conftest import Upgraded
+from compat.release import COMMANDS, TEXT, replies
 
 FREE = {"args", "body", "redactions"}
 """Hold whatever names there are."""
@@ -58,7 +58,7 @@ def test_the_fields_of_an_answer_keep_their_names_and_types(
     if name in FIRST:
         assert upgraded.run(*shlex.split(COMMANDS[FIRST[name]])).code == 0
     done = upgraded.run(*shlex.split(COMMANDS[name].format_map(upgraded.ids)))
-    then = released(name)
+    then = upgraded.released(name)
     assert done.code == then["code"] or name == "doctor", done.err  # the doctor's tells of this machine
     now = [json.loads(line) for line in done.out.splitlines()]
     assert now
@@ -66,7 +66,7 @@ def test_the_fields_of_an_answer_keep_their_names_and_types(
 
 
 def test_the_service_answers_with_the_same_codes_fields_and_types(upgraded: Upgraded) -> None:
-    then = json.loads((FIXTURES / "replies.json").read_text())
+    then = json.loads((upgraded.fixtures / "replies.json").read_text())
     with upgraded.served() as client:
         now = replies(client, upgraded.ids)
     assert {name: each["code"] for name, each in now.items()} == {

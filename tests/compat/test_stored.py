@@ -10,8 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from compat.conftest import Upgraded, released
-from compat.release import FIXTURES
+from compat.conftest import Upgraded
 
 from interlock.approvals.bootstrap import Approvals, open_approvals
 from interlock.approvals.state.decisions import Signer
@@ -50,7 +49,7 @@ def holds(now: Any, then: Any) -> bool:
 )
 def test_what_was_kept_is_read_whole(upgraded: Upgraded, command: tuple[str, ...], name: str) -> None:
     said = upgraded.answer(*(word.format_map(upgraded.ids) for word in command))
-    assert holds(said, released(name)["out"][0]), said
+    assert holds(said, upgraded.released(name)["out"][0]), said
 
 
 @contextmanager
@@ -127,7 +126,7 @@ def test_the_record_holds_and_is_exported_as_it_was(upgraded: Upgraded) -> None:
     assert found["intact"] and found["sealed"] and found["records"] >= found["sealed"]
     exported = upgraded.run("audit", "export")
     assert exported.code == 0
-    then = (FIXTURES / "audit.jsonl").read_text().splitlines()
+    then = (upgraded.fixtures / "audit.jsonl").read_text().splitlines()
     now = exported.out.splitlines()[: len(then)]
     assert holds([json.loads(line) for line in now], [json.loads(line) for line in then])
 
@@ -140,7 +139,7 @@ def test_a_backup_is_restored_into_an_empty_database(
     assert done.code == 0, done.err
     assert upgraded.answer("audit", "verify")["intact"]
     shown = upgraded.answer("show", upgraded.ids["SUCCEEDED"])
-    assert holds(shown, released("show-succeeded")["out"][0])
+    assert holds(shown, upgraded.released("show-succeeded")["out"][0])
 
 
 def test_the_policy_decides_the_same(upgraded: Upgraded) -> None:
@@ -173,9 +172,9 @@ def test_the_signatures_of_a_policy_let_it_into_force(
 
 def test_a_recording_answers_the_same(upgraded: Upgraded) -> None:
     answer = upgraded.answer("ask", "--replay", "recording", "how many pods are in ml-platform?")
-    then = released("ask")["out"][0]
+    then = upgraded.released("ask")["out"][0]
     assert answer["claims"] == then["claims"]
     rows = upgraded.answer(
         "tools", "call", "kubernetes_list", "--replay", "recording", "kind=pods", "namespace=ml-platform"
     )
-    assert holds(rows["data"], released("tools-call")["out"][0]["data"])
+    assert holds(rows["data"], upgraded.released("tools-call")["out"][0]["data"])
