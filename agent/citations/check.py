@@ -13,7 +13,7 @@ from itertools import pairwise
 from interlock.agent.citations.clauses import checkable, content, halves, joint, split_clauses, subjects
 from interlock.agent.citations.facts import moments
 from interlock.agent.citations.index import index
-from interlock.agent.citations.match import holds, problems
+from interlock.agent.citations.match import holds, iter_problems, problems
 from interlock.agent.citations.model import CitationResult, CitedText, Clause, EvidenceRecord, Problem, Token
 from interlock.agent.citations.occurrence import transition
 from interlock.agent.citations.quantifiers import words_of
@@ -89,11 +89,9 @@ def _whole(clause: Clause, cited: tuple[CitedText, ...]) -> Result:
     best: Result = ([Problem("absent", "the cited evidence is empty")], None)
     denied: list[Problem] = []
     for source in cited:
-        results = [(problems(clause, r), r) for r in records(source)]
-        denied += _denials(clause, source, results)
-        for problems_here, record in results:
-            if best[1] is None or _worth(problems_here) < _worth(best[0]):
-                best = (problems_here, record)
+        denied += _denials(clause, source)
+        for record in records(source):
+            best = _better(clause, record, best)
     if not best[0]:
         return (denied, None) if denied else best
     together = _several(clause, cited)
@@ -102,20 +100,33 @@ def _whole(clause: Clause, cited: tuple[CitedText, ...]) -> Result:
     return _explain(best, clause, cited), best[1]
 
 
+def _better(clause: Clause, record: EvidenceRecord, best: Result) -> Result:
+    """`record` with its problems when it fits better than `best`, else `best`. Stops as soon as it cannot."""
+    if best[1] is None:
+        return problems(clause, record), record
+    if not best[0]:
+        return best
+    bound, so_far = _worth(best[0]), []
+    for problem in iter_problems(clause, record):
+        so_far.append(problem)
+        if _worth(so_far) >= bound:
+            return best
+    return so_far, record
+
+
 def _worth(problems: list[Problem]) -> tuple[int, int]:
     return sum(p.kind == "absent" for p in problems), len(problems)
 
 
-def _denials(
-    clause: Clause, source: CitedText, results: list[tuple[list[Problem], EvidenceRecord]]
-) -> list[Problem]:
+def _denials(clause: Clause, source: CitedText) -> list[Problem]:
     """An object that denies the clause outweighs another source, or another container, that carries it."""
     if source.kind != "object":
         return []
     named = (*subjects(clause), *clause.inherited)
-    for wrong, record in results:
+    for record in records(source):
         about = not named or any(holds(t, index(record)) for t in named)
-        if about and wrong and all(p.kind == "contradicted" for p in wrong):
+        wrong = problems(clause, record) if about else []
+        if wrong and all(p.kind == "contradicted" for p in wrong):
             return wrong
     return []
 

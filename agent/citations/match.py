@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from itertools import pairwise
 
 from interlock.agent.citations import lexicon
@@ -30,24 +31,27 @@ _BOOLEANS = frozenset({"true", "false"})
 
 def problems(clause: Clause, record: EvidenceRecord) -> list[Problem]:
     """Everything that keeps `record` from carrying `clause`; empty when it does."""
+    return list(iter_problems(clause, record))
+
+
+def iter_problems(clause: Clause, record: EvidenceRecord) -> Iterator[Problem]:
+    """The same problems, each computed only when it is asked for."""
     held = index(record)
-    return [
-        *_quote_problems(clause, held),
-        *_name_problems(clause, held),
-        *_inherited_problems(clause, held),
-        *_container_problems(clause, held),
-        *_subject_problems(clause, held),
-        *_word_problems(clause, held),
-        *_denial_problems(clause, held),
-        *_boolean_problems(clause, held),
-        *number_problems(clause, held),
-        *change_problems(clause, held),
-        *clock_problems(clause),
-        *role_problems(clause, held),
-        *quantifier_problems(clause, held),
-        *event_problems(clause, held),
-        *_mood_problems(clause, held),
-    ]
+    yield from _quote_problems(clause, held)
+    yield from _name_problems(clause, held)
+    yield from _inherited_problems(clause, held)
+    yield from _container_problems(clause, held)
+    yield from _subject_problems(clause, held)
+    yield from _word_problems(clause, held)
+    yield from _denial_problems(clause, held)
+    yield from _boolean_problems(clause, held)
+    yield from number_problems(clause, held)
+    yield from change_problems(clause, held)
+    yield from clock_problems(clause)
+    yield from role_problems(clause, held)
+    yield from quantifier_problems(clause, held)
+    yield from event_problems(clause, held)
+    yield from _mood_problems(clause, held)
 
 
 def _quote_problems(clause: Clause, held: RecordIndex) -> list[Problem]:

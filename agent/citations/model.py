@@ -62,7 +62,9 @@ class EvidenceRecord:
     """What must hold all atoms of a clause: one line, one row, one object or one section."""
 
     source: CitedText
-    fields: tuple[Field, ...]
+    fields: tuple[Field, ...] = field(
+        hash=False
+    )  # hashing every token would cost more than the cached index saves
     line: int | None = None
 
 
