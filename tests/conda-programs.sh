@@ -8,7 +8,7 @@ wanted=("${@:2}")
 done_mark="$folder/${wanted[*]}"
 [ -e "$done_mark" ] && exit 0
 if ! command -v micromamba >/dev/null; then
-  echo "not installed: ${wanted[*]} (conda-forge, by micromamba; tests that need them are named as not run)" >&2
+  echo "not installed: ${wanted[*]} (conda-forge, by micromamba; tests that need them are skipped)" >&2
   exit 0
 fi
 mkdir -p "$(dirname "$folder")"

@@ -28,6 +28,12 @@ from database.plugin import (  # noqa: E402, F401
     store_kind,
     store_url,
 )
+from lanes import (  # noqa: E402, F401
+    pytest_itemcollected,
+    pytest_runtest_call,
+    pytest_runtest_setup,
+    pytest_terminal_summary,
+)
 
 
 def pytest_collection_finish() -> None:

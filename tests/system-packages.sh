@@ -11,5 +11,5 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
   apt-get update -qq
   DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 else
-  echo "not installed: ${missing[*]} (tests that need them are named as not run)" >&2
+  echo "not installed: ${missing[*]} (tests that need them are skipped)" >&2
 fi

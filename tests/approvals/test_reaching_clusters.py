@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 from acting.stage import Around
+from database.migrated import migrated
 from fakes.changing import sections
 
 from interlock.approvals.bootstrap import Approvals, open_approvals
@@ -34,7 +35,7 @@ SILENCE = dict.fromkeys(("matchers", "startsAt", "endsAt", "createdBy", "comment
 @contextmanager
 def opened(folder: Path, *, deciding: bool = True, **approvals: Any) -> Iterator[Approvals]:
     """The approvals, as settings say."""
-    store, clock = open_default(folder), SystemClock()
+    store, clock = open_default(migrated(folder)), SystemClock()
     made = open_approvals(
         Settings(sections(NOWHERE, None, **approvals)),
         store=store,

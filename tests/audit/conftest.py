@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
+from database.migrated import migrated
 from sqlalchemy import text
 
 from interlock.core.audit import AuditLog
@@ -29,7 +30,7 @@ def clock() -> FixedClock:
 @pytest.fixture
 def store(tmp_path: Path) -> Iterator[Store]:
     """An empty SQLite store."""
-    opened = open_default(tmp_path / "state")
+    opened = open_default(migrated(tmp_path / "state"))
     yield opened
     opened.close()
 

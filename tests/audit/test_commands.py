@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
+from database.migrated import migrated
 
 from interlock.core.audit.opened import open_audit
 from interlock.core.clock import SystemClock
@@ -21,7 +22,7 @@ from interlock.surfaces.cli.commands.store import store
 @pytest.fixture
 def state(tmp_path: Path) -> Path:
     folder = tmp_path / "state"
-    opened = open_default(folder)
+    opened = open_default(migrated(folder))
     log = open_audit(Settings({"audit": {"checkpoint_every": 4}}), opened, SystemClock(), folder)
     for number in range(10):
         log.append("tool.intent", {"principal": "oidc:ana", "n": number})

@@ -7,6 +7,7 @@ import sqlite3
 from pathlib import Path
 
 import pytest
+from database.migrated import migrated
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from sqlalchemy import text
@@ -115,7 +116,7 @@ def test_the_tables_refuse_what_is_not_an_append(log: AuditLog, store: Store, st
 def test_any_body_is_kept_and_verifies(
     tmp_path_factory: pytest.TempPathFactory, body: dict[str, object]
 ) -> None:
-    opened = open_default(tmp_path_factory.mktemp("audit"))
+    opened = open_default(migrated(tmp_path_factory.mktemp("audit")))
     log = AuditLog(
         opened, FixedClock(__import__("datetime").datetime.fromisoformat("2026-01-01T00:00:00+00:00"))
     )

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import os
 from functools import cache
 from pathlib import Path
 
-import pytest
 from browser.chromium import Tab
+from lanes import missing
 
 from evals.bench.node import installed
 from interlock.core.errors import NotFound
@@ -21,8 +20,8 @@ RUN = """axe.run(document, {resultTypes: ['violations']}).then(found => found.vi
 def _source() -> str:
     try:
         return (installed(LOCKED) / "axe-core" / "axe.min.js").read_text(encoding="utf-8")
-    except NotFound as missing:
-        (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(f"not run: {missing.message}")
+    except NotFound as absent:
+        missing(f"not run: {absent.message}")
 
 
 def violations(tab: Tab) -> list[str]:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import os
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from browser.chromium import Browser, NotHere, running
+from lanes import missing
 
 
 @pytest.fixture
@@ -25,5 +25,5 @@ def chromium() -> Iterator[Browser]:
         try:
             with running(Path(folder)) as started:
                 yield started
-        except NotHere as missing:
-            (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(str(missing))
+        except NotHere as absent:
+            missing(str(absent))

@@ -14,6 +14,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from database.migrated import migrated
+
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.agent.wiring import open_knowledge
 from interlock.core.errors import InterlockError
@@ -27,7 +29,7 @@ from interlock.tools.registry import all_tools
 def opened(world: Any, folder: Path, **more: Any) -> Iterator[Runtime]:
     with open_runtime(
         Settings({}), principal=Principal("local:ana"), replay=world.replay, knowledge=[world.runbooks],
-        state_dir=folder / "state", cache_dir=folder / "cache", environment={}, **more,
+        state_dir=migrated(folder / "state"), cache_dir=folder / "cache", environment={}, **more,
     ) as runtime:  # fmt: skip
         yield runtime
 

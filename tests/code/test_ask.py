@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from database.migrated import migrated
 
 from interlock.agent.builtin.question.code_question import code_question
 from interlock.agent.runtime import Runtime, open_runtime
@@ -21,7 +22,7 @@ def runtime(world: Path, tmp_path: Path) -> Iterator[Runtime]:
         Settings({}),
         principal=Principal("local:ana"),
         knowledge=[world],
-        state_dir=tmp_path / "state",
+        state_dir=migrated(tmp_path / "state"),
         cache_dir=tmp_path / "cache",
         environment={"HOME": str(tmp_path)},
     ) as opened:

@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
+from database.migrated import migrated
 
 from interlock.core.clock import FixedClock
 from interlock.core.store import Store, open_default
@@ -23,6 +24,6 @@ def clock() -> FixedClock:
 @pytest.fixture
 def store(tmp_path: Path) -> Iterator[Store]:
     """An empty SQLite store."""
-    opened = open_default(tmp_path / "state")
+    opened = open_default(migrated(tmp_path / "state"))
     yield opened
     opened.close()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import secrets
 import shutil
 import tempfile
@@ -10,7 +9,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from database.migrated import database_bytes
 from database.postgres import NotHere, Postgres, running
+from lanes import missing
 
 from interlock.core.store import Store, open_store
 
@@ -22,8 +23,8 @@ def postgres() -> Iterator[Postgres]:
         try:
             with running(Path(folder)) as server:
                 yield server
-        except NotHere as missing:
-            (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(str(missing))
+        except NotHere as absent:
+            missing(str(absent))
 
 
 @pytest.fixture
@@ -53,7 +54,7 @@ def store_url(store_kind: str, request: pytest.FixtureRequest, tmp_path: Path) -
 def sqlite_made(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A database file with every table, to be copied: migrations have tests of their own."""
     path = tmp_path_factory.mktemp("made") / "own.db"
-    open_store(f"sqlite:///{path}").close()
+    path.write_bytes(database_bytes())
     return path
 
 

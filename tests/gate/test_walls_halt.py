@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
+from database.migrated import migrated
 from fakes.changing import ARGS, bundle, sections
 from fakes.changing_kube import changing_kube
 from langchain_core.messages import BaseMessage
@@ -35,7 +36,7 @@ def test_a_halt_voids_requests_stops_decisions_and_sends_nothing_to_a_model(tmp_
         open_runtime(
             Settings(sections(kube.url, bundle(tmp_path / "policy"))),
             principal=Principal("local:ana"),
-            state_dir=tmp_path / "state",
+            state_dir=migrated(tmp_path / "state"),
             cache_dir=tmp_path / "cache",
             environment={},
             model=lambda: ScriptedModel(script=script),

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any, get_args
 
 import pytest
+from database.migrated import migrated
 from fakes.changing import ARGS, bundle, sections
 from fakes.changing_kube import ChangingKube, changing_kube
 from gate.alone import store_kind  # noqa: F401  a fixture
@@ -56,7 +57,7 @@ def opened(kube: ChangingKube, tmp_path: Path) -> Any:
         with open_runtime(
             Settings(sections(kube.url, bundle(tmp_path / "product"))),
             principal=Principal("local:ana"),
-            state_dir=tmp_path / "state",
+            state_dir=migrated(tmp_path / "state"),
             cache_dir=tmp_path / "cache",
             environment={},
             model=lambda: ScriptedModel(script=script),

@@ -20,6 +20,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import NameOID
+from database.migrated import migrated
 from fakes.identity_provider import Provider, running_provider
 
 import interlock
@@ -66,7 +67,7 @@ def serve(tmp_path_factory: pytest.TempPathFactory) -> Serve:
             principal=Principal("local:tester"),
             replay=None if cluster_url else replay,
             cluster_url=cluster_url,
-            state_dir=tmp_path_factory.mktemp("service") / "state",
+            state_dir=migrated(tmp_path_factory.mktemp("service") / "state"),
             cache_dir=cache,
             environment={},
         ) as runtime:

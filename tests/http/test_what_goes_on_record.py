@@ -11,6 +11,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 import httpx
 import pytest
+from database.migrated import migrated
 from fakes.collector import Endpoint, collecting
 from pydantic import JsonValue
 from sqlalchemy import text
@@ -128,7 +129,7 @@ def opened(tmp_path: Path) -> Iterator[Callable[..., Runtime]]:
                 open_runtime(
                     Settings(sections),
                     principal=Principal("local:ops"),
-                    state_dir=tmp_path / "state",
+                    state_dir=migrated(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
                     environment={},
                 )

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 
 import interlock
 from interlock.agent.runtime import Runtime, open_runtime
@@ -81,7 +82,7 @@ def runtime(tmp_path: Path, indexed: Path) -> Iterator[Runtime]:
         Settings({"alerts": {"channel": "C1"}}),
         principal=Principal("local:ana"),
         replay=DEMO,
-        state_dir=tmp_path / "state",
+        state_dir=migrated(tmp_path / "state"),
         cache_dir=indexed,
         environment={},
     ) as opened:

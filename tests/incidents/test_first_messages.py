@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from database.migrated import migrated
 from incidents.conftest import DEMO, Chat
 
 from interlock.agent.alert import Alert, alerts_in
@@ -23,7 +24,7 @@ def test_it_names_cause_time_and_next_step_in_ten_lines(replay: Path, indexed: P
         Settings({"alerts": {"channel": "C1"}}),
         principal=Principal("local:ana"),
         replay=replay,
-        state_dir=tmp_path / "state",
+        state_dir=migrated(tmp_path / "state"),
         cache_dir=indexed,
         environment={},
     ) as runtime:

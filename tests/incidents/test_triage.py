@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 from incidents.conftest import Chat, alert, webhook
 
 from interlock.agent.alert import alerts_in
@@ -208,7 +209,7 @@ def test_without_a_cluster_the_next_step_is_to_name_one(tmp_path: Path) -> None:
     with open_runtime(
         Settings({}),
         principal=ANA,
-        state_dir=tmp_path / "state",
+        state_dir=migrated(tmp_path / "state"),
         cache_dir=tmp_path / "cache",
         environment={"KUBECONFIG": str(tmp_path / "none")},
     ) as runtime:

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 from fakes.http_service import Answer, served
 
 from interlock.agent.runtime import Runtime, open_runtime
@@ -51,7 +52,7 @@ def product(tmp_path: Path) -> Iterator[Open]:
                 open_runtime(
                     Settings({"logs": {"sources": sources}, **sections}),
                     principal=principal,
-                    state_dir=tmp_path / "state",
+                    state_dir=migrated(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
                     environment=environment,
                 )

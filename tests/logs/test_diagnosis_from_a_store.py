@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 from fakes.loki_server import Loki
 from logs.conftest import ANA, nanoseconds
 
@@ -42,7 +43,7 @@ def tools(replay: Replay, serve: Serve, tmp_path: Path) -> Iterator[tuple[ToolRu
     loki = Loki()
     section = LogsSettings.model_validate({"sources": {"prod": {"kind": "loki", "url": serve(loki)}}})
     with (
-        closing(open_default(tmp_path / "state")) as store,
+        closing(open_default(migrated(tmp_path / "state"))) as store,
         serve_replay(replay) as server,
         closing(from_url("replay", server.url)) as cluster,
         closing(LogSources(section, {})) as sources,

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
@@ -11,6 +10,8 @@ from typing import Any
 
 import pytest
 from cli.conftest import interlock  # noqa: F401 - the fixture
+from database.migrated import migrated
+from lanes import missing
 from metrics.history import NOW, serving
 
 from interlock.core.audit import AuditLog
@@ -46,8 +47,7 @@ groups:
 def needed(program: str) -> None:
     """Name a test as not run without a program of Debian's, or fail where the test run installs it (CI)."""
     if not shutil.which(program):
-        say = pytest.fail if os.environ.get("CI") == "true" else pytest.skip
-        say(f"not run: {program} is not installed")
+        missing(f"not run: {program} is not installed")
 
 
 @pytest.fixture(scope="session")
@@ -61,7 +61,7 @@ def prometheus(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 @pytest.fixture
 def ask(prometheus: str, tmp_path: Path) -> Iterator[Ask]:
     """Makes the door to the tools, for a principal, with settings of the metric store."""
-    store = open_default(tmp_path / "state")
+    store = open_default(migrated(tmp_path / "state"))
 
     def make(principal: Principal = ANA, policy: Policy | None = None, **settings: Any) -> ToolRunner:
         section = MetricsSettings.model_validate({"sources": {"prod": {"url": prometheus, **settings}}})

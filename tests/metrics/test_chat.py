@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 from fakes.small_cluster import SmallCluster
 from metrics.history import NOW
 
@@ -41,7 +42,7 @@ def runtime(prometheus: str, tmp_path_factory: pytest.TempPathFactory) -> Iterat
             settings,
             principal=Principal("local:ana"),
             cluster_url=server.url,
-            state_dir=home / "state",
+            state_dir=migrated(home / "state"),
             cache_dir=home / "cache",
             environment={},
         ) as opened,

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
+from database.migrated import migrated
 
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
@@ -132,7 +133,7 @@ def opened(tmp_path: Path, clusters: dict[str, dict[str, str]]) -> Iterator[Open
                 open_runtime(
                     Settings({**named, **sections}),
                     principal=principal,
-                    state_dir=tmp_path / "state",
+                    state_dir=migrated(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
                     environment={
                         "OPENAI_API_KEY": "sk-test-0123456789abcdef",

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 
 import interlock
 from interlock.agent.runtime import Runtime, open_runtime
@@ -41,7 +42,7 @@ def runtime(tmp_path: Path) -> Any:
         Settings({"policy": {"bundle": str(folder)}}),
         principal=Principal("oidc:ana"),
         replay=DEMO,
-        state_dir=tmp_path / "state",
+        state_dir=migrated(tmp_path / "state"),
         cache_dir=tmp_path / "cache",
         environment={},
     ) as opened:

@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
+from database.migrated import migrated
 
 from interlock.core.audit import AuditLog
 from interlock.core.audit.keys import open_key, public_pem
@@ -24,7 +25,7 @@ CLOCK = FixedClock(datetime(2026, 4, 18, tzinfo=UTC))
 
 @pytest.fixture
 def store(tmp_path: Path) -> Iterator[Store]:
-    opened = open_default(tmp_path / "state")
+    opened = open_default(migrated(tmp_path / "state"))
     yield opened
     opened.close()
 

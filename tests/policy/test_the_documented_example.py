@@ -11,6 +11,7 @@ from zoneinfo import ZoneInfo
 import pytest
 import yaml
 from click.testing import CliRunner
+from database.migrated import migrated
 
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.registry import all_actions
@@ -120,7 +121,7 @@ def test_everything_starts_on_it(example: Path, tmp_path: Path) -> None:
     with open_runtime(
         Settings({"policy": {"bundle": str(example)}}),
         principal=Principal("oidc:ana"),
-        state_dir=tmp_path / "state",
+        state_dir=migrated(tmp_path / "state"),
         cache_dir=tmp_path / "cache",
         environment={},
     ) as runtime:

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.events import AnswerEvent, Event
@@ -41,7 +42,7 @@ def opened(tmp_path: Path) -> Iterator[Callable[..., Runtime]]:
                 open_runtime(
                     Settings({"clusters": section}),
                     principal=ANA,
-                    state_dir=tmp_path / "state",
+                    state_dir=migrated(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
                     environment={},
                 )

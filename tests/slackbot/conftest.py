@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 from fakes.slack_rules import shown
 from fakes.slack_server import Slack, running_slack
 from fakes.slack_workspace import TEAM
@@ -70,7 +71,7 @@ def served_at(
         Settings(settings_for(workspace, **more)),
         principal=Principal("local:tester"),
         replay=DEMO,
-        state_dir=state,
+        state_dir=migrated(state),
         cache_dir=cache,
         environment={},
         model=model,

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 from fakes.changing import ARGS, bundle, sections
 from fakes.changing_kube import changing_kube
 from fakes.slack_rules import shown
@@ -58,7 +59,7 @@ def served(cache: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Se
         with open_runtime(
             Settings({**made, "slack": settings_for(slack)["slack"]}),
             principal=Principal("local:ana"),
-            state_dir=home / "state",
+            state_dir=migrated(home / "state"),
             cache_dir=cache,
             environment={},
             model=lambda: ScriptedModel(script=asks_once),

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from database.migrated import migrated
 from terraform.runs import program
 
 from interlock.core.audit import AuditLog
@@ -38,7 +39,7 @@ def engine(
 @pytest.fixture
 def store(tmp_path: Path) -> Iterator[Store]:
     """An empty SQLite store."""
-    opened = open_default(tmp_path / "state")
+    opened = open_default(migrated(tmp_path / "state"))
     yield opened
     opened.close()
 

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 from fakes.kube_api import KubeApi, Served
 from fakes.replays import NOW, Json, Make, MakeCalls, Serve, Tree
 
@@ -30,7 +31,7 @@ ANA = Principal("local:ana")
 @pytest.fixture
 def store(tmp_path: Path) -> Iterator[Store]:
     """An empty SQLite store."""
-    opened = open_default(tmp_path / "state")
+    opened = open_default(migrated(tmp_path / "state"))
     yield opened
     opened.close()
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,6 +11,7 @@ from cluster.harness import KubeCluster
 from crash.approvals.lane import bench
 from crash.approvals.trials import Bench
 from database.postgres import NotHere, running
+from lanes import missing
 
 
 @pytest.fixture(scope="module")
@@ -28,5 +28,5 @@ def on_postgresql(kube_cluster: KubeCluster) -> Iterator[Bench]:
         try:
             with running(Path(folder)) as server, bench(kube_cluster, server) as made:
                 yield made
-        except NotHere as missing:
-            (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(str(missing))
+        except NotHere as absent:
+            missing(str(absent))

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
@@ -169,7 +170,7 @@ MakeDesk = Callable[..., Desk]
 @pytest.fixture
 def store(tmp_path: Path) -> Iterator[Store]:
     """An empty SQLite store."""
-    opened = open_default(tmp_path / "state")
+    opened = open_default(migrated(tmp_path / "state"))
     yield opened
     opened.close()
 

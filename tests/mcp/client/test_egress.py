@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
+from database.migrated import migrated
 from fakes.openai_server import FakeOpenAI, Reply, ToolCall, serving
 
 from interlock.agent.question import Question
@@ -164,7 +165,7 @@ def opened(tmp_path: Path, rack: Rack, accepted: Desk) -> Iterator[Callable[...,
                 open_runtime(
                     Settings(sections),
                     principal=ANA,
-                    state_dir=tmp_path / "state",
+                    state_dir=migrated(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
                     environment={"OPENAI_API_KEY": "sk-test-0123456789abcdef"},
                 )
@@ -271,7 +272,7 @@ def test_beside_a_replay_no_server_is_asked(tmp_path: Path, rack: Rack, accepted
         Settings(sections),
         principal=ANA,
         replay=replay,
-        state_dir=tmp_path / "state",
+        state_dir=migrated(tmp_path / "state"),
         cache_dir=tmp_path / "cache",
         environment={},
     ) as runtime:

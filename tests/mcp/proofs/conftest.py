@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from lanes import missing
 
 HERE = Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent))  # helpers here are imported as proofs.x
@@ -34,9 +35,9 @@ def official_suite() -> None:
     try:
         node()
         installed(LOCKED / "conformance")
-    except NotFound as missing:
-        said = f"not run: {missing.message}; {missing.hint}"
-        (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(said)
+    except NotFound as absent:
+        said = f"not run: {absent.message}; {absent.hint}"
+        missing(said)
 
 
 @pytest.fixture(scope="session")
