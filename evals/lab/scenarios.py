@@ -144,9 +144,11 @@ class App:
         return text
 
     def false_statements(self, scenario: Scenario) -> list[str]:
-        """Return the patterns that are false of a scenario: the application's, and the marks of other faults."""
+        """Return the patterns that are false of a scenario: the application's, other faults' marks, foreign objects."""
         others = {mark for other in self.scenarios.values() for mark in other.marks} - set(scenario.marks)
-        return [*self.spec.false_statements, *sorted(others)]
+        foreign = "|".join(name for name in self.scenarios if name not in (scenario.name, self.spec.shared))
+        foreign_object = rf"\(({foreign})\)|(?<![\w/-])({foreign})/\w"  # api (orders), or Pod orders/api-1
+        return [*self.spec.false_statements, *sorted(others), foreign_object]
 
     def recording(self, scenario: Scenario) -> Path:
         """Return the recording that holds a scenario."""
