@@ -50,7 +50,7 @@ relay() {
 wait_for() {
   local end=$((SECONDS + $1)) what=$2; shift 2
   until "$@" > /dev/null 2>&1; do
-    [ $SECONDS -lt $end ] || { echo "gave up waiting for $what" >&2; return 1; }
+    [ $SECONDS -lt $end ] || { tail -n 3 "$RUN"/log/*.log >&2 || true; echo "gave up waiting for $what" >&2; return 1; }
     sleep 1
   done
 }

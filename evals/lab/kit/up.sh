@@ -13,10 +13,13 @@ for program in micromamba apt-get openssl ip unshare nsenter pgrep; do command -
 [ ${#RUN} -le 80 ] || { echo "$LAB is too long for the path of a socket: set LAB to a shorter one" >&2; exit 1; }
 claim
 trap 'exit 130' INT TERM HUP
-trap '[ $? = 0 ] || { tail -n 5 "$RUN"/log/*.log >&2 2> /dev/null || true; "$KIT/down.sh"; }' EXIT
+trap '[ $? = 0 ] || "$KIT/down.sh"' EXIT
 
 if [ ! -e "$LAB/bin/.complete" ]; then
-  [ -x "$LAB/conda/bin/coredns" ] || MAMBA_ROOT_PREFIX=$LAB/mamba CONDA_PKGS_DIRS=$LAB/mamba/pkgs XDG_CACHE_HOME=$LAB/mamba MAMBA_REGISTER_ENVS=false \
+  # micromamba lists each environment in ~/.conda, so it gets a home of its own; the user's mirrors still count.
+  mkdir -p "$LAB/mamba"
+  for file in .condarc .mambarc .netrc; do [ ! -e ~/$file ] || ln -sf ~/$file "$LAB/mamba"; done
+  [ -x "$LAB/conda/bin/coredns" ] || HOME=$LAB/mamba MAMBA_ROOT_PREFIX=$LAB/mamba CONDA_PKGS_DIRS=$LAB/mamba/pkgs XDG_CACHE_HOME=$LAB/mamba \
     micromamba create -y -q -p "$LAB/conda" -c conda-forge kubernetes-server=1.34.3 kubernetes-client=1.34.3 coredns=1.8.4
   rm -rf "$LAB/mamba"
   SKIP='libc6|libgcc-s1|gcc-.*|perl.*|libperl.*|dpkg|debconf|adduser|passwd|systemd.*|libpam.*|init-system-helpers|usrmerge' \
