@@ -39,6 +39,8 @@ class CheckedReply:
     limits: tuple[str, ...] = ()
     about: tuple[str, ...] = ()
     parts: tuple[Part, ...] = ()
+    diagnosis: str | None = None
+    """The display id of the diagnosis whose verdict belongs to it; '' for none, None where the model does not say."""
 
 
 class Omitted(StrictModel):

@@ -6,7 +6,7 @@ A model makes parts; each surface shows a part as what it is. `evidence` holds t
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Annotated, Literal
 
 from pydantic import Field, JsonValue, TypeAdapter
@@ -59,6 +59,28 @@ _PARTS = TypeAdapter(list[Part])
 def read_parts(answer: Mapping[str, JsonValue]) -> list[Part]:
     """Return the parts of an answer in JSON. An answer that was stored without the field has none."""
     return _PARTS.validate_python(answer.get("parts") or [])
+
+
+def cleaned(part: Part, clean: Callable[[str], str]) -> Part:
+    """Return a part with its texts passed through a redactor; a row passes whole, since a name tells what its value is."""
+    match part:
+        case Sentences():
+            body: dict[str, object] = {"sentences": tuple(map(clean, part.sentences))}
+        case Steps():
+            body = {"steps": tuple(map(clean, part.steps))}
+        case Table():
+            body = {"rows": tuple(_cleaned_row(row, clean) for row in part.rows)}
+        case Code():
+            body = {"text": clean(part.text)}
+    return part.model_copy(update={"title": clean(part.title), **body})
+
+
+def _cleaned_row(row: tuple[str, ...], clean: Callable[[str], str]) -> tuple[str, ...]:
+    joined = " = ".join(row)
+    if (redacted := clean(joined)) == joined:
+        return row
+    cells = redacted.split(" = ", len(row) - 1)
+    return (*cells, *[""] * (len(row) - len(cells)))
 
 
 def heading(part: Part) -> str:

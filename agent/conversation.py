@@ -21,6 +21,7 @@ from interlock.agent.asked_cluster import placed, unasked
 from interlock.agent.change_request import NAME, asking_of, change_tool, news
 from interlock.agent.citations.sentences import take_apart
 from interlock.agent.evidence_list import EvidenceList
+from interlock.agent.feed import follow
 from interlock.agent.llm.claims import brief_of
 from interlock.agent.llm.models import BUILT_IN, check_usable, open_model
 from interlock.agent.measured import measuring, stores, unmeasured
@@ -38,7 +39,7 @@ from interlock.tools.terraform.workspaces import Workspaces
 from interlock.tools.tool import Tool
 
 if TYPE_CHECKING:
-    from interlock.agent.builtin.question.inquiry import Inquiry
+    from interlock.agent.context.reader import Reader
     from interlock.agent.llm.model_calls import FallbackModel
     from interlock.agent.services import Services
 
@@ -166,6 +167,8 @@ class _Turn:
     def _verdict(self, said: CheckedReply) -> DiagnosisOut | None:
         """The diagnosis that the first claim rests on, else the last of what the answer is about: others looked around."""
         diagnoses = {display: item for display, item in self.evidence.items() if item.tool == DIAGNOSIS}
+        if said.diagnosis is not None:
+            return verdict_of(diagnoses[said.diagnosis], self.evidence) if said.diagnosis else None
         first = said.claims[0].evidence if said.claims else ()
         cited = [diagnoses[display] for display in first if display in diagnoses]
         chosen = cited or [item for item in diagnoses.values() if _is_about(item, said.about)][-1:]
@@ -179,16 +182,7 @@ class _Turn:
         from interlock.agent.llm.model_calls import ModelCallContext, ModelFallbacks
 
         runtime, clean = self.runtime, self.runtime.redactor.clean_text
-        from interlock.agent.builtin.run import Done, Feed
-        from interlock.agent.first_look import first_look
-
-        feed, first = Feed[str](), ""
-        inquiry = self._inquiry(feed.emit, Spend(runtime.limits))
-        for read in feed.follow(lambda: first_look(inquiry, clean)):
-            if isinstance(read, Done):
-                first = read.result
-            else:
-                yield read
+        first = yield from follow(self._first_look)
         ladder = ModelFallbacks(self.rungs, left=self.left)
         call_context = ModelCallContext(
             runtime.audit,
@@ -249,50 +243,65 @@ class _Turn:
 
     def _partial(self) -> CheckedReply:
         """What can be said when a budget ended the question early."""
-        from interlock.agent.builtin.run import finished, partial
+        from interlock.agent.builtin.check import checked, partial
 
-        return finished(partial(self.evidence, self.spend.stopped), self.evidence, self.calls.clock.now())
+        reply = partial(self.evidence, self.spend.stopped)
+        return checked(reply, self.evidence, self.calls.clock.now(), self.runtime.redactor.clean_text)
+
+    def _first_look(self, emit: Callable[[Event], None]) -> str:
+        """Read what a language model begins with; for a follow-up, with the words of the question before."""
+        from interlock.agent.context.first_look import first_look
+
+        read = self._reader(emit, Spend(self.runtime.limits))
+        earlier = taken_in(self.before[-1].question)[0] if self.before else ""
+        text = f"{self._placed(read)} {earlier}".strip()
+        clean, monitored = self.runtime.redactor.clean_text, not unmeasured(self.calls)
+        return first_look(read, text, clean, alert=self.alert, monitored=monitored)
 
     def _built_in(self) -> Iterator[Event | CheckedReply]:
-        from interlock.agent.builtin.aspects.metrics import measured
-        from interlock.agent.builtin.reply import BuiltinReply
-        from interlock.agent.builtin.respond import respond
-        from interlock.agent.builtin.run import Done, Feed, finished
+        reply = yield from follow(self._run_built_in)
+        self._on_record(reply)
+        yield reply
 
-        feed = Feed[BuiltinReply]()
-        inquiry = self._inquiry(feed.emit, self.spend)
-        for event in feed.follow(lambda: measured(inquiry) or respond(inquiry)):
-            if isinstance(event, Done):
-                reply = event.result.with_limits(inquiry.calls.refusals())
-                said = finished(reply, self.evidence, inquiry.calls.now)
-                self._on_record(said)
-                yield said
-            else:
-                yield event
+    def _run_built_in(self, emit: Callable[[Event], None]) -> CheckedReply:
+        from interlock.agent.builtin.model import Earlier
+        from interlock.agent.builtin.run import run
+        from interlock.agent.builtin.situation import Sources
+        from interlock.agent.context.names import parse_ref
 
-    def _inquiry(self, emit: Callable[[Event], None], spend: Spend) -> Inquiry:
-        """The question as the built-in model works on it."""
-        from interlock.agent.builtin.facts.calls import QuestionCalls as ToolCalls
-        from interlock.agent.builtin.question.inquiry import Inquiry, earlier_of
-        from interlock.agent.builtin.question.names import NameDirectory
+        runtime, read = self.runtime, self._reader(emit, self.spend)
+        workspaces = self.calls.backend(Workspaces)
+        sources = Sources(
+            read,
+            lambda question, texts: (
+                model.likeness(question, texts) if (model := runtime.meaning) else [0.0] * len(texts)
+            ),
+            frozenset(self.more) | measuring(self.calls),
+            workspaces.tools() if workspaces else {},
+            has_cluster=bool(self.calls.clusters),
+        )
+        about = JsonView(self.before[-1].answer).names("about") if self.before else []
+        return run(
+            self._placed(read),
+            sources,
+            self.evidence,
+            runtime.redactor.clean_text,
+            alert=self.alert,
+            earlier=Earlier(tuple(filter(None, map(parse_ref, about)))) if self.before else None,
+            meaning=lambda: runtime.meaning,
+        )
+
+    def _reader(self, emit: Callable[[Event], None], spend: Spend) -> Reader:
+        from interlock.agent.context.calls import QuestionCalls
+        from interlock.agent.context.reader import Reader
 
         call = self.carried.watching(self.calls.call)
-        calls = ToolCalls(call, self.evidence, spend, emit, self.calls.clock.now())
-        names = NameDirectory(calls)
-        last = self.before[-1] if self.before else None
-        about = last.answer.get("about") if last else None
-        subjects = [*map(str, about)] if isinstance(about, list) else []
+        return Reader(QuestionCalls(call, self.evidence, spend, emit, self.calls.clock.now()))
+
+    def _placed(self, read: Reader) -> str:
+        """Return the words of the question, with the usual namespace where they name nothing."""
         usual = self._usual_namespace
-        return Inquiry(
-            f"{self.text} in {usual}" if usual and not names.mentions(self.text) else self.text,
-            calls,
-            names,
-            alert=self.alert,
-            earlier=earlier_of(taken_in(last.question)[0], subjects) if last else None,
-            meaning=self.runtime.meaning,
-            tools=frozenset(self.more) | measuring(self.calls),
-            workspaces=workspaces.tools() if (workspaces := self.calls.backend(Workspaces)) else {},
-        )
+        return f"{self.text} in {usual}" if usual and not read.names.mentions(self.text) else self.text
 
     def _on_record(self, said: CheckedReply) -> None:
         """The built-in model stands in the record like any other."""

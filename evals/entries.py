@@ -430,14 +430,6 @@ _ENTRIES = (
         "train-aspects",
         "Learns what a question asks about; --write writes the weights",
         "evals.aspects",
-        fetch=needs.embedder,
-    ),
-    Entry(
-        "tool",
-        "train-clues",
-        "Learns which clue answers a question; --write writes the weights",
-        "evals.clues",
-        fetch=needs.embedder,
     ),
 )
 ENTRIES = {entry.name: entry for entry in _ENTRIES}

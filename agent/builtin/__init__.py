@@ -1,1 +1,1 @@
-"""Answers questions without a language model: subject, topic and aspect, then one to three sentences from typed facts."""
+"""The built-in model: parse, read, decide, render. It answers without a language model, or says that it cannot tell."""

@@ -11,9 +11,9 @@ import re
 from collections.abc import Sequence
 
 from interlock.agent.answer import UNVERIFIED, ClaimOut
-from interlock.agent.builtin.question.language import language_of
 from interlock.agent.citations.sentences import Sentence, take_apart
 from interlock.agent.cited import check_cited, doubt_of
+from interlock.agent.context.language import language_of
 from interlock.agent.evidence_list import EvidenceList
 from interlock.agent.llm.second_reading import Doubt, Reader, held
 

@@ -17,9 +17,9 @@ from langchain_core.messages import HumanMessage, SystemMessage
 
 from evals.result import current_result
 from evals.runner import Scored, read_cases, scored
-from interlock.agent.builtin.question.language import language_of
 from interlock.agent.citations import CitedText
 from interlock.agent.citations.stated_facts import facts_stand
+from interlock.agent.context.language import language_of
 from interlock.agent.llm.models import open_model
 from interlock.agent.llm.second_reading import SYSTEM, Doubt, Reader, held
 from interlock.agent.settings import AgentSettings

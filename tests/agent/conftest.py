@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from database.migrated import migrated
 from fakes.small_cluster import SmallCluster
 from pydantic import JsonValue
 
@@ -219,7 +220,7 @@ def _opener(tmp_path: Path, replay: Path) -> Iterator[Callable[..., Runtime]]:
                     Settings({"agent": dict(agent)}),
                     principal=ANA,
                     replay=replay,
-                    state_dir=state or tmp_path / "state",
+                    state_dir=state or migrated(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
                     environment=environment or {},
                 )
@@ -256,7 +257,7 @@ def brief(tmp_path: Path, pages: Path, answered: Callable[[Iterator[Event]], Jso
             Settings({}),
             principal=ANA,
             replay=cluster.write(tmp_path / "cluster"),
-            state_dir=tmp_path / "state",
+            state_dir=migrated(tmp_path / "state"),
             cache_dir=pages,
             environment={},
         ) as runtime:

@@ -105,7 +105,7 @@ def test_what_has_no_subject_here_is_one_line_with_a_question(
     question: str, opened: Open, answered: Follow
 ) -> None:
     answer = answered(opened().ask(question))
-    assert answer["brief"].startswith("I do not know")
+    assert answer["brief"].startswith("I cannot tell")
     assert answer["brief"].endswith("?")
     assert "\n" not in answer["answer"]
     assert answer["claims"] == []

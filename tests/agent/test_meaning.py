@@ -10,7 +10,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from interlock.agent.builtin.aspect import ranked
 from interlock.agent.builtin.exact.entities import slots
 from interlock.agent.builtin.exact.fill import filled
 from interlock.agent.builtin.exact.normalize_text import asked_part, corrected
@@ -133,15 +132,7 @@ def test_example_vectors_are_computed_once(meaning: Meaning, tmp_path: Path) -> 
     assert Meaning(found, tmp_path).of("which pods are up", KNOWN) == first
 
 
-def aspect(text: str) -> str:
-    """The aspect that the words point to most."""
-    return ranked(text)[0][1].name
-
-
-def test_single_words_settle_where_to_look() -> None:
-    assert aspect("what do we have written down on full disks") == "runbook"
-    assert aspect("in which file is the quota set") == "code"
-    assert "events" not in [found.name for _, found in ranked("is event-collector well")]
+def test_words_of_trouble_ask_for_a_diagnosis_unless_a_list_is_asked_for() -> None:
     assert troubled("payments is down")
     assert not troubled("which pods are unhappy?")
 
@@ -152,12 +143,6 @@ def test_single_words_settle_where_to_look() -> None:
 def test_no_form_takes_words_of_trouble_that_it_does_not_speak_of(text: str) -> None:
     assert troubled(text)
     assert [form.asks for form in FORMS if filled(form, slots(text, KNOWN))] == []
-
-
-def test_a_question_on_code_is_one_wherever_it_says_so() -> None:
-    assert aspect("where do we set the schedule in git") == "code"
-    assert aspect("ingress web - which manifest or chart?") == "code"
-    assert aspect("which chart is web deployed from") == "code"
 
 
 def test_a_count_of_everything_is_no_question_for_a_state() -> None:
@@ -183,9 +168,9 @@ def test_what_is_told_before_the_question_is_left_out() -> None:
     assert asked_part("pods are pending. why?") == "pods are pending. why?"
 
 
-def test_telling_an_aspect_by_words_loads_no_model() -> None:
+def test_telling_what_is_asked_loads_no_model() -> None:
     code = (
-        "import sys; from interlock.agent.builtin.aspect import ranked; ranked('why is it failing?');"
+        "import sys; from interlock.agent.builtin.classify import classify; classify('why is it failing?');"
         "print(sorted({'numpy', 'onnxruntime', 'langchain_core'} & set(sys.modules)))"
     )
     assert run([sys.executable, "-c", code]).out.strip() == b"[]"

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from interlock.agent.builtin.run import grounded
+from interlock.agent.builtin.check import grounded
 from interlock.agent.cited import check_cited
 from interlock.core.evidence import Evidence, new_evidence_id
 

@@ -7,7 +7,7 @@ import random
 
 import pytest
 
-from interlock.agent.builtin.facts.loglines import badness
+from interlock.agent.context.logs import badness
 from interlock.tools.logs.message import details, message
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from database.migrated import migrated
 
-from interlock.agent.builtin.question.code_question import code_question
+from interlock.agent.builtin.code_question import code_question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.events import AnswerEvent
 from interlock.core.identity import Principal

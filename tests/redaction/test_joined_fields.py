@@ -9,12 +9,14 @@ import pytest
 from pydantic import JsonValue
 
 from evals.runner import ASKER, opened
-from interlock.agent.builtin.facts.calls import QuestionCalls
-from interlock.agent.builtin.question.inquiry import Inquiry
-from interlock.agent.builtin.question.names import NameDirectory
+from interlock.agent.answer_parts import Table
+from interlock.agent.builtin.check import checked
+from interlock.agent.builtin.model import Reply, Section, Statement
 from interlock.agent.cited import check_cited, doubt_of, with_cited_lines
+from interlock.agent.context.calls import QuestionCalls
+from interlock.agent.context.first_look import first_look
+from interlock.agent.context.reader import Reader
 from interlock.agent.evidence_list import EvidenceList
-from interlock.agent.first_look import first_look
 from interlock.agent.runtime import Runtime
 from interlock.agent.spend import Spend
 from interlock.core.evidence import Evidence
@@ -77,6 +79,19 @@ def test_a_first_look_is_redacted_as_text(runtime: Runtime) -> None:
     calls = QuestionCalls(
         runner.call, EvidenceList(), Spend(runtime.limits), lambda _: None, runner.clock.now()
     )
-    inquiry = Inquiry("what is the password set to?", calls, NameDirectory(calls))
-    look = first_look(inquiry, runtime.redactor.clean_text)
+    look = first_look(Reader(calls), "what is the password set to?", runtime.redactor.clean_text)
     assert "ledger password" in look and SECRET not in look
+
+
+def test_the_built_in_model_redacts_what_it_puts_together(runtime: Runtime) -> None:
+    runner = runtime.calls(ASKER, "c", more={Apart.name: Apart()})
+    evidence = EvidenceList()
+    read = Reader(
+        QuestionCalls(runner.call, evidence, Spend(runtime.limits), lambda _: None, runner.clock.now())
+    )
+    fact = read.search(["password"])[0].fact
+    assert SECRET in fact.text
+    table = Table(columns=("key", "value"), rows=(("ledger password", SECRET),))
+    reply = Reply((Statement(fact.text, (fact,)),), parts=(table,), sections=(Section("Found", (fact,)),))
+    answer = checked(reply, evidence, read.now, runtime.redactor.clean_text)
+    assert "ledger password" in answer.brief and SECRET not in repr(answer)

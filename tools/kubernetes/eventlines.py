@@ -113,10 +113,11 @@ def event_text(data: JsonValue) -> str:
     if not events:
         return f"0 events found: {node.text('about')}"
     several = len({event.text("namespace") for event in events}) > 1
-    return "\n".join(_line(event, several=several) for event in events)
+    return "\n".join(event_line(event, several=several) for event in events)
 
 
-def _line(event: JsonView, *, several: bool) -> str:
+def event_line(event: JsonView, *, several: bool) -> str:
+    """Return one event as text; with `several` its namespace too."""
     about = f"{event.text('kind')}/{event.text('name')}"
     when = event.text("last") or "unknown-time"
     where = f" (namespace {event.text('namespace')})" if several else ""

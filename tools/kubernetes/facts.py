@@ -84,7 +84,12 @@ class KubernetesFacts(Tool[FactsArgs]):
         return Result(
             kind="report",
             subject="",
-            data={"found": len(items), "statements": said},
+            data={
+                "found": len(items),
+                "objects": [str(item) for item in items],
+                "rolling_out": any(map(_is_rolling_out, items)),
+                "statements": said,
+            },
             locators=(query, *(locator(cluster.name, item) for item in items)),
             limits=tuple(seen.limits),
             summary=f"{len(items)} found",
@@ -94,6 +99,14 @@ class KubernetesFacts(Tool[FactsArgs]):
         """One statement a line."""
         node = JsonView(data if isinstance(data, dict) else {})
         return "\n".join(statement.text("text") for statement in node.nodes("statements"))
+
+
+def _is_rolling_out(item: KubeObject) -> bool:
+    """Return whether a workload still has pods of an earlier template."""
+    status = item.node("status")
+    return item.resource in WORKLOADS and (status.number("replicas") or 0) > (
+        status.number("updatedReplicas") or 0
+    )
 
 
 def _absence(cluster: ClusterReads, wanted: ObjectQuery, *, whole: bool) -> Iterator[str]:

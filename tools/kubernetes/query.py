@@ -83,6 +83,8 @@ class QueryData(StrictModel):
     lines: tuple[str, ...]
     rows: tuple[QueryRow, ...] = ()
     groups: tuple[tuple[str, int], ...] = ()
+    whole: bool = True
+    """False where the reader may see only a part of the list."""
 
 
 class KubernetesQuery(Tool[QueryArgs]):
@@ -119,7 +121,7 @@ class KubernetesQuery(Tool[QueryArgs]):
         return Result(
             kind="report",
             subject="",
-            data=data.model_dump(mode="json"),
+            data=data.model_dump(mode="json") | {"whole": selection.whole},
             locators=(query, *located),
             limits=tuple(limits),
             summary=f"{selection.count} {selection.plural}",

@@ -112,7 +112,7 @@ class KubernetesSearch(Tool[ClusterSearchArgs]):
     def render(self, data: JsonValue) -> str:
         """One statement a line."""
         node = JsonView(data if isinstance(data, dict) else {})
-        lines = [_line(text) for text in node.nodes("texts")]
+        lines = [search_line(text) for text in node.nodes("texts")]
         return "\n".join(lines) or f"0 statements speak of {node.text('about')}"
 
 
@@ -310,11 +310,14 @@ def _data(text: Text, score: float) -> JsonValue:
         "at": format_time(text.at) if text.at else None,
         "text": text.text,
         "score": round(score, 2),
+        **({"label": text.key} if text.key else {}),
+        **({"content": text.value} if text.value else {}),
         **({"times": text.times, "first": format_time(text.first)} if text.times > 1 and text.first else {}),
     }
 
 
-def _line(text: JsonView) -> str:
+def search_line(text: JsonView) -> str:
+    """Return one statement of the data as the evidence shows it."""
     when = f" at {text.text('at')}" if text.text("at") else ""
     return f"{text.text('holder')}{when}: {text.text('text')}"
 

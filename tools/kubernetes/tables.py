@@ -29,6 +29,11 @@ def table_text(data: JsonValue) -> str:
     return "\n".join(_line(line, widths) for line in [header, *cells])
 
 
+def row_text(columns: Sequence[str], row: JsonView) -> str:
+    """Return one row with its cells one space apart."""
+    return " ".join(_cell(row.value(column)) for column in columns)
+
+
 def one_line(text: str) -> str:
     """`text` without line breaks or runs of blanks."""
     return " ".join(text.split())

@@ -42,6 +42,10 @@ class Text:
     at: datetime | None = None
     times: int = 1
     first: datetime | None = None
+    key: str = ""
+    """The name of a setting, label or annotation."""
+    value: str = ""
+    """Its value, or the log line."""
 
     def __str__(self) -> str:
         when = f" at {format_time(self.at)}" if self.at else ""
@@ -55,10 +59,12 @@ def settings_of(item: KubeObject, workload: str) -> Iterator[Text]:
         yield Text("image", workload, f"image {container.text('image')}", workload)
         for entry in container.nodes("env"):
             if entry.text("value"):
-                yield Text(
-                    "setting", workload, f"{entry.text('name')} = {_flat(entry.text('value'))}", workload
-                )
+                yield _setting(workload, entry.text("name"), entry.text("value"), workload)
         yield from _arguments([*container.names("command"), *container.names("args")], workload)
+
+
+def _setting(holder: str, key: str, value: str, workload: str) -> Text:
+    return Text("setting", holder, f"{key} = {_flat(value)}", workload, key=key, value=_flat(value))
 
 
 def _arguments(said: Sequence[str], workload: str) -> Iterator[Text]:
@@ -68,9 +74,9 @@ def _arguments(said: Sequence[str], workload: str) -> Iterator[Text]:
         name, equals, value = part.partition("=")
         following = said[place + 1] if place + 1 < len(said) else ""
         if part.startswith("-") and equals:
-            yield Text("setting", workload, f"{name} = {_flat(value)}", workload)
+            yield _setting(workload, name, value, workload)
         elif part.startswith("-") and following and not following.startswith("-"):
-            yield Text("setting", workload, f"{part} = {_flat(following)}", workload)
+            yield _setting(workload, part, following, workload)
         elif not (place and said[place - 1].startswith("-") and "=" not in said[place - 1]):
             plain.append(part)
     if plain:
@@ -86,10 +92,10 @@ def values_of(config: KubeObject, workloads: Mapping[str, str]) -> Iterator[Text
             line for line in value.splitlines() if line.strip() and not line.strip().startswith(("#", "//"))
         ]
         if len(lines) <= 1:
-            yield Text("setting", holder, f"{key} = {_flat(value)}", workload)
+            yield _setting(holder, key, value, workload)
             continue
         for line in lines[:MOST_VALUE_LINES]:
-            yield Text("setting", holder, f"{key}: {_flat(line)}", workload)
+            yield Text("setting", holder, f"{key}: {_flat(line)}", workload, value=_flat(line))
 
 
 def told_of(item: KubeObject, workload: str) -> Iterator[Text]:
@@ -98,7 +104,9 @@ def told_of(item: KubeObject, workload: str) -> Iterator[Text]:
         about: About = "label" if name == "labels" else "annotation"
         for key, value in kind.items():
             if not _OURS.search(key) and key != "pod-template-hash":
-                yield Text(about, str(item), f"{about} {key} = {_flat(value)}", workload)
+                yield Text(
+                    about, str(item), f"{about} {key} = {_flat(value)}", workload, key=key, value=_flat(value)
+                )
 
 
 def event_of(event: KubeEvent, workload: str) -> Text:
@@ -119,7 +127,14 @@ def logged(pod: KubeObject, workload: str, lines: list[PodLogLine]) -> Iterator[
     for same in alike.values():
         newest = same[0]
         yield Text(
-            "log", str(pod), f"logged “{_flat(newest.text)}”", workload, newest.at, len(same), same[-1].at
+            "log",
+            str(pod),
+            f"logged “{_flat(newest.text)}”",
+            workload,
+            newest.at,
+            len(same),
+            same[-1].at,
+            value=_flat(newest.text),
         )
 
 

@@ -6,9 +6,11 @@ from dataclasses import replace
 
 from interlock.agent.answer_parts import Table
 from interlock.agent.builtin.exact.plans import CHANGES, FACTS, QUERY, USES, Plan
-from interlock.agent.builtin.facts.calls import CompletedCall, Fact, QuestionCalls
-from interlock.agent.builtin.reply import BuiltinReply, ReplySentence, Section
-from interlock.core.wording import capital, shortened
+from interlock.agent.builtin.model import Reply, Section, Statement, cannot_tell
+from interlock.agent.context.calls import CompletedCall, Fact, QuestionCalls
+from interlock.agent.context.names import parse_ref
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.wording import capital, listed, shortened
 from interlock.tools.kubernetes.query import QueryData, cell_text
 from interlock.tools.tool import ToolCall
 
@@ -18,37 +20,54 @@ OWNERS = {
     "jobs": frozenset(["CronJob"]),
 }
 """What is told as the owner of pods and jobs; a CronJob owns its pods only through its jobs."""
-NEAR = "a name near"
-"""How kubernetes_facts begins to offer names."""
-_LISTED = 5
+_LISTED, _FEW = 5, 3
 _MEASURED = frozenset({"used", "use", "usage"})
 
 
-def answered(calls: QuestionCalls, plan: Plan) -> BuiltinReply | None:
-    """The reply to an exact question; None when a word that was taken for a name is none."""
-    found = calls.make(plan.use)
-    missing = _absence(calls, plan, found)
-    if missing and _guessed(plan):
-        return None
+def answered(calls: QuestionCalls, plan: Plan) -> Reply | None:
+    """Return the reply to an exact question; None when a word that was taken for a name is none."""
+    result = calls.make(plan.use)
+    missing = _absence(calls, plan, result)
     if missing:
-        return _reply(missing)
-    if found.error:
-        return BuiltinReply(brief=(ReplySentence(f"I cannot tell: {found.refused or found.error}"),))
-    if _owns_none(calls, plan, found):
-        kind = plan.use.args["kind"]
-        return BuiltinReply(
-            brief=(ReplySentence(f"I do not know: {plan.name} is there, and is nothing that has {kind}."),)
-        )
-    facts = _facts(found, plan)
-    if not facts and _MEASURED & set(plan.wanted):
-        return None  # use is measured, and no field of the object
+        return None if _guessed(plan) else _reply(missing)
+    if result.error:
+        return cannot_tell(result.refused or result.error)
+    if _owns_none(calls, plan, result):
+        return cannot_tell(f"{plan.name} is there, and is nothing that has {plan.use.args['kind']}")
+    facts = _facts(result, plan)
     if not facts:
-        wanted = " or ".join(plan.wanted)
-        return BuiltinReply(
-            brief=(ReplySentence(f"I do not know: nothing says the {wanted} of {plan.name}."),)
+        # Use is measured, and no field of the object.
+        measured = _MEASURED & set(plan.wanted)
+        return (
+            None if measured else cannot_tell(f"nothing says the {' or '.join(plan.wanted)} of {plan.name}")
         )
-    table = _table(found) if plan.use.tool == QUERY and not plan.wanted else None
-    return replace(_reply(facts), parts=(table,) if table else ())
+    table = _table(result) if plan.use.tool == QUERY and not plan.wanted else None
+    if table is None:
+        return replace(_reply(facts), about=_about(result))
+    # The brief names the objects; their fields are in the table.
+    names = listed([row.text("name") for row in result.data.nodes("rows")], _LISTED)
+    brief = (
+        *_reply(facts[:1]).statements,
+        *([Statement(f"{names}.", tuple(facts[1:_LISTED]))] if names else []),
+    )
+    sections = (Section("In full", tuple(facts[:MOST])),)
+    return Reply(
+        brief if names else _reply(facts).statements, parts=(table,), sections=sections, about=_about(result)
+    )
+
+
+def absence(calls: QuestionCalls, name: str) -> Reply | None:
+    """Say that nothing has a name, and which names are near; None when something has it."""
+    result = calls.read(FACTS, name=name)
+    return _reply(statements(result)) if result.data.number("found") == 0 else None
+
+
+def _about(result: CompletedCall) -> tuple[ObjectRef, ...]:
+    """Return the objects that a follow-up means: those that were asked about by name, or the few that match."""
+    rows = result.data.nodes("rows")
+    named = map(parse_ref, result.data.names("objects"))
+    matching = (ObjectRef(row.text("kind"), row.text("namespace"), row.text("name")) for row in rows)
+    return (*filter(None, named), *(matching if len(rows) <= _FEW else ()))
 
 
 def _table(result: CompletedCall) -> Table | None:
@@ -74,17 +93,15 @@ def _table(result: CompletedCall) -> Table | None:
     )
 
 
-def _reply(facts: list[Fact]) -> BuiltinReply:
-    """The first statement, with the next ones where they are few and short."""
+def _reply(facts: list[Fact]) -> Reply:
+    """Return the first statement, with the next ones where they are few and short."""
     head, *rest = facts
-    said = [ReplySentence(f"{capital(shortened(head.text, 380))}.", (head,))]
+    brief = [Statement(f"{capital(shortened(head.text, 380))}.", (head,))]
     if rest:
         names = ", ".join(fact.text for fact in rest[:_LISTED])
         more = f" and {len(rest) - _LISTED} more" if len(rest) > _LISTED else ""
-        said.append(
-            ReplySentence(f"{shortened(names, 390 - len(said[0].text))}{more}.", tuple(rest[:_LISTED]))
-        )
-    return BuiltinReply(brief=tuple(said), sections=(Section("In full", tuple(facts[:MOST])),), exact=True)
+        brief.append(Statement(f"{shortened(names, 385 - len(brief[0].text))}{more}.", tuple(rest[:_LISTED])))
+    return Reply(tuple(brief), sections=(Section("In full", tuple(facts[:MOST])),))
 
 
 def _guessed(plan: Plan) -> bool:
@@ -122,23 +139,22 @@ def _look(plan: Plan) -> ToolCall | None:
 def statements(result: CompletedCall, about: tuple[str, ...] = ()) -> list[Fact]:
     """The statements of a facts read that are about these attributes, all when none is given."""
     said = [s for s in result.data.nodes("statements") if not about or s.text("about") in about]
-    held = set(result.lines)
-    return [result.fact(s.text("text")) for s in said if s.text("text") in held]
+    return [result.fact(s.text("text")) for s in said]
 
 
 def _owns_none(calls: QuestionCalls, plan: Plan, result: CompletedCall) -> bool:
     """Whether nothing was found because the named object, a node or a Service, owns no such thing in the first place."""
     if plan.use.tool != QUERY or not plan.name or _count(result):
         return False
-    looked = [c.data.nodes("statements") for c in calls if c.call.tool == FACTS and c.data.number("found")]
-    kinds = {statement.text("text").partition(" ")[0] for said in looked for statement in said}
+    names = (name for call in calls if call.call.tool == FACTS for name in call.data.names("objects"))
+    kinds = {ref.kind for ref in map(parse_ref, names) if ref}
     return bool(kinds) and not kinds & OWNERS[str(plan.use.args["kind"])]
 
 
 def _facts(result: CompletedCall, plan: Plan) -> list[Fact]:
     if result.call.tool == FACTS:
         return statements(result, plan.wanted)
-    lines = [line for line in result.data.names("lines") if line in set(result.lines)]
+    lines = result.data.names("lines")
     head, rest = lines[:1], lines[1:]
     if result.call.tool == QUERY and plan.wanted:
         rest = [line for line in rest if any(word in line for word in plan.wanted)]

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from interlock.agent.builtin.exact import lexicon as words
-from interlock.agent.builtin.question.stopwords import ASKED
+from interlock.agent.context.words import ASKED
 from interlock.core.clusters.objects import ObjectRef
 
 _RANK = {

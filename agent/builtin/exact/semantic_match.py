@@ -19,7 +19,7 @@ from importlib import import_module
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from interlock.agent.builtin.aspect import Aspect, all_aspects
+from interlock.agent.builtin.classify import examples as labelled
 from interlock.agent.builtin.exact import entities as masks
 from interlock.agent.builtin.exact import lexicon
 from interlock.agent.builtin.exact.entities import EXAMPLE, Entities, slots
@@ -42,11 +42,19 @@ REMEMBERED = 5_000
 """Vectors of texts that are kept in memory, 1.5 KB each."""
 SAME = 0.9
 """Above it half the distance is enough."""
-EXACT = frozenset({"count", "version", "where"})
+EXACT = frozenset({"count", "version", "where", "exact"})
 """Aspects that the forms say more exactly."""
 WORDED = frozenset({"resource", "setting", "probe"})
 NO_TRIAGE = frozenset({"outside", "act"})
 """What answers nothing that speaks of trouble."""
+
+
+@dataclass(frozen=True)
+class Aspect:
+    """The example questions of a label that no form answers: a question that is nearest to them is no exact one."""
+
+    name: str
+    examples: tuple[str, ...]
 
 
 @dataclass(frozen=True)
@@ -183,7 +191,7 @@ def targets() -> tuple[QuestionTemplate | Aspect | None, ...]:
 
     modules = [import_module(f.name) for f in pkgutil.iter_modules(room.__path__, room.__name__ + ".")]
     forms = [form for module in modules for form in getattr(module, "FORMS", ())]
-    return (None, *(a for a in all_aspects().values() if a.name not in EXACT), *forms)
+    return (None, *(Aspect(*pair) for pair in labelled().items() if pair[0] not in EXACT), *forms)
 
 
 def _texts() -> list[tuple[int, str]]:

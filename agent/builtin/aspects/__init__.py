@@ -1,1 +1,0 @@
-"""The aspects: what can be asked about a subject. Each file holds one `ASPECT`."""

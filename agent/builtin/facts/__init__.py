@@ -1,1 +1,0 @@
-"""What the built-in model reads to answer: tool calls of one question, and the facts in their results."""

@@ -1,0 +1,1 @@
+"""One module an intent. `answer` reads typed facts; pure functions turn them into a `Reply`."""

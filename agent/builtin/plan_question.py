@@ -1,0 +1,72 @@
+"""Reads questions about Terraform plans: what a plan would do, why something is replaced, whether a workspace drifts.
+
+Only where workspaces are configured, and only where the words leave no doubt: pods are replaced and deleted too.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+from dataclasses import dataclass
+from typing import Literal
+
+from interlock.agent.builtin.plan_detail import address_in, asked_cause, asks_of_workspace
+
+Wanted = Literal["change", "why", "drift"]
+_DRIFT = re.compile(r"\bdrift\w*|\b(?:changed|edited) outside of terraform\b", re.IGNORECASE)
+_WHY = re.compile(
+    r"\bwhy (?:is|are|was|were|will|would|does|must|should) (?:the |my |our )?(?P<about>\S.{0,80}?) "
+    r"(?:going to )?(?:be |being |get |gets |getting )?(?P<end>replaced|destroyed|recreated|re-created|deleted)\b",
+    re.IGNORECASE,
+)
+_PLAN = re.compile(
+    r"\b(?:the|this|that|a|my|our|new|terraform|latest) (?:[\w-]+ )?plan\b|\bplan (?:of|for) (?:the )?\w|\bterraform (?:would|will|do|does|change|apply)\b|\bapply (?:the|this|that) plan\b",
+    re.IGNORECASE,
+)
+_OF_A_CLUSTER = re.compile(
+    r"\b(?:pods?|containers?|nodes?|deployments?|replicas?|replicasets?|jobs?)\b", re.IGNORECASE
+)
+_SPEAKS_OF_IT = re.compile(r"\b(?:terraform|tofu|plan)\b", re.IGNORECASE)
+
+
+@dataclass(frozen=True)
+class PlanQuestion:
+    """What is asked of a plan. `workspace` is '' when none is named, `about` when the whole plan is meant."""
+
+    wanted: Wanted
+    workspace: str = ""
+    about: str = ""
+
+
+def plan_question(text: str, workspaces: Collection[str]) -> PlanQuestion | None:
+    """The question about a plan in these words; None when they are not surely one."""
+    if not workspaces:
+        return None
+    words = " ".join(text.split()).rstrip("?!. ")
+    named = next(
+        (
+            name
+            for name in workspaces
+            if re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", words, re.IGNORECASE)
+        ),
+        "",
+    )
+    sure = _SPEAKS_OF_IT.search(words) is not None
+    if _DRIFT.search(words) and (named or "terraform" in words.lower()):
+        return PlanQuestion("drift", named)
+    why = _WHY.search(words)
+    if why and (
+        sure or (why["end"].lower() in ("replaced", "destroyed") and not _OF_A_CLUSTER.search(words))
+    ):
+        about = (
+            re.sub(r"\s+(?:in|of) (?:the )?" + re.escape(named) + r"\b.*", "", why["about"])
+            if named
+            else why["about"]
+        )
+        return PlanQuestion("why", named, about)
+    if cause := asked_cause(words, named):
+        return PlanQuestion("why", named, cause)
+    asked = _PLAN.search(words) or asks_of_workspace(words, named)
+    return (
+        PlanQuestion("change", named, address_in(text)) if asked and not _OF_A_CLUSTER.search(words) else None
+    )

@@ -1,1 +1,0 @@
-"""How the built-in model reads a question: language, names, topic, code."""

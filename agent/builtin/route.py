@@ -1,0 +1,225 @@
+"""Chooses the intent that answers a question: an alert, a plan, code, an exact form, then the label of its words."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+
+from pydantic import JsonValue
+
+from interlock.agent.builtin import wording
+from interlock.agent.builtin.classify import classify
+from interlock.agent.builtin.clauses import clauses_of, without_courtesy
+from interlock.agent.builtin.code_question import code_question
+from interlock.agent.builtin.exact.answer import absence
+from interlock.agent.builtin.exact.semantic_match import Meaning
+from interlock.agent.builtin.exact.trouble import lists
+from interlock.agent.builtin.exact_forms import by_form, by_meaning
+from interlock.agent.builtin.intents import (
+    alert,
+    cause,
+    history,
+    impact,
+    inventory,
+    jobs,
+    knowledge,
+    logs,
+    metrics,
+    plans,
+    remedy,
+    resources,
+    safety,
+    status,
+    value,
+)
+from interlock.agent.builtin.model import Earlier, ParsedQuestion, Reply, Statement, cannot_tell
+from interlock.agent.builtin.parse import parse
+from interlock.agent.builtin.plan_question import plan_question
+from interlock.agent.builtin.situation import Sources, of_objects
+from interlock.agent.builtin.vocabulary import COMPLAINTS, PLATFORMS, PRONOUNS
+from interlock.agent.context.hosts import served_at
+from interlock.agent.context.reader import Reader
+from interlock.agent.context.words import ASKED, FUNCTION_WORDS, tokens, word_set
+
+Intent = Callable[[ParsedQuestion, Sources], Reply]
+INTENTS: Mapping[str, Intent] = {
+    label: intent
+    for intent, labels in (
+        (status.answer, "state over urgent crashed message others"),
+        (cause.answer, "cause since same ours"),
+        (history.answer, "changed who before release version"),
+        (remedy.answer, "fix reload act"),
+        (safety.answer, "safe"),
+        (impact.answer, "affected"),
+        (jobs.answer, "lastrun schedule"),
+        (value.answer, "setting amount topic expiry owner access"),
+        (resources.answer, "usage scaling gpus"),
+        (logs.answer, "logs events monitors"),
+        (inventory.answer, "exact count where"),
+        (knowledge.answer, "runbook code"),
+    )
+    for label in labels.split()
+}
+"""The intent of each label."""
+_OFFER = (
+    "Ask me what is wrong, since when, what changed, or what to do, in a cluster, a namespace or a workload."
+)
+_OUTSIDE = Reply((Statement(f"That is nothing I can look up in a cluster. {_OFFER}"),))
+_OF_THE_CLUSTER = frozenset({"cause", "fix", "since", "safe", "logs", "release", "changed", "same", "act"})
+"""What a cluster can answer about a workload, whichever platform the question also speaks of."""
+_OF_A_NAME = word_set("state cause since safe version release count where owner usage exact")
+_CLEARLY = 0.6
+
+
+def respond(
+    text: str,
+    sources: Sources,
+    *,
+    fired: Mapping[str, JsonValue] | None = None,
+    earlier: Earlier | None = None,
+    meaning: Callable[[], Meaning | None] = lambda: None,
+) -> Reply:
+    """Return the reply to a question, or to the alert that `fired`."""
+    if fired is not None:
+        return alert.answer(fired, sources)
+    text = without_courtesy(text)
+    replies = [_respond(part, sources, earlier, meaning) for part in _questions(text, sources.read)]
+    return replies[0] if len(replies) == 1 else _both(*replies)
+
+
+def _questions(text: str, read: Reader) -> list[str]:
+    """Return the two questions of a text whose second one names its own subject; else the text."""
+    clauses = clauses_of(text)
+    if len(clauses) == 2 and all(clause.asks and len(clause.words) > 2 for clause in clauses):
+        second = clauses[1]
+        if PRONOUNS.isdisjoint(second.words) and any(
+            mention.sure for mention in read.names.mentions(second.text)
+        ):
+            return [clause.text for clause in clauses]
+    return [text]
+
+
+def _both(first: Reply, second: Reply) -> Reply:
+    """Join the replies to two questions: the first statement of each, then the rest. A yes or no would be ambiguous."""
+    answers = [reply for reply in (first, second) if reply.verdict != "unknown"]
+    if len(answers) < 2:
+        return replace(answers[0], verdict=None) if answers else first
+    return Reply(
+        (first.statements[0], second.statements[0], *first.statements[1:], *second.statements[1:]),
+        parts=first.parts + second.parts,
+        sections=first.sections + second.sections,
+        about=first.about + second.about,
+        diagnosis=first.diagnosis or second.diagnosis,
+    )
+
+
+def _respond(
+    text: str, sources: Sources, earlier: Earlier | None, meaning: Callable[[], Meaning | None]
+) -> Reply:
+    read = sources.read
+    label, probability = classify(text)[0]
+    if label == "outside" and probability >= _CLEARLY and COMPLAINTS.isdisjoint(tokens(text)):
+        return _OUTSIDE
+    if of_plan := plan_question(text, sources.workspaces):
+        return plans.answer(text, of_plan, sources)
+    of_code = code_question(text)
+    if (
+        of_code
+        and not (of_code.live and sources.has_cluster)
+        and (reply := knowledge.from_references(of_code, read))
+    ):
+        return reply
+    if (
+        sources.has_cluster
+        and not (label in ("code", "runbook") and probability >= _CLEARLY)
+        and (reply := by_form(text, read))
+    ):
+        return reply
+    question = parse(text, read.names, read.now, earlier)
+    if sources.has_cluster and question.text != text and (reply := by_form(question.text, read)):
+        return reply
+    if (question.follows or not question.subjects) and (served := served_at(text, read)):
+        question = replace(
+            question, subjects=(served,), guesses=(), topic=(), unknown_names=(), follows=False
+        )
+    question = replace(
+        question, label="code" if of_code and of_code.wanted == "set" else _refined(question, sources)
+    )
+    return (
+        _of_platform(question, sources)
+        or (None if question.label in ("code", "runbook") else metrics.answer(question, sources))
+        or inventory.nodes_ready(question, read)
+        or _of_unknown_name(question, sources)
+        or by_meaning(question, read, meaning)
+        or _by_label(question, sources)
+    )
+
+
+def _refined(question: ParsedQuestion, sources: Sources) -> str:
+    """Correct the label by what is connected and by what the question names."""
+    label = question.label
+    if not sources.has_cluster and label not in ("logs", "monitors", "runbook", "outside", "act"):
+        if question.has("how do", "how to", "how can", "how should"):
+            return "runbook"
+        return (
+            "code"
+            if label not in ("cause", "fix", "since")
+            and not (metrics.TOOL in sources.tools and metrics.asked_measure(question))
+            else label
+        )
+    counts_lines = question.has("log", "logs", "logged", "lines", "errors") or question.minutes
+    if (
+        label in ("amount", "count")
+        and counts_lines
+        and not question.has("pods", "restart", "restarts", "restarted")
+    ):
+        return "logs"
+    return "state" if label == "outside" and (question.subjects or question.complains) else label
+
+
+def _by_label(question: ParsedQuestion, sources: Sources) -> Reply:
+    if question.label == "outside":
+        return _OUTSIDE
+    known = question.subjects or question.guesses or question.namesakes or question.namespace
+    if not known and (ASKED | FUNCTION_WORDS).isdisjoint(question.tokens):
+        return cannot_tell("nothing here is called that. Which workload or namespace do you mean?")
+    return INTENTS[question.label](question, sources)
+
+
+def _of_platform(question: ParsedQuestion, sources: Sources) -> Reply | None:
+    """Say that a platform is not connected, unless the cluster or the code can answer."""
+    text = f" {' '.join(tokens(question.text))} "
+    spoken = [(name, word) for name, words in PLATFORMS.items() for word in words if f" {word} " in text]
+    if not spoken:
+        return None
+    name, word = spoken[0]
+    workloads = [ref for ref in question.subjects if not question.follows and word not in ref.name]
+    runs_here = any(word in ref.name for ref in (*question.subjects, *question.guesses))
+    if question.label in ("code", "runbook", "setting"):
+        reply = INTENTS[question.label](question, sources)
+        if not reply.verdict:
+            return reply
+    elif question.label in _OF_THE_CLUSTER and (workloads or runs_here):
+        reply = INTENTS[question.label](question, sources)
+        return replace(reply, limits=(*reply.limits, f"not looked at: {name} is not connected"))
+    elif (
+        runs_here
+        and question.label in ("state", "usage", "version", "count", "where")
+        and len(question.topic) <= 1
+        and not question.namespace
+    ):
+        return None
+    problems = of_objects(workloads, sources.read).problems if workloads else ()
+    inside = wording.condition(problems[0], lead="In the cluster, ") if problems else None
+    return cannot_tell(f"{name} is not connected, so I cannot read it", inside, about=workloads)
+
+
+def _of_unknown_name(question: ParsedQuestion, sources: Sources) -> Reply | None:
+    """Say that nothing has a name that the question takes for granted, and which names are near."""
+    names, read = question.unknown_names, sources.read
+    named = (question.subjects and not question.follows) or question.namesakes
+    if not names or named or lists(question.text) or question.label not in _OF_A_NAME:
+        return None
+    if len(question.topic) > 2 or any(names[0] in each.value.lower() for each in read.search(names[:1])):
+        return None
+    return absence(read.calls, names[0])

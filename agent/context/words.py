@@ -1,0 +1,159 @@
+"""Word tables, and the words of a question that carry a meaning of their own.
+
+`ASKED` are words that people ask with. As a part of a name they point to no object; as a whole name only in the place of one.
+"""
+
+from __future__ import annotations
+
+import difflib
+import re
+from collections.abc import Sequence
+from functools import lru_cache
+
+_WORD = re.compile(r"[^\W_](?:[\w.-]*[^\W_])?")
+
+
+def word_set(text: str) -> frozenset[str]:
+    """Return the words of a table."""
+    return frozenset(text.split())
+
+
+ASKED = word_set("""
+    utc a aber about above access across active actually added after again ago alert alerts all almost already also
+    always am an ancient and another any anybody anyone anything anyway anyways app apparently application apps
+    are arent around as asap ask at atm attempts auch auf aus available away back bad basically be because been
+    before behind bei being below best better between big both break breaks broke broken btw build busy but by
+    call can cannot cant cause caused causes change changed changes changing check come comes command con config
+    configuration configured connect connected connection container containers could coz cpu crash crashed
+    crashes crashing created current currently customer customers cuz damn dans das data date day days dead
+    default del delete deploy deployed deploying deploys der des describe did didnt die died dies different disk
+    do does doesnt doing done dont down drain due during each earlier easiest easy early eating eats edit ein eine else end
+    ended enough error errors est even ever every everybody everyone everything exist exists explain fail failed
+    failing fails failure failures fast faster fastest fault few file files find fine finish finished fire first fix fixed
+    folks for force found friday fridays from full gerade get gets getting give given go goes going gone gonna
+    good got gpu gpus green guys haben had handle happen happened happening happens hard has hasnt hat have he
+    health healthy heck hello help here hey hi high history home host hosts hour hours how hurts i id idea if im
+    debug diagnose highest investigate through top triage troubleshoot
+    image images important in incident info information inside instead into investigate is isnt issue issues ist
+    it its itself ive just keep keeps kill killed know known large las last late lately later latest least left
+    les less let lets like limit limits line lines list listed live load local log logged logging logs lol long
+    look looking looks los lost lot lots low made main make makes many matter may maybe me mean means meanwhile
+    mem memory message messages middle midnight might minute minutes miss missing mit mode model modell models
+    moment monday mondays monitor monitoring monitors more morning most much must my nach name named names need
+    needs never new newest next nicht night nite no nobody noch none noon normal not nothing notice now number
+    oder of off offline ok okay old oldest on once one ones only onto open or order other others our ours out
+    outage output over overall own owner owns page paged para part pas past people per percent performance
+    person place please pls plz point por possible pour ppl present previous probably problem problems
+    prod production pull put que question qui quick quicker quickest quickly ram ran rate read ready real really reason recent
+    recently red related release released remove report request requested requests required reset resource
+    resources respond response restart restarted restarting restarts result return returns revert right rn roll
+    rollback rolled rolling rollout root run running runs safe safest same saturday say says scale scaled schon see
+    seem seems seen send sent serve server servers set setting settings setup several shall she should show simple simplest
+    since sind single size slow small smth so some somebody somehow someone something sont soon sorry start
+    started starting starts state status stay sth still stop stopped stops strange stuck stuff such sudden
+    suddenly sunday sur sure system take taken tbh team tell terminated test text than thank thanks that thats
+    the their them then there these they thing things think this tho those though thru thursday thursdays thx
+    time times to today together tomorrow tonight tonite too total touched triage tries trouble true try trying
+    tuesday turn two type ugh um una und under une unhealthy unknown uno until up update updated us usage use
+    used user users uses using value values version very view von wait waiting wake wanna want wants warning was
+    wasnt watch way we wednesday week weeks weird well went werden were what whats when where which while who
+    whole whom whose why will wird with within without wont work working works worried worry worse worst would
+    site website platform product everywhere nightly daily weekly evening afternoon overnight alright alive burning
+    anymore attention bounce breakage bug buggy complain complains complaining complaints degraded dying erroring
+    flaky hang hangs hanging idea ideas loading loads overview properly quarter half recover recovered shows summary
+    super thrown throwing throws unavailable unreachable versus vs wont says told seeing saw shape smoothly situation
+    hows wheres whos havent couldnt shouldnt wouldnt affected affect affects impact impacted lose losing rerun retry undo
+    resume reboot redeploy downgrade raise increase bump uncordon cordon cordoned suspended resolved sorted stable happy
+    serving online reachable sick acting maxed expire expires expired causing experiencing symptom fixes helps solve
+    responsible oncall ping contact workaround steps step ship shipped succeed succeeded successful successfully completed
+    pending crashloopbackoff crashlooping oom oomkilled evicted urgent besides apart
+    wrong yes yesterday yet you your zu
+""")
+KIND_WORDS = word_set("""
+    claim cluster clusters cm configmap configmaps cron cronjob cronjobs daemonset daemonsets deploy deployment
+    deployments dienst dienste endpoint endpoints event events hpa ingress ingresses job jobs k8s knoten kubectl
+    kubernetes machine machines namespace namespaces node nodes ns po pod pods pv pvc pvcs quota replica
+    replicas replicaset replicasets secret secrets service services statefulset statefulsets sts svc volume
+    volumes workload workloads
+""")
+FUNCTION_WORDS = word_set("""
+    a about actually after again ago all also am an ancient and any anyway anyways apparently are as asap at atm
+    basically be because been before being btw but by can cannot cant could coz cuz damn did do does doesnt
+    doing dont each earlier fire folks for from get gets getting give go goes going gonna got guys had has have
+    he heck her here him his how i if im in into is isnt it its just lately let like lol many may me mean means
+    meanwhile might more much must my need nite no not now of off ok on one only or our out please pls plz ppl
+    right rn same say see set she should show since smth so some somehow sth still stuff such suddenly tbh tell
+    than thank thanks that the their them then there these they thing things this tho those thru thx to tonite
+    too ugh us very wanna want was we were what whats when where which while who whom whose why will with would
+    yes yet you your two three four five six seven eight nine ten eleven twelve
+""")
+"""Words without a meaning of their own."""
+
+NO_SLIPS = word_set("""
+    alter amber beast black blow booth broker case cases cash clause clauses cold contained contains corn crown dosing dried
+    drone east exit exits feast filed flies form fund grade heard heath ideal issuer latter launch lies linen liner liver
+    maker modes moist noting older pace pager palace party place rally realm rest robot ruins sale scaler scent serves
+    settling spend spent star stars stated stats statue stranger struck surge tank tanks theme thin thought ties
+    tough vale waist wheat width comet dose doses drown fibre filing fined finnish lotus makers mourning notch ounce
+    outrage paste ponds seize spoon statues stray thorough tires tribes tying usher wired
+""")
+"""Words of their own that are a letter or two away from one that people ask with."""
+
+_SPELLINGS = sorted(
+    word
+    for word in ASKED
+    | KIND_WORDS
+    | word_set(
+        "timeout threshold interval retries retention schedule certificate responsible backup database"
+    )
+    if len(word) > 3
+)
+_CORRECT = ASKED | KIND_WORDS | FUNCTION_WORDS | NO_SLIPS
+_SHORTEST, _ALIKE, _MOST_SLIPS, _MOST_TOPIC = 4, 0.88, 2, 12
+_SYNONYMS = {
+    word: group
+    for group in word_set("""
+        mail|email|smtp queue|backlog|lag database|db|postgres|mysql|sql cache|redis|memcached login|signin|auth|sso|sign
+        picture|image|photo retry|retries|attempts maximum|max minimum|min certificate|cert|tls|x509 disk|storage|volume
+        gpu|cuda|nvidia memory|mem|ram cleanup|purge|prune|retention host|hostname|url|server|address resize|expand|expansion
+        production|prod staging|stage enable|enabled|turn
+    """)
+    for word in group.split("|")
+}
+
+
+def tokens(text: str) -> tuple[str, ...]:
+    """Return the words of a text in lower case, without apostrophes."""
+    return tuple(_WORD.findall(text.lower().replace("'", "").replace("’", "")))
+
+
+def content_words(text: str) -> tuple[str, ...]:
+    """Return the words that carry a meaning of their own, each once and with slips corrected."""
+    words = map(spelled, tokens(text))
+    return tuple(dict.fromkeys(word for word in words if word not in FUNCTION_WORDS and len(word) > 2))
+
+
+def topic_of(words: Sequence[str]) -> tuple[str, ...]:
+    """Return those of the words that people do not merely ask with."""
+    return tuple(word for word in words if word not in ASKED and word not in KIND_WORDS)[:_MOST_TOPIC]
+
+
+def synonyms(word: str) -> tuple[str, ...]:
+    """Return a word with those that mean the same in operations."""
+    group = _SYNONYMS.get(word) or _SYNONYMS.get(word.removesuffix("s"), word)
+    return (word.replace("-", ""), word) if word.count("-") == 1 else tuple(group.split("|"))
+
+
+@lru_cache(maxsize=4096)
+def spelled(word: str) -> str:
+    """Correct a word that people ask with where a letter is wrong in it: `wich`, `relase`."""
+    if len(word) < _SHORTEST or not word.isalpha() or word in _CORRECT:
+        return word
+    swapped = (word[:n] + word[n + 1] + word[n] + word[n + 2 :] for n in range(len(word) - 1))
+    if correct := next((other for other in swapped if other in _SPELLINGS), None):
+        return correct
+    candidates = [other for other in _SPELLINGS if other[0] == word[0]]
+    near = next(iter(difflib.get_close_matches(word, candidates, n=1, cutoff=_ALIKE)), word)
+    steps = difflib.SequenceMatcher(None, word, near, autojunk=False).get_opcodes()
+    slips = sum(max(b - a, d - c) for tag, a, b, c, d in steps if tag != "equal")
+    return word if near.rstrip("s") == word.rstrip("s") or slips > _MOST_SLIPS else near

@@ -1,0 +1,38 @@
+"""Chat and `diagnose` over MCP name the same problem, cause and step in every recorded incident."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from database.migrated import migrated
+
+from evals.runner import answered, opened
+from interlock.surfaces.mcp.results import evidence_result
+from interlock.tools.diagnose.problem import problems_in
+from interlock.tools.diagnose.report.sentences import cause_of, steps
+
+INCIDENTS = sorted(
+    file.parent for file in (Path(__file__).parents[2] / "replay" / "incidents").glob("*/replay.yaml")
+)
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("incident", INCIDENTS, ids=lambda folder: folder.name)
+def test_chat_says_what_the_tool_says(incident: Path, tmp_path: Path, pages: Path) -> None:
+    migrated(tmp_path / "state")
+    with opened(tmp_path, incident, cache=pages) as runtime:
+        every = problems_in(runtime.call_tool("diagnose", {}).data)
+        namespaces = list(dict.fromkeys(each.subject.namespace for each in every if each.ongoing))
+        assert bool(namespaces) != str(answered(runtime, "what is wrong?")["brief"]).startswith(
+            "Nothing is wrong"
+        )
+        for namespace in namespaces[:3]:
+            evidence = runtime.call_tool("diagnose", {"namespace": namespace})
+            problem = next(each for each in problems_in(evidence.data) if each.ongoing)
+            over_mcp = str((evidence_result(evidence).structured_content or {})["text"])
+            in_chat = str(answered(runtime, f"what is wrong in {namespace or 'the cluster'}?")["brief"])
+            certain = problem.cause is not None and problem.cause.certainty != "coincident"
+            for words in (problem.summary, cause_of(problem) if certain else ""):
+                assert words in over_mcp and words in in_chat
+            assert "Next:" not in in_chat or f"Next: {steps(problem)}" in in_chat
