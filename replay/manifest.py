@@ -18,7 +18,7 @@ from interlock.core.documents import parse_yaml
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.textfile import decode_text
 from interlock.core.textstream import as_utf8
-from interlock.replay.files import must_gather
+from interlock.replay.files import must_gather, support_bundle
 from interlock.replay.files.paths import inside, read_plain, refuse_link
 
 MANIFEST = "replay.yaml"
@@ -36,7 +36,7 @@ _HAPPENED = re.compile(
 # Files that tell a dump from any other folder.
 _FORMS = (
     "a replay holds replay.yaml, or is what `kubectl cluster-info dump` or `oc adm must-gather` wrote,"
-    " an archive of that, or a file of `kubectl get -A -o yaml`"
+    " a support bundle, an archive of these, or a file of `kubectl get -A -o yaml`"
 )
 _TELLING = frozenset({"nodes", "pods", "events", "services"})
 
@@ -127,21 +127,30 @@ def _from_bare_dump(root: Path) -> Replay:
 
 
 def looks_like_dump(root: Path) -> bool:
-    """Whether the folder has the files that `kubectl cluster-info dump`, must-gather or our recorder write."""
-    if (root / "recorded.json").exists() or must_gather.tree_in(root) is not None:
+    """Whether the folder has the files that `kubectl cluster-info dump`, must-gather, Troubleshoot or our recorder write."""
+    if (root / "recorded.json").exists() or support_bundle.tree_in(root) or must_gather.tree_in(root):
         return True
     return any(path.stem in _TELLING for path in _object_files(root))
 
 
 def _newest_in(root: Path) -> datetime:
-    tree = must_gather.tree_in(root)
-    files = must_gather.files_of(tree) if tree else [root] if root.is_file() else _object_files(root)
-    newest = max(_times(files), default=None)
+    newest = max(_times(_files_of(root)), default=None)
     if newest is None and root.is_file():
         raise BadInput(f"{root} is not a replay: it holds no Kubernetes object with a time", hint=_FORMS)
     if newest is None:
         raise BadInput(f"{root} holds no time to take `now` from", hint=f"set now in {MANIFEST}")
     return newest
+
+
+def _files_of(root: Path) -> Iterable[Path]:
+    if bundle := support_bundle.tree_in(root):
+        return (path for _, _, path in support_bundle.scan(bundle))
+    if tree := must_gather.tree_in(root):
+        # Secrets and ConfigMaps are most of a tree, and tell no time that an event or a pod does not.
+        return (
+            path for (_, plural), _, path in must_gather.scan(tree) if plural not in ("secrets", "configmaps")
+        )
+    return [root] if root.is_file() else _object_files(root)
 
 
 def _object_files(root: Path) -> Iterator[Path]:

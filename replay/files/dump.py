@@ -3,7 +3,8 @@
 The tree is what `kubectl cluster-info dump -A -o json --output-directory` writes, and our extension of it:
 `nodes.json` at the top, `NS/pods.json`, `NS/RESOURCE.GROUP.json`, logs under `NS/POD/`, `recorded.json`; YAML as well;
 files of namespaced objects at the top, as `kubectl get pods -A -o json > pods.json` makes them (`loose`);
-or what `oc adm must-gather` writes (`must_gather`), where a resource may lie in many files.
+or what `oc adm must-gather` writes (`must_gather`), where a resource may lie in many files; or a support
+bundle (`support_bundle`).
 A file is parsed on first need. Guarantee: absent is not empty; what has no whole file counts as not recorded,
 and a file that cannot be read is named in `problems`.
 """
@@ -19,7 +20,7 @@ from pathlib import Path
 
 from interlock.core.errors import BadInput
 from interlock.core.textstream import as_utf8
-from interlock.replay.files import must_gather
+from interlock.replay.files import must_gather, support_bundle
 from interlock.replay.files.loose import is_elsewhere, place
 from interlock.replay.files.objects import Objects, load_objects, parse_file
 from interlock.replay.files.paths import refuse_link
@@ -58,8 +59,9 @@ class Dump:
         Raises:
             BadInput: a symbolic link, a broken `recorded.json`, or no readable file at all.
         """
-        tree = must_gather.tree_in(folder)
-        files = _gathered(tree) if tree else _scan(folder)
+        bundle = support_bundle.tree_in(folder)
+        tree = bundle or must_gather.tree_in(folder)
+        files = _gathered((support_bundle if bundle else must_gather).scan(tree)) if tree else _scan(folder)
         dump = cls(tree or folder, read_recorded(folder), files)
         if not tree and not dump.recorded:
             dump._place_loose_files()
@@ -208,9 +210,9 @@ class Dump:
                 yield kind
 
 
-def _gathered(tree: Path) -> Files:
+def _gathered(scanned: Iterator[must_gather.Found]) -> Files:
     files: dict[ResourceKey, dict[str, tuple[Path, ...]]] = {}
-    for key, namespace, path in must_gather.scan(tree):
+    for key, namespace, path in scanned:
         by_namespace = files.setdefault(key, {})
         by_namespace[namespace] = (*by_namespace.get(namespace, ()), path)
     return files
@@ -273,11 +275,12 @@ def _resource_of(path: Path) -> ResourceKey | None:
 
 
 def _ends_whole(path: Path) -> bool:
+    ends = (b"}", b"]", b"null") if support_bundle.is_part(path) else (b"}",)
     try:
         with path.open("rb") as file:
             size = file.seek(0, os.SEEK_END)
             file.seek(max(0, size - 4096))
-            return file.read().rstrip(b" \t\r\n\0").endswith(b"}")
+            return file.read().rstrip(b" \t\r\n\0").endswith(ends)
     except OSError:
         return False
 

@@ -1,7 +1,7 @@
 """What a person names as a replay: a folder, or one file that holds a recorded cluster, an archive or a printed dump.
 
 Threat: an archive from a stranger writes outside the folder, links to the reader's files or fills the disk. Mechanism: each
-path is checked and written by us, links are refused, bytes are counted while they are written. Guarantee: plain files below
+path is checked and written by us, no link is ever made and one that leads out is refused, bytes are counted while they are written. Guarantee: plain files below
 the folder, at most `MOST_BYTES` in at most `MOST_FILES`.
 
 The text that `kubectl cluster-info dump` prints without `--output-directory` holds the nodes, then for each namespace seven
@@ -11,6 +11,7 @@ lists that begin with the events, then the logs between two marks. It is put int
 from __future__ import annotations
 
 import json
+import posixpath
 import re
 import stat
 import tarfile
@@ -31,7 +32,7 @@ from interlock.replay.manifest import MANIFEST, looks_like_dump
 MOST_TEXT = 1_000_000_000
 MOST_BYTES = 4_000_000_000
 MOST_FILES = 200_000
-_BLOCK = 1_048_576
+_BLOCK, _LONGEST_LINK = 1_048_576, 4_096
 Member = tuple[str, IO[bytes]]
 FIRST_LIST = "EventList"
 _LOG = re.compile(
@@ -123,8 +124,11 @@ def _zipped(archive: Path) -> Iterator[Member]:
     with zipfile.ZipFile(archive) as opened:
         for member in opened.infolist():
             if stat.S_ISLNK(member.external_attr >> 16):
-                raise _link(archive, member.filename)
-            if not member.filename.endswith(("/", "\\")):
+                with opened.open(member) as link:
+                    _refuse_outward(
+                        archive, member.filename, link.read(_LONGEST_LINK).decode(errors="replace")
+                    )
+            elif not member.filename.endswith(("/", "\\")):
                 with opened.open(member) as content:
                     # Compress-Archive of Windows PowerShell separates folders with backslashes.
                     yield member.filename.replace("\\", "/"), content
@@ -134,14 +138,20 @@ def _tarred(archive: Path) -> Iterator[Member]:
     with tarfile.open(archive) as opened:
         for member in opened:
             if member.issym() or member.islnk():
-                raise _link(archive, member.name)
+                _refuse_outward(archive, member.name, member.linkname, hard=member.islnk())
             content = opened.extractfile(member) if member.isreg() else None
             if content is not None:
                 yield member.name, content
 
 
-def _link(archive: Path, name: str) -> BadInput:
-    return BadInput(f"{archive} holds the link {name}", hint="a replay holds plain files and folders only")
+def _refuse_outward(archive: Path, name: str, target: str, *, hard: bool = False) -> None:
+    """A link to another member is left out, as that member is there; a hard link names it from the top of the archive."""
+    path = posixpath.normpath(target if hard else posixpath.join(posixpath.dirname(name), target))
+    if path.startswith("/") or path.split("/")[0] == "..":
+        raise BadInput(
+            f"{archive} holds the link {name}, which leaves it",
+            hint="a replay holds plain files and folders only",
+        )
 
 
 def _target(archive: Path, folder: Path, name: str) -> Path | None:

@@ -12,7 +12,7 @@ import codecs
 import re
 import shutil
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cache
 from pathlib import Path
@@ -21,7 +21,7 @@ from tempfile import TemporaryDirectory
 from interlock.core.clock import parse_time
 from interlock.core.textfile import HEAD_BYTES, encoding_of
 from interlock.core.textstream import utf8_stream
-from interlock.replay.files import must_gather
+from interlock.replay.files import must_gather, support_bundle
 from interlock.replay.files.paths import inside, is_plain_name
 
 BLOCK = 65_536
@@ -68,6 +68,9 @@ def find_log(
     gathered = must_gather.find_log(folder, namespace, pod, container, previous=previous)
     if gathered:
         return _whole(gathered)
+    bundled = support_bundle.find_log(folder, namespace, pod, container, previous=previous)
+    if bundled:
+        return replace(_whole(bundled), stamped=False)
     dumped = inside(folder, f"{namespace}/{pod}/{DUMPED}")
     if previous or not dumped.is_file():
         return None

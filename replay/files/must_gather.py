@@ -31,7 +31,7 @@ def tree_in(folder: Path) -> Path | None:
     """The gathered tree: `folder` itself, or the only folder in it that is one (must-gather names it by its image)."""
     if _is_tree(folder):
         return folder
-    within = [Path(entry.path) for entry in _entries(folder) if entry.is_dir(follow_symlinks=False)]
+    within = [Path(entry.path) for entry in entries_of(folder) if entry.is_dir(follow_symlinks=False)]
     trees = [child for child in within if _is_tree(child)]
     if len(trees) > 1:
         names = ", ".join(sorted(tree.name for tree in trees))
@@ -48,14 +48,9 @@ def _is_tree(folder: Path) -> bool:
 def scan(tree: Path) -> Iterator[Found]:
     """Every file of objects, lists before single objects."""
     yield from _groups(inside(tree, CLUSTER_SCOPED), "")
-    for entry in _entries(inside(tree, NAMESPACES)):
+    for entry in entries_of(inside(tree, NAMESPACES)):
         if entry.is_dir() and entry.name != ALL:
             yield from _namespace(Path(entry.path))
-
-
-def files_of(tree: Path) -> Iterator[Path]:
-    """The files alone, for whoever looks for times in them."""
-    yield from (path for _, _, path in scan(tree))
 
 
 def find_log(tree: Path, namespace: str, pod: str, container: str, *, previous: bool) -> Path | None:
@@ -74,28 +69,28 @@ def _namespace(folder: Path) -> Iterator[Found]:
             refuse_link(own)
             yield ("", "namespaces"), "", own
     yield from _groups(folder, folder.name)
-    for pod in _entries(folder / PODS):
+    for pod in entries_of(folder / PODS):
         if pod.is_dir():
             yield from ((("", PODS), folder.name, file) for file in _named(Path(pod.path), pod.name))
 
 
 def _named(folder: Path, name: str) -> Iterator[Path]:
-    yield from (Path(e.path) for e in _entries(folder) if e.name in {name + suffix for suffix in SUFFIXES})
+    yield from (Path(e.path) for e in entries_of(folder) if e.name in {name + suffix for suffix in SUFFIXES})
 
 
 def _groups(folder: Path, namespace: str) -> Iterator[Found]:
     """GROUP/RESOURCE.yaml and GROUP/RESOURCE/NAME.yaml."""
-    for group in _entries(folder):
+    for group in entries_of(folder):
         if group.is_dir() and not (namespace and group.name == PODS):
             yield from _resources(Path(group.path), "" if group.name == "core" else group.name, namespace)
 
 
 def _resources(folder: Path, group: str, namespace: str) -> Iterator[Found]:
-    entries = sorted(_entries(folder), key=lambda entry: (entry.is_dir(), entry.name))
+    entries = sorted(entries_of(folder), key=lambda entry: (entry.is_dir(), entry.name))
     for entry in entries:
         plural = entry.name if entry.is_dir() else Path(entry.name).stem
         if _PLURAL.fullmatch(plural) and (entry.is_dir() or _is_object_file(entry)):
-            files = _entries(Path(entry.path)) if entry.is_dir() else [entry]
+            files = entries_of(Path(entry.path)) if entry.is_dir() else [entry]
             key = _key(group, plural)
             yield from ((key, namespace, Path(file.path)) for file in files if _is_object_file(file))
 
@@ -113,7 +108,7 @@ def _is_object_file(entry: os.DirEntry[str]) -> bool:
     return entry.name.endswith(SUFFIXES) and entry.is_file()
 
 
-def _entries(folder: Path) -> list[os.DirEntry[str]]:
+def entries_of(folder: Path) -> list[os.DirEntry[str]]:
     """What a folder holds, by name; nothing where there is none.
 
     Raises:

@@ -17,6 +17,7 @@ from interlock.core.documents import is_too_deep
 from interlock.core.errors import BadInput
 from interlock.core.sharing import shared
 from interlock.core.textstream import as_utf8
+from interlock.replay.files import support_bundle
 from interlock.replay.files.paths import read_plain
 from interlock.replay.kube_api.kinds import Kind
 
@@ -80,6 +81,8 @@ def parse_file(path: Path) -> Json:
         raise BadInput(f"{path} is not UTF-8: at byte {error.start} of {len(data)}") from error
     except RecursionError as error:
         raise BadInput(f"{path} is nested too deeply") from error
+    if (value is None or isinstance(value, list)) and support_bundle.is_part(path):
+        return {"apiVersion": "v1", "kind": "List", "items": value or []}
     if not isinstance(value, dict):
         raise BadInput(
             f"{path} is not a Kubernetes list: it holds a {'JSON' if path.suffix == '.json' else 'YAML'} {type(value).__name__}"
@@ -91,10 +94,10 @@ def _yaml(path: Path, data: bytes) -> object:
     """One document, or several as one list of their objects."""
     import yaml
 
-    from interlock.core.plain_yaml import load_all_plain
+    from interlock.replay.files.yaml_objects import load_objects_yaml
 
     try:
-        documents = [document for document in load_all_plain(data) if document is not None]
+        documents = [document for document in load_objects_yaml(data) if document is not None]
         if len(documents) < 2:
             return documents[0] if documents else None
         each = [held.get("items", [held]) if isinstance(held, dict) else [held] for held in documents]

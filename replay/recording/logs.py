@@ -1,7 +1,8 @@
-"""Which logs a recording takes: those of every container of troubled pods, this run and the one before."""
+"""Which logs a recording takes: of troubled pods and of some Ready pods of each workload, this run and the one before."""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
@@ -9,7 +10,9 @@ from typing import Literal
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.redaction import Redactor
 
-WhichLogs = Literal["troubled", "all", "none"]
+WhichLogs = Literal["workloads", "troubled", "all", "none"]
+READY_PODS = 3
+"""Healthy pods of one owner whose logs `workloads` takes: a diagnosis reads as many."""
 STATUS_FIELDS = ("initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses")
 CONTAINER_FIELDS = ("initContainers", "containers", "ephemeralContainers")
 
@@ -31,8 +34,12 @@ class WantedLog:
 
 def wanted_logs(pods: list[KubeObject], which: WhichLogs) -> Iterator[WantedLog]:
     """The logs to take, in the order of the pods."""
-    for pod in pods:
-        if which == "all" or (which == "troubled" and is_troubled(pod)):
+    healthy: Counter[tuple[str, object]] = Counter()
+    for pod in pods if which != "none" else ():
+        owner = (pod.namespace, pod.controller or pod.name)
+        troubled = is_troubled(pod)
+        healthy[owner] += not troubled
+        if which == "all" or troubled or (which == "workloads" and healthy[owner] <= READY_PODS):
             yield from _of_pod(pod)
 
 

@@ -1,4 +1,4 @@
-"""Makes a replay of a living cluster: every listable resource, events, and the logs of troubled pods, redacted.
+"""Makes a replay of a living cluster: every listable resource, events, and logs, redacted.
 
 Threat: a recording is mailed, committed and served, so a secret in it is public. Mechanism: every object and
 log goes through the redactor, and values of Secrets are replaced whatever they are. Guarantee: what could not be
@@ -82,16 +82,18 @@ def record(
     *,
     namespaces: Sequence[str] = (),
     leave_out: Collection[str] = (),
-    logs: WhichLogs = "troubled",
+    logs: WhichLogs = "workloads",
     redactor: Redactor,
     clock: Clock,
     progress: Callable[[str], None],
     resume: bool = False,
+    monitors: Sequence[Document] | None = None,
 ) -> Recording:
     """Record a cluster into the new folder `out`: the named namespaces (none named: all) and what is in no namespace.
 
     `leave_out` holds full names of resources, such as `leases.coordination.k8s.io`, not to record. With `resume` an
-    interruption leaves `OUT.partial`, and the next run with the same wishes keeps what is in it.
+    interruption leaves `OUT.partial`, and the next run with the same wishes keeps what is in it. `monitors` are the
+    alerting rules with the values and start times of their alerts, as the file of monitors holds them.
 
     Raises:
         BadInput: when `out` exists.
@@ -104,7 +106,11 @@ def record(
     with recording as (folder, journal):
         tape = _Tape(reader, folder, wanted, redactor, progress, journal)
         tape.run()
-        folder.text("replay.yaml", f"now: {format_time(now)}\ncluster: cluster\n")
+        manifest = f"now: {format_time(now)}\ncluster: cluster\n"
+        if monitors is not None:
+            folder.json("monitors.json", redactor.clean_value({"monitors": [*monitors]})[0])
+            manifest += "monitors: monitors.json\n"
+        folder.text("replay.yaml", manifest)
     return Recording(out, tape.namespaces, tuple(tape.listed.items()), tape.logs, tuple(tape.missing))
 
 

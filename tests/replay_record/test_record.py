@@ -17,6 +17,7 @@ from interlock.core.redaction import Redactor
 from interlock.replay.manifest import Replay
 from interlock.replay.recording.logs import clean_log, is_troubled, wanted_logs
 from interlock.replay.server import serve
+from interlock.tools.metrics.monitors import Monitor, MonitorFile
 
 NAMESPACES = ("checkout", "default", "ml-platform", "settlement")
 
@@ -70,8 +71,34 @@ def test_a_namespace_without_objects_is_recorded_as_empty(demo_reader: ClusterRe
             assert reader.list("pods", "default").objects == ()
 
 
-def test_only_troubled_pods_have_their_logs_taken(demo_reader: ClusterReader, recorder: Any) -> None:
-    made = recorder(demo_reader, *NAMESPACES)
+def test_the_logs_of_three_ready_pods_of_a_workload_are_taken() -> None:
+    status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+    owner = [{"kind": "ReplicaSet", "name": "web-1", "controller": True}]
+    spec = {"nodeName": "n", "containers": [{"name": "app"}]}
+    pods = [
+        KubeObject({"metadata": {"name": name, "ownerReferences": owner}, "spec": spec, "status": status})
+        for name in "abcde"
+    ]
+    assert [log.pod for log in wanted_logs(pods, "workloads")] == ["a", "b", "c"]
+
+
+def test_alerts_are_recorded_with_their_values_and_start_times(
+    demo_reader: ClusterReader, recorder: Any
+) -> None:
+    alert = Monitor(
+        "Slow", "alerting rule", "p90 > 1", "", "firing", (), "", 0, "2026-03-02T11:40:00Z", "4.2"
+    )
+    replay = Replay.load(recorder(demo_reader, "default", monitors=[alert.document()]).folder)
+    assert replay.monitors
+    assert [(m.name, m.since, m.value) for m in MonitorFile(replay.monitors).monitors()] == [
+        ("Slow", alert.since, "4.2")
+    ]
+
+
+def test_only_troubled_pods_have_their_logs_taken_on_request(
+    demo_reader: ClusterReader, recorder: Any
+) -> None:
+    made = recorder(demo_reader, *NAMESPACES, logs="troubled")
     pods = {file.parent.name.rsplit("-", 2)[0] for file in made.folder.rglob("*.log")}
     assert pods == {"feature-store", "settlement-export"}
 

@@ -29,6 +29,15 @@ class Monitor:
     tags: tuple[str, ...]
     path: str
     index: int
+    since: str = ""
+    """When it began to fire, in RFC 3339; '' where the source does not say."""
+    value: str = ""
+    """What its query gave."""
+
+    def document(self) -> dict[str, JsonValue]:
+        """The monitor as `MonitorFile` reads it."""
+        fields = ("name", "type", "query", "message", "state", "since", "value")
+        return {**{name: getattr(self, name) for name in fields}, "tags": list(self.tags)}
 
 
 @runtime_checkable
@@ -78,4 +87,6 @@ def _monitor(raw: JsonView, path: str, index: int) -> Monitor:
         tags=tuple(raw.names("tags")),
         path=path,
         index=index,
+        since=raw.text("since"),
+        value=raw.text("value"),
     )

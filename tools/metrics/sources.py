@@ -220,4 +220,6 @@ def monitors_of(source: MetricSource, namespaces: Collection[str] = ()) -> Itera
             tags=tuple(dict.fromkeys(labels)),
             path=source.name,
             index=index,
+            since=min((one.text("activeAt") for one in alerts), default=""),
+            value=next((one.text("value") for one in alerts), ""),
         )

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from contextlib import closing
+
 import os
 from collections.abc import Iterator
 from pathlib import Path
@@ -13,6 +15,9 @@ from interlock.core.errors import BadInput
 from interlock.surfaces.cli.options import config_option, json_option, replay_folder, settings_of
 
 if TYPE_CHECKING:
+    from pydantic import JsonValue
+
+    from interlock.core.settings import Settings
     from interlock.replay.diff import Difference
     from interlock.replay.files.dump import Dump
 
@@ -71,10 +76,10 @@ def serve(folder: str, port: int) -> None:
 @click.option("--cluster-url", metavar="URL", help="A cluster's API without credentials, as kubectl proxy.")
 @click.option(
     "--logs",
-    type=click.Choice(["troubled", "all", "none"]),
-    default="troubled",
+    type=click.Choice(["workloads", "troubled", "all", "none"]),
+    default="workloads",
     show_default=True,
-    help="Whose logs: of pods that are not well, of all, of none.",
+    help="Whose logs: of unhealthy pods and three Ready pods a workload, of unhealthy pods, of all, of none.",
 )
 @click.option(
     "--resume",
@@ -87,17 +92,18 @@ def record(
     namespaces: tuple[str, ...],
     cluster: str,
     cluster_url: str | None,
-    logs: Literal["troubled", "all", "none"],
+    logs: Literal["workloads", "troubled", "all", "none"],
     resume: bool,
     config: Path | None,
 ) -> None:
-    """Record a live cluster into DIR, redacted: every listable resource, events, logs of troubled pods."""
+    """Record a live cluster into DIR, redacted: every listable resource, events, logs, and the alerts of metric stores."""
     from interlock.agent.runtime import open_cluster
     from interlock.core.clock import SystemClock
     from interlock.core.redaction import Redactor
     from interlock.replay.recording.recorder import record as recording
 
-    reader = open_cluster(settings_of(config), name=cluster, url=cluster_url, environment=os.environ)
+    settings = settings_of(config)
+    reader = open_cluster(settings, name=cluster, url=cluster_url, environment=os.environ)
     try:
         done = recording(
             reader,
@@ -108,6 +114,7 @@ def record(
             clock=SystemClock(),
             progress=lambda text: click.echo(text, err=True),
             resume=resume,
+            monitors=_alerting_rules(settings, reader.name, namespaces),
         )
     finally:
         reader.close()
@@ -121,6 +128,23 @@ def record(
     if done.not_recorded:
         click.echo(f"not recorded: {len(done.not_recorded)} resources; recorded.json says which and why")
     click.echo(f"next: interlock ask --replay {folder} 'what is wrong?'")
+
+
+def _alerting_rules(settings: Settings, cluster: str, namespaces: tuple[str, ...]) -> list[dict[str, JsonValue]] | None:
+    """The rules of the metric stores that measure a cluster; None, with a warning, where they cannot be read."""
+    from interlock.core.errors import InterlockError
+    from interlock.tools.metrics.settings import MetricsSettings
+    from interlock.tools.metrics.sources import MetricSources
+
+    section = settings.section(MetricsSettings)
+    if not section.sources:
+        return None
+    with closing(MetricSources(section, os.environ)) as sources:
+        try:
+            return [monitor.document() for monitor in sources.of_cluster(cluster, namespaces).monitors()]
+        except InterlockError as error:
+            click.echo(f"not recorded: alerts ({error.message})", err=True)
+            return None
 
 
 @replay.command(
