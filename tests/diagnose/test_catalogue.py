@@ -8,6 +8,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).parent))
 
 from incident_examples import INCIDENTS, MEASURED
+from last_steps import LAST_STEPS
 from object_examples import EXAMPLES, NOTES, SPOKEN
 from test_log_checks import NEAR
 
@@ -16,7 +17,15 @@ from interlock.tools.diagnose.docgen import page, parts
 
 
 def test_every_check_has_three_examples_and_a_whole_docstring() -> None:
-    examples = {*EXAMPLES, *SPOKEN, *NOTES, *NEAR, *INCIDENTS, *MEASURED}
+    examples = {
+        *EXAMPLES,
+        *SPOKEN,
+        *NOTES,
+        *NEAR,
+        *INCIDENTS,
+        *MEASURED,
+        *(check for _, _, check, _ in LAST_STEPS.values()),
+    }
     whole = {"Detects", "Source", "Severity", "Fix", "Example", "Elsewhere"}
     assert len(all_checks()) >= 80
     for check in all_checks():

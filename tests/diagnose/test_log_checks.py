@@ -20,6 +20,7 @@ NEAR = {
     "address_not_allowed": 'WARN "GET /admin HTTP/1.1" 403 IP address 203.0.113.9 is not on the allow list',
     "api_retired": "WARN GET https://api.parcel.test/v1/rates: API v1 will be switched off on 2027-01-01",
     "certificate_not_renewed": 'INFO clusterissuer.cert-manager.io "internal-ca" is ready',
+    "child_killed": "INFO worker 46 exited on signal 15",
     "client_secret_refused": "WARN POST /oauth/token 401 invalid_client",
     "clock_skew": "INFO allowed clock skew of 60 s",
     "consumer_rebalancing": "WARN Attempt to heartbeat failed since group is rebalancing",

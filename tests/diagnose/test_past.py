@@ -52,7 +52,7 @@ def test_crashes_that_are_over_keep_the_last_words_of_the_program(diagnose: Any,
     log.write_text(f"{ago(32)} FATAL no route for currency CHF\n")
     brief = over(diagnose, back(1, last=ended), tmp_path)
     assert brief["what"].startswith("crashed with exit code 1 from 13:28")
-    assert brief["what"].endswith(': "FATAL no route for currency CHF"')
+    assert brief["what"].endswith(': "no route for currency CHF"')
 
 
 def test_one_kill_for_memory_is_told_with_its_limit(diagnose: Any, tmp_path: Path) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from pathlib import Path
 from typing import Any
@@ -11,6 +12,28 @@ import pytest
 sys.path.append(str(Path(__file__).parent))
 
 from scenarios import SCENARIOS
+
+from interlock.tools.diagnose.report.problems import in_past
+
+FIELDS = {
+    "subject",
+    "what",
+    "ready",
+    "wanted",
+    "since",
+    "until",
+    "change",
+    "affects",
+    "may_affect",
+    "changed_then",
+    "changed_peer",
+    "check",
+    "next",
+    "cause",
+    "serving",
+    "state",
+}
+TIME = re.compile(r"\d{4}-\d\d-\d\dT|\d\d:\d\d:\d\d")
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
@@ -29,3 +52,16 @@ def test_the_diagnosis_of(name: str, diagnose: Any, tmp_path: Path) -> None:
     ]
     wrong += [f"unverified: {u}" for u in told.unverified()]
     assert not wrong, "\n".join([*wrong, told.scored, *map(str, told.roots)])
+    briefs = told.verdict["brief_facts"]
+    if expected.state in ("active", "recovered"):
+        assert len(briefs) == max(1, len(told.data["chains"]))
+    for brief in briefs:
+        _is_a_plain_clause(brief)
+
+
+def _is_a_plain_clause(brief: dict[str, Any]) -> None:
+    """It begins with a verb and holds no pod, namespace or time."""
+    clause = f"{brief['what']} {brief['next']}"
+    assert brief.keys() == FIELDS
+    assert in_past(brief["what"]) != brief["what"] or brief["state"] == "recovered", brief["what"]
+    assert not TIME.search(clause) and "store/" not in clause and "-6d5f7c9b8" not in clause, clause

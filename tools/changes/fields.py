@@ -125,7 +125,7 @@ def field_in_words(field: FieldChange) -> str:
         return f"set {name} to {new}"
     if field.new is None:
         return f"removed {name} ({old})"
-    article = "" if name.isupper() or "_" in name or name.startswith("-") else "the "
+    article = "" if name.isupper() or "_" in name or "[" in name or name.startswith("-") else "the "
     return f"changed {article}{name} from {old} to {new}"
 
 

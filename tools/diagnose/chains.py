@@ -12,16 +12,21 @@ from dataclasses import dataclass
 from datetime import timedelta
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.patterns import linear
+from interlock.core.patterns import linear, stands_in
 from interlock.tools.diagnose.check import all_checks
 from interlock.tools.diagnose.checks import (
+    address_wrong,
     certificate_not_renewed,
     context_length,
     cpu_default,
+    node_link,
+    node_routing,
     service_on_standby,
+    slow_service,
 )
 from interlock.tools.diagnose.findings.activity import nodes_down
 from interlock.tools.diagnose.findings.log_findings import upstreams_of
+from interlock.tools.diagnose.findings.noise import UNSPECIFIC
 from interlock.tools.diagnose.findings.onset import onset
 from interlock.tools.diagnose.findings.producers import STOPPED, feeds
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -49,7 +54,7 @@ _OF_PROGRAM = LOGGED | {"loopback_only"}
 # What each part of a pod template can bring about; an image can bring about whatever a program does.
 _FIELDS: tuple[tuple[str, frozenset[str]], ...] = (
     (".image", frozenset({"image_pull", "container_cannot_start", "crash_loop", "oom_killed", "probe_failing"}) | _OF_PROGRAM),
-    (".resources.limits.memory", frozenset({"oom_killed", "quota_exceeded", "admission_denied"})),
+    (".resources.limits.memory", frozenset({"oom_killed", "child_killed", "quota_exceeded", "admission_denied"})),
     (".resources", frozenset({"pending_resources", "quota_exceeded", "admission_denied", "probe_failing", "evicted_pods"})),
     ("Probe", frozenset({"probe_failing"})),
     (".env", frozenset({"missing_reference", "crash_loop", "probe_failing"}) | _OF_PROGRAM),
@@ -64,9 +69,18 @@ _FIELDS: tuple[tuple[str, frozenset[str]], ...] = (
     ("topologySpread", frozenset({"pending_placement"})),
     (".ports", frozenset({"probe_failing", "service_without_endpoints", "connection_failure"})),
     ("labels", frozenset({"service_without_endpoints"})),
-    ("ecurityContext", frozenset({"admission_denied", "crash_loop", "volume_readonly", "temp_directory"})),
+    ("ecurityContext", frozenset({"admission_denied", "crash_loop", "volume_readonly", "temp_directory", "file_permission"})),
+    (".env", frozenset({"address_wrong"})),
+    (".args", frozenset({"address_wrong"})),
+    ("spec.dns", frozenset({"dns_policy"})),
+    ("hostNetwork", frozenset({"dns_policy"})),
+    ("schedulerName", frozenset({"scheduler_silent"})),
+    ("Probe", frozenset({"probe_port"})),
+    ("emptyDir", frozenset({"ephemeral_storage"})),
+    ("ephemeral-storage", frozenset({"ephemeral_storage"})),
     ("serviceAccount", frozenset({"missing_reference", "missing_setting", "admission_denied"})),
 )  # fmt: skip
+_WAITING = linear(r"\bwait(?:s|ing) (?:for|on|until)\b", ignore_case=True)
 _BUILD = linear(r"build|image|publish|push")
 _KILLED_CODES = frozenset({"137", "143", "0", ""})
 """How containers end that something else stopped; with any other code the program ended itself."""
@@ -114,6 +128,8 @@ def _builds(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
 
 
 def _not_ready_by_crash(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
+    if effect.facts.get("why") and cause.check in _OF_ANY_PROGRAM:
+        return ""
     if cause.check in LOGGED:
         # The log of one pod speaks for all: they are set to use the same dependencies.
         return _same_workload(scene, cause, effect)
@@ -123,6 +139,37 @@ def _not_ready_by_crash(scene: DiagnosisContext, cause: Finding, effect: Finding
         or cause.check != "crash_loop"
     )
     return _same_pod(scene, cause, effect) if own else ""
+
+
+_OF_ANY_PROGRAM = UNSPECIFIC | {"connection_failure"}
+
+
+def _answers_the_probe(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
+    """What a server logs, without naming a peer, while a probe that cannot succeed asks it or kills it."""
+    return _same_pod(scene, cause, effect) if cause.facts.get("why") and not effect.facts.get("peer") else ""
+
+
+def _says_more(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
+    """A connection that fails and names no peer, beside a line of the same pod that gives the reason."""
+    return "" if effect.facts.get("peer") else _same_pod(scene, cause, effect)
+
+
+def _same_database(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
+    """The database that has no slot left, and a client that it refuses."""
+    same = cause.related == effect.related == (cause.workload,) and cause.workload != effect.workload
+    return f"{cause.workload} refuses {effect.workload}" if same else ""
+
+
+def _awaited(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
+    """A pod whose last line says that it waits for another workload of its namespace, by name."""
+    other = cause.workload
+    lines = scene.lines_of(effect.subject) if other != effect.workload else []
+    waits = bool(lines) and other.namespace == effect.workload.namespace and _WAITING.search(lines[-1].text)
+    return (
+        f"{effect.subject} logs that it waits for {other.name}"
+        if waits and stands_in(lines[-1].text, other.name)
+        else ""
+    )
 
 
 def _claim_of_pod(scene: DiagnosisContext, cause: Finding, effect: Finding) -> str:
@@ -321,6 +368,9 @@ def brings_about(path: str, check: str) -> bool:
     return any(part in path and check in effects for part, effects in _FIELDS)
 
 
+_OF_TEMPLATE = frozenset(
+    {"address_wrong", "dns_policy", "ephemeral_storage", "probe_port", "scheduler_silent"}
+)
 _TOP = frozenset({"pods_not_ready", "replicas_mismatch", "rollout_stuck"})
 _ALL = (
     OF_PODS
@@ -382,6 +432,17 @@ RULES: tuple[CausalRule, ...] = (
     CausalRule(frozenset({"cpu_default", "cpu_cut"}), _UNEXPLAINED | {"new_warning", "connection_failure", "slower_and_slower"}, cpu_default.waits_for),
     CausalRule(frozenset({"service_on_standby"}), frozenset({"database_refuses"}), service_on_standby.writes_through),
     CausalRule(frozenset({"certificate_not_renewed"}), frozenset({"certificate_expired", "custom_resource"}), certificate_not_renewed.left_to_expire, own_order=True),
+    CausalRule(frozenset({"address_wrong"}), frozenset({"connection_failure"}), address_wrong.explains_call, own_order=True),
+    CausalRule(frozenset({"node_routing"}), frozenset({"connection_failure"}), node_routing.from_the_node),
+    CausalRule(frozenset({"node_link"}), frozenset({"slow_service", "monitors_firing", "connection_failure"}), node_link.carries),
+    CausalRule(frozenset({"slow_service", "usage_at_limit", "near_limit"}), frozenset({"slow_service"}), slow_service.waits_for),
+    CausalRule(frozenset({"usage_at_limit", "near_limit"}), frozenset({"slow_service"}), _same_workload),
+    CausalRule(frozenset({"probe_failing"}), frozenset({"application_errors", "connection_failure"}), _answers_the_probe),
+    CausalRule(LOGGED - UNSPECIFIC - {"connection_failure"}, frozenset({"connection_failure"}), _says_more),
+    CausalRule(frozenset({"pool_exhausted"}), frozenset({"pool_exhausted"}), _same_database, own_order=True),
+    CausalRule(frozenset({"oom_killed"}), frozenset({"container_cannot_start"}), _same_pod),
+    CausalRule(frozenset({"recent_rollout"}), _OF_TEMPLATE, _changed),
+    CausalRule(STOPPED, frozenset({"probe_failing", "pods_not_ready"}), _awaited, own_order=True),
     CausalRule(STOPPED, frozenset({"stale_data", "monitors_firing"}), feeds, likely=True),
 )  # fmt: skip
 

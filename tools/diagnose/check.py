@@ -5,13 +5,15 @@ from __future__ import annotations
 import pkgutil
 from collections.abc import Callable, Iterable
 from dataclasses import KW_ONLY, dataclass
-from functools import cache
+from functools import cache, wraps
 from importlib import import_module
 
 from interlock.core.patterns import Pattern
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
+
+Find = Callable[[DiagnosisContext], Iterable[Finding]]
 
 
 @dataclass(frozen=True)
@@ -24,7 +26,7 @@ class Check:
     `symptom` and `remedy` classify the clause and the step; a `Brief` may name others.
     """
 
-    find: Callable[[DiagnosisContext], Iterable[Finding]]
+    find: Find
     clear: Callable[[DiagnosisContext], str]
     brief: Callable[[Finding], Brief]
     explains: frozenset[str] = frozenset()
@@ -32,6 +34,19 @@ class Check:
     _: KW_ONLY
     symptom: Symptom
     remedy: RemedyKind
+
+
+def shared(find: Find) -> Find:
+    """A `find` that other checks call too: it runs once for a scene."""
+
+    @wraps(find)
+    def once(scene: DiagnosisContext) -> tuple[Finding, ...]:
+        if find not in scene.findings_by_check:
+            findings = tuple(find(scene))
+            scene.findings_by_check[find] = findings
+        return scene.findings_by_check[find]
+
+    return once
 
 
 @dataclass(frozen=True)

@@ -17,6 +17,7 @@ from interlock.tools.diagnose.findings.began_apart import began_apart
 from interlock.tools.diagnose.findings.collapse import collapse
 from interlock.tools.diagnose.findings.last_resort import is_last_resort, weighed
 from interlock.tools.diagnose.findings.log_findings import upstreams_of
+from interlock.tools.diagnose.findings.noise import UNSPECIFIC, weigh
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import CausalLink, Chain, Finding, Statement, the_object
 
@@ -78,6 +79,12 @@ class Diagnosed:
     """The edges between troubles that are over."""
 
     @property
+    def noise(self) -> tuple[Finding, ...]:
+        """Errors in logs that are no fault. Those of a workload that has a fault may be a part of it, and are left out."""
+        faulty = {chain.root.workload for chain in self.chains}
+        return tuple(f for f in self.findings if f.facts.get("noise") and f.workload not in faulty)
+
+    @property
     def findings(self) -> tuple[Finding, ...]:
         """Every finding."""
         return tuple(finding for looked in self.looked for finding in looked.findings)
@@ -88,7 +95,7 @@ def examine(scene: DiagnosisContext) -> Diagnosed:
     looked = tuple(
         Looked(
             each.id,
-            tuple(_believed(scene, f) for f in collapse(scene, each.check.find(scene))),
+            tuple(_believed(scene, weigh(scene, f)) for f in collapse(scene, each.check.find(scene))),
             each.check.clear(scene),
         )
         for each in all_checks()
@@ -101,7 +108,9 @@ def examine(scene: DiagnosisContext) -> Diagnosed:
     used = {f.key for chain in chains for f in chain.findings} | _below(chains, edges)
     also = tuple(f for f in findings if f.key not in used and _apart_but_telling(scene, f))
     chains = tuple(explain(scene, chain, edges, also) for chain in chains)
-    over = tuple(f for f in findings if f.state in ("recovered", "expected") and concerns(scene, f))
+    over = tuple(
+        f for f in findings if f.state in ("recovered", "expected") and not f.is_note and concerns(scene, f)
+    )
     past = tie(scene, [f for f in findings if f.state == "recovered" and f.part != "context"])
     return Diagnosed(looked, chains, over, also, tuple(edges), _behind(scene, over, past), tuple(past))
 
@@ -169,7 +178,7 @@ def beside(scene: DiagnosisContext, diagnosed: Diagnosed) -> tuple[Finding, ...]
 
 def _believed(scene: DiagnosisContext, finding: Finding) -> Finding:
     """A single log line beside a workload in good health is context, not a fault, unless what it tells of lasts."""
-    if finding.check not in LOGGED or finding.state != "active":
+    if finding.check not in LOGGED or finding.state != "active" or finding.part == "context":
         return finding
     alert = scene.scope.alert
     felt = alert is not None and alert.firing and alert.concern != "state" and concerns(scene, finding)
@@ -304,12 +313,18 @@ def _rank(scene: DiagnosisContext, chain: Chain) -> tuple[object, ...]:
         any(f.check in hinted for f in chain.path),
         named,
         not _old_pods_serve(scene, root),
+        not _is_a_mere_line(scene, root),
         chain.explains,
         root.sure,
         _SEVERITY[root.severity],
         len(chain.path),
         str(root.subject),
     )
+
+
+def _is_a_mere_line(scene: DiagnosisContext, root: Finding) -> bool:
+    """Whether a workload with all its pods logs something that any program may log."""
+    return root.check in UNSPECIFIC and complete(scene, root.workload)
 
 
 def _old_pods_serve(scene: DiagnosisContext, root: Finding) -> bool:

@@ -10,6 +10,7 @@ from typing import Literal
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.changes.model import Change
+from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.problem import Cause, Remedy, RemedyKind, Symptom
 from interlock.tools.tool import ToolCall
 
@@ -91,6 +92,8 @@ class Finding:
     sure: bool = True
     change: Change | None = None
     moments: tuple[Moment, ...] = ()
+    lines: tuple[WorkloadLogLine, ...] = field(default=(), repr=False, compare=False)
+    """The log lines that it rests on, oldest first."""
     related: tuple[ObjectRef, ...] = ()
     """Other objects that it is about."""
     brief: Brief | None = None

@@ -156,6 +156,20 @@ class Problem(StrictModel):
         return bool(cause and cause.certainty != "coincident" and cause.change and cause.change.kind in kinds)
 
 
+class Noise(StrictModel):
+    """An error in a log that is no fault; `summary` follows the name of the subject and says why."""
+
+    subject: ObjectRef
+    summary: str
+    support: tuple[Support, ...] = ()
+
+
+def noise_in(data: JsonValue) -> tuple[Noise, ...]:
+    """The noise in the data of `diagnose`."""
+    listed = data.get("noise") if isinstance(data, dict) else None
+    return tuple(map(Noise.model_validate, listed)) if isinstance(listed, list) else ()
+
+
 def problems_in(data: JsonValue) -> tuple[Problem, ...]:
     """The problems in the data of `diagnose`, the most important first; none in evidence stored without them."""
     listed = data.get("problems") if isinstance(data, dict) else None

@@ -4,12 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.tools.changes.model import Change
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.model import CausalLink, Finding
+from interlock.tools.diagnose.inputs.references import pod_spec
+from interlock.tools.diagnose.model import CausalLink, Finding, Statement
 from interlock.tools.diagnose.problem import Symptom
+from interlock.tools.tool import ToolCall
+
+CLOCKS = timedelta(minutes=2)
+"""Clocks of two machines differ by some seconds, and a log is read by the minute."""
+_BY_A_PEER = frozenset({
+    Symptom.UNREACHABLE, Symptom.REFUSED, Symptom.REQUEST_ERRORS, Symptom.LOG_ERROR, Symptom.BAD_INPUT, Symptom.SLOW,
+    Symptom.STALLED, Symptom.STALE_DATA, Symptom.SATURATED, Symptom.CERTIFICATE, Symptom.MISCONFIGURED, Symptom.ALERT,
+})  # fmt: skip
+_MONTH = 43_200
 
 
 @dataclass(frozen=True)
@@ -33,3 +44,33 @@ class Case:
         """Whether another workload calls this one, or something that this one calls."""
         theirs = self.scene.relied_on(other).keys()
         return self.workload in theirs or bool(theirs & self.scene.relied_on(self.workload).keys())
+
+    def shares_a_claim(self, other: ObjectRef) -> bool:
+        """Whether the pods of both mount one claim."""
+        raw = self.scene.workloads.get(other)
+        specs = [pod.raw.node("spec") for pod in self.scene.pods_of(self.workload)]
+        mine = {v.text("persistentVolumeClaim", "claimName") for spec in specs for v in spec.nodes("volumes")}
+        volumes = pod_spec(raw).nodes("volumes") if raw and other.namespace == self.namespace else []
+        return any(volume.text("persistentVolumeClaim", "claimName") in mine - {""} for volume in volumes)
+
+    def peers(self, root: Finding) -> list[ObjectRef]:
+        """The workloads whose change may explain an error: those that its errors name, else those that it is set to call."""
+        if self.symptom not in _BY_A_PEER or (
+            root.facts.get("host") and not root.facts.get("peers") and root.check != "credential_refused"
+        ):
+            return []
+        relied = {
+            ref: each
+            for ref, each in self.scene.relied_on(self.workload).items()
+            if ref in self.scene.workloads
+        }
+        return [ref for ref, each in relied.items() if each.failed] or list(relied)
+
+    def shown(self, change: Change) -> Statement:
+        """The line of `recent_changes` that shows a change."""
+        minutes = int((self.scene.now - (change.at or self.scene.now)).total_seconds() // 60) + 2
+        namespace = change.subject.namespace
+        call = ToolCall.of(
+            "recent_changes", minutes=min(max(minutes, 1), _MONTH), namespace=namespace, what=[change.kind]
+        )
+        return Statement(change.lines[0], (call,))

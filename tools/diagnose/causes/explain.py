@@ -3,14 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 
 from interlock.tools.diagnose.causes.case import Case
+from interlock.tools.diagnose.causes.edits import edit_before, new_secret
+from interlock.tools.diagnose.causes.load import cleaner_suspended, job_before, scaling_before
 from interlock.tools.diagnose.causes.rollouts import other_rollouts, own_rollout
+from interlock.tools.diagnose.causes.settings import bad_value, reached_limit
+from interlock.tools.diagnose.causes.unready import own_account
 from interlock.tools.diagnose.findings.briefs import begun, symptom_of
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import CausalLink, Chain, Finding
 
-_RULES: tuple[Callable[[Case, Chain], Chain], ...] = (own_rollout, other_rollouts)
+_RULES: tuple[Callable[[Case, Chain], Chain], ...] = (
+    own_rollout, own_account, bad_value, new_secret, edit_before, cleaner_suspended, job_before, scaling_before,
+    reached_limit, other_rollouts,
+)  # fmt: skip
 
 
 def explain(
@@ -20,5 +28,5 @@ def explain(
     first = min((at for at in (begun(scene, chain), chain.root.since) if at), default=None)
     case = Case(scene, edges, apart, chain.root.workload, symptom_of(chain.root), first)
     for rule in _RULES:
-        chain = rule(case, chain)
+        chain = rule(replace(case, symptom=symptom_of(chain.root)), chain)
     return chain

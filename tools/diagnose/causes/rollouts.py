@@ -14,8 +14,10 @@ from interlock.tools.changes.fields import field_in_words, in_short, short_value
 from interlock.tools.changes.model import Change, FieldChange
 from interlock.tools.diagnose.causes.case import Case
 from interlock.tools.diagnose.chains import brings_about
+from interlock.tools.diagnose.findings.briefs import remedy_of
 from interlock.tools.diagnose.model import Chain, Finding, Statement
 from interlock.tools.diagnose.problem import Cause, Edge, Remedy, RemedyKind, Symptom
+from interlock.tools.diagnose.report.advice import own_remedy, rollback
 from interlock.tools.diagnose.report.sentences import place
 
 _BEFORE, _AFTER = timedelta(minutes=15), timedelta(minutes=2)
@@ -28,7 +30,7 @@ _TELLING = 3
 _OPENS = linear(r"pool|conn|worker|thread|parallel|concurr|batch", ignore_case=True)
 """Settings that say how much a workload takes of what others share."""
 _OF_RESOURCES = frozenset(
-    {"oom_killed", "pending_resources", "request_too_large", "quota_exceeded", "near_limit"}
+    {"oom_killed", "child_killed", "pending_resources", "request_too_large", "quota_exceeded", "near_limit"}
 )
 
 
@@ -58,6 +60,11 @@ def _telling(fields: Sequence[FieldChange], root: Finding) -> FieldChange:
     candidates = [field for field in fields if brings_about(field.path, root.check)] or list(fields)
     if root.check == "shared_memory":
         candidates = [field for field in candidates if "/dev/shm" in in_short(field)] or candidates  # noqa: S108
+    if root.facts.get("why") and root.check == "probe_failing":
+        candidates = [f for f in candidates if f.path.endswith((".port", ".path", ".scheme"))] or candidates
+        candidates.sort(key=lambda field: not field.path.endswith(".port"))
+    if root.check == "file_permission":
+        candidates = [field for field in candidates if field.path.endswith(".runAsUser")] or candidates
     if root.check in _OF_RESOURCES:
         candidates = [field for field in candidates if ".resources." in field.path] or candidates
     return candidates[0]
@@ -75,22 +82,43 @@ def other_rollouts(case: Case, chain: Chain) -> Chain:
     """Rollouts of others around the beginning: a likely cause where an edge leads to one, else a coincidence."""
     if chain.changes:
         return chain
-    nearby = tuple(rollouts_at(case.apart, case.begun)[:_MOST])
+    rollouts = [
+        f for f in rollouts_at(case.apart, case.begun) if f.change and _may_matter(case, chain.root, f.change)
+    ]
     peer = _named_peer(case, chain.root)
+    if not chain.cause:
+        tied = (each for f in (*rollouts, *([peer] if peer else [])) if (each := _tied(case, chain, f)))
+        chain = next(tied, chain)
+    cause = chain.cause.subject if chain.cause else None
+    nearby = tuple(sorted(rollouts, key=lambda finding: finding.workload != cause)[:_MOST])
     chain = replace(chain, nearby=nearby, changed_peer=peer)
-    if chain.cause:
-        return chain
-    for finding in (*nearby, *([peer] if peer else [])):
-        if tied := _tied(case, chain, finding):
-            return tied
-    if not nearby or nearby[0].change is None:
+    if chain.cause or not nearby:
         return chain
     names = listed([briefly(finding, case.namespace) for finding in nearby])
-    cause = Cause(
+    coincidence = Cause(
         certainty="coincident", edge="none", subject=nearby[0].workload, change=nearby[0].change,
         summary=f"Changed at the same time: {names}.",
     )  # fmt: skip
-    return replace(chain, cause=cause)
+    return replace(chain, cause=coincidence)
+
+
+def _may_matter(case: Case, root: Finding, change: Change) -> bool:
+    """Whether a rollout is worth a word: one of the same namespace, or one that an edge leads to."""
+    other = change.subject
+    if other == case.workload:
+        return any(RESTARTED not in field.path for field in change.fields)
+    if other.namespace == case.namespace:
+        return True
+    return (
+        other in case.scene.relied_on(case.workload)
+        or case.shares_a_peer(other)
+        or (_is_named(root, other) and _is_the_only(case, other))
+    )
+
+
+def _is_named(root: Finding, workload: ObjectRef) -> bool:
+    """Whether the error names a workload. A short name may be any word of the line: `payments`, `search`."""
+    return "-" in workload.name and workload.name in root.facts.get("names", "").split()
 
 
 def rollouts_at(findings: Iterable[Finding], begun: datetime | None) -> list[Finding]:
@@ -107,12 +135,17 @@ def rollouts_at(findings: Iterable[Finding], begun: datetime | None) -> list[Fin
 
 def _named_peer(case: Case, root: Finding) -> Finding | None:
     """The rollout of a workload that the logged error itself names, in the hours before the beginning."""
-    words = set(root.facts.get("names", "").split())
     changes = (f for f in case.apart if f.part == "change" and f.workload != root.workload)
-    # A short name may be any word of the line: `payments`, `search`.
-    named = (f for f in changes if f.workload.name in words and "-" in f.workload.name)
+    named = (f for f in changes if _is_named(root, f.workload) and _is_the_only(case, f.workload))
     begun = case.begun
     return next((f for f in named if begun and f.since and _BEFORE < begun - f.since <= _LONG_BEFORE), None)
+
+
+def _is_the_only(case: Case, named: ObjectRef) -> bool:
+    """Whether a name can mean no other workload: it is of the same namespace, or is called, or has no namesake."""
+    if named.namespace == case.namespace or named in case.scene.relied_on(case.workload):
+        return True
+    return not any(ref.name == named.name and ref != named for ref in case.scene.workloads)
 
 
 def _tied(case: Case, chain: Chain, finding: Finding) -> Chain | None:
@@ -127,21 +160,38 @@ def _tied(case: Case, chain: Chain, finding: Finding) -> Chain | None:
         certainty="likely", edge=edge, subject=change.subject, change=_led_by(change, field),
         summary=f"It began after {_revision(change)} of {who} {field_in_words(field)}.",
     )  # fmt: skip
-    return replace(chain, cause=cause, remedies=(_undo(change, field, who),))
+    vague = remedy_of(chain.root) in (
+        RemedyKind.INVESTIGATE,
+        RemedyKind.FIX_CODE,
+        RemedyKind.REPAIR_DEPENDENCY,
+    )
+    if chain.root.facts.get("grown"):
+        return replace(chain, cause=cause.model_copy(update={"summary": ""}))  # its own words name the client
+    return replace(
+        chain, cause=cause, remedies=(_undo(change, field, who), *(() if vague else own_remedy(chain.root)))
+    )
 
 
 def _edge(case: Case, root: Finding, change: Change) -> tuple[FieldChange | None, Edge]:
     """The field of another workload's rollout that the error leads to, and how."""
     line = root.facts.get("line", "")
-    words = set(root.facts.get("names", "").split())
     if case.symptom is Symptom.SATURATED:
         grown = (f for f in change.fields if _OPENS.search(f.name) and _grew(f))
         if (field := next(grown, None)) and case.shares_a_peer(change.subject):
             return field, "address"
-    valued = (f for f in change.fields if len(f.new or "") >= _TELLING and holds(line, short_values(f)[1]))
+    valued = (
+        f
+        for f in change.fields
+        if ".valueFrom." not in f.path and len(f.new or "") >= _TELLING and holds(line, short_values(f)[1])
+    )
     if field := next(valued, None):
         return field, "log"
-    return (felt_field(change), "log") if change.subject.name in words else (None, "none")
+    field = felt_field(change)
+    if field is None or RESTARTED in field.path:
+        return None, "none"
+    if _is_named(root, change.subject):
+        return field, "log"
+    return (field, "address") if change.subject in case.peers(root) else (None, "none")
 
 
 def holds(line: str, value: str) -> bool:
@@ -171,19 +221,13 @@ def _undo(change: Change, field: FieldChange, who: str) -> Remedy:
     return rollback(change.subject, change.previous_revision, step)
 
 
-def rollback(workload: ObjectRef, revision: int | None, summary: str) -> Remedy:
-    """The way back to a revision, with the catalogue's action where its number is known."""
-    if not revision:
-        return Remedy(kind=RemedyKind.ROLLBACK, target=workload, summary=summary)
-    return Remedy(
-        kind=RemedyKind.ROLLBACK, target=workload, summary=summary, action="rollout-undo",
-        arguments={"kind": workload.kind, "namespace": workload.namespace, "name": workload.name, "revision": revision},
-    )  # fmt: skip
-
-
 def felt_field(change: Change) -> FieldChange | None:
     """The field that others are most likely to feel, of those that a finding states."""
-    return min(change.fields[:4], key=lambda field: not _OPENS.search(field.name), default=None)
+    return min(
+        change.fields[:4],
+        key=lambda field: (not _OPENS.search(field.name), ".valueFrom." in field.path),
+        default=None,
+    )
 
 
 def briefly(finding: Finding, namespace: str = "") -> str:

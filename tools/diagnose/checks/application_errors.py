@@ -66,6 +66,12 @@ KNOWN = tuple(
 _NOISE = whole_words(
     r"probe (failed|errored)|Traceback \(most recent|OOMKilled|exit[ _]code|Error from server|exceeded quota",
 )
+_OF_A_PEER = linear(
+    r"HttpServerError|FeignException|WebClientResponseException\$(?:Internal|BadGateway|Service|Gateway)|\b5\d\d Server Error"
+    r"|HTTP Error 5\d\d|Server error '5\d\d|[Rr]equest failed with status code 5\d\d|does not indicate success: 5\d\d"
+    r"|Status(?:Runtime)?Exception: (?:UNAVAILABLE|INTERNAL|DEADLINE_EXCEEDED)|\b_InactiveRpcError|QueryCanceled"
+)
+"""What HTTP, gRPC and SQL clients raise when the other side fails or gives up."""
 _ID = linear(r"\b(?:[0-9a-f]{8,}|[\w-]*\d[\w.:-]*)\b")
 _ENOUGH = 2
 
@@ -89,10 +95,16 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Exceptions by workload, and error lines as a symptom."""
     for group in groups(scene, _CRASH, _crash_key):
         body = group.sample.body
-        text = f"{group.subject} fails in its own code: {quoted(clause(body, _CRASH, 20))}"
+        passed_on = _OF_A_PEER.search(body) is not None
+        verb = "gets errors from a peer" if passed_on else "fails in its own code"
+        text = f"{group.subject} {verb}: {quoted(clause(body, _CRASH, 20))}"
         exception = _CRASH.search(body)
         facts = {"said": exception_words(body, exception) if exception else ""}
         finding = logged(scene, "application_errors", "code_defect", group, text, _CRASH, facts=facts)
+        if passed_on:
+            finding = replace(finding, category="unknown", part="effect", severity="warning").with_facts(
+                peer_failed="yes"
+            )
         yield _continued(scene, group, finding)
     for group in error_groups(scene, _unexplained):
         if len(group.lines) >= _ENOUGH or _only(scene, group):
@@ -129,8 +141,11 @@ def clear(scene: DiagnosisContext) -> str:
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
     said = finding.facts.get("said", "")
+    if finding.facts.get("peer_failed"):
+        what = f"gets errors from a peer: {quoted(said, 130)}"
+        return Brief(what, "look at what it calls", Symptom.REQUEST_ERRORS, RemedyKind.REPAIR_DEPENDENCY)
     if finding.part == "effect":
-        return Brief(f"logs {quoted(with_reason(said), 130)}", "read its log")
+        return Brief(f"logs {quoted(with_reason(said), 130)}", "read its log", remedy=RemedyKind.INVESTIGATE)
     return Brief(f"fails in its own code: {quoted(said, 130)}", "fix the error in the code")
 
 

@@ -11,6 +11,7 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
@@ -112,6 +113,7 @@ def _with_old_certificate(scene: DiagnosisContext, group: Group, finding: Findin
         else f"{secret} was renewed after {pods} started, and they probably still use the old one"
     )
     text = f"{old.secret} was changed at {format_time(old.written)}, after pods of {old.workload} started"
+    finding = replace(finding, related=(old.workload,))
     return finding.with_cause(Statement(text, (the_object(old.secret),))).with_facts(
         old=why, next=f"restart {old.workload.name}, so that its pods read the renewed certificate"
     )
@@ -153,7 +155,7 @@ def brief(finding: Finding) -> Brief:
     if why := finding.facts.get("old"):
         shows = f"shows {peer or 'a peer'} an expired certificate"
         what = shows if refused else f"gets an expired certificate from {peer}"
-        return Brief(f"{what}: {why}", finding.facts["next"])
+        return Brief(f"{what}: {why}", finding.facts["next"], remedy=RemedyKind.RESTART)
     renewer = finding.facts.get("renewer")
     then = f"; {renewer}, which seems to renew it, is suspended" if renewer else ""
     secret = finding.facts.get("secret")

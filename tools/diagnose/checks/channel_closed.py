@@ -17,9 +17,10 @@ from dataclasses import replace
 from interlock.core.patterns import whole_words
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.activity import RECENT, fresh
-from interlock.tools.diagnose.findings.log_findings import PROBED, Group, groups, logged
+from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.findings.object_findings import told
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.work import PROBED
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted

@@ -12,16 +12,19 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Match, Pattern, linear, whole_words
-from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.check import Check, shared
 from interlock.tools.diagnose.checks import credit_used_up, dns_failure, pool_exhausted, quota_used_up
+from interlock.tools.diagnose.findings.activity import complete
 from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.engines import engine_of, servers_of
 from interlock.tools.diagnose.inputs.hosts import Peer, is_internal, named_hosts, peer, peer_in
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.inputs.references import references
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import named, quoted, whose
@@ -33,13 +36,17 @@ PATTERN = whole_words(
     r"|upstream (timed out|prematurely closed)|50[234] (Bad Gateway|Service Unavailable|Gateway Time-?out)"
     r"|time(?:d )?-?out after \d+ ?m?s(?:ec)?|(?:no|did not|does not|gave no) (?:answer|response|reply|respond) (?:with)?in \d+ ?m?s(?:ec)?"
     r"|failed to connect|cannot connect|could not connect|unable to connect|connection errors?|Read timed out|dial tcp"
-    r"|\b\w*(?:Timeout|Communications|Connect|Connection)Exception\b|\b\w*TimeoutError\b|\bConnection\w*Error\b|\b(?:Read|Connect)Timeout\b"
+    r"|\b\w*(?:Timeout|Communications|Connect|Connection)Exception\b|\b\w*TimeoutError\b|\b(?-i:Connection\w*Error)\b|\b(?:Read|Connect)Timeout\b"
     r"|Communications link failure|Failed connecting to|connection to .{0,120}could not be established"
     r"|timed out \(configured timeouts|No replica set members|not present in metadata after \d+ ?ms|429 Too Many Requests|can't connect|failed to open TCP connection|\bOpenTimeout\b|request time(?:d )?-?out"
     r"|error sending request for url \S{1,300} (?:[\w ()]{1,40}: )?operation timed out|Client\.Timeout exceeded while awaiting headers"
     r"|(?:answered|status(?: code)?:?|returned|HTTP|error:?) 50[234]\b|\bRateLimit\w*(?:Error|Exception)|\bThrottl\w{2,20}(?:Exception|Error)\b"
     r"|\brate (?:limit )?(?:exceeded|reached)|\bResource_?Exhausted\b|(?:status(?: code)?|HTTP|HTTP/\d(?:\.\d)?)[:= ]{1,2}429\b",
 )
+_GAVE_UP = linear(
+    r"context cancell?ed|operation was cancell?ed|use of closed network connection|transport is closing"
+)
+"""The program closed the connection itself."""
 _PROBE = linear(r"probe (failed|errored)", ignore_case=True)
 _EXPIRED = linear(r"certificate .{0,100}expired", ignore_case=True)
 """Whoever is reached and refuses a certificate can be reached."""
@@ -48,6 +55,8 @@ _VAGUE = linear(
     ignore_case=True,
 )
 _TIMED_OUT = linear(r"timed? ?-?out|TIMEDOUT|timeout|deadline exceeded", ignore_case=True)
+_REFUSED = linear(r"connection refused|ECONNREFUSED", ignore_case=True)
+_NEWEST = 20
 _LIMITED = linear(r"\b429\b|rate|throttl|exhausted", ignore_case=True)
 _CLIENTS = linear(r"\bfor (?:client|user|tenant|ip)\b|\bof (?:the )?client\b", ignore_case=True)
 """A program that limits its own clients does its work."""
@@ -64,13 +73,12 @@ class TimeOut:
 
 
 def _key(line: WorkloadLogLine, match: Match) -> str | None:
-    if any(other.search(line.text) for other in _SAY_MORE):
+    if line.calm or _GAVE_UP.search(line.text) or any(other.search(line.text) for other in _SAY_MORE):
         return None
     if (
         dns_failure.PATTERN.search(line.text)
         or _PROBE.search(line.text)
         or _EXPIRED.search(line.text)
-        or line.calm
         or _CLIENTS.search(line.text)
     ):
         return None
@@ -78,6 +86,7 @@ def _key(line: WorkloadLogLine, match: Match) -> str | None:
     return f"{host}:{port}" if port else host
 
 
+@shared
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Unreachable peers by workload."""
     found = groups(scene, PATTERN, _key)
@@ -120,7 +129,29 @@ def _finding(scene: DiagnosisContext, group: Group) -> Finding:
         "peers": named(peer.workloads) if peer else "",
     }
     text = _headline(group, peer)
-    return logged(scene, "connection_failure", "dependency_failure", group, text, PATTERN, facts=facts)
+    finding = logged(scene, "connection_failure", "dependency_failure", group, text, PATTERN, facts=facts)
+    return finding if host else _with_engine(scene, group, finding)
+
+
+def _with_engine(scene: DiagnosisContext, group: Group, finding: Finding) -> Finding:
+    """The finding with the kind of server that its client library names; where these run, its address is in doubt."""
+    engine = engine_of(group.lines)
+    if not engine.name:
+        return finding
+    servers = servers_of(scene, engine, group.workload.namespace)
+    running = bool(servers) and all(complete(scene, ref) and scene.pods_of(ref) for ref in servers)
+    if not running or not any(_REFUSED.search(line.text) for line in group.lines[-_NEWEST:]):
+        return finding.with_facts(engine=engine.name)
+    used = [f"{each.kind} {each.name}" for each in references(scene, group.workload) if each.kind == "Secret"]
+    where = (
+        f" in {used[0]}"
+        if len(set(used)) == 1 and not scene.relied_on(group.workload).keys() & set(servers)
+        else ""
+    )
+    what = f"cannot reach {engine.name}: the connection is refused, though {engine.name} is Ready on port {engine.port}, so its host or port is probably wrong"
+    return replace(
+        finding, brief=Brief(what, f"check the host and the port{where}", remedy=RemedyKind.FIX_CONFIG)
+    )
 
 
 def _led_to(scene: DiagnosisContext, group: Group, host: str, port: str) -> Peer | None:
@@ -161,7 +192,7 @@ def clear(scene: DiagnosisContext) -> str:
 
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
-    peer, how = finding.facts["peer"] or "a peer", finding.facts["how"]
+    peer, how = finding.facts["peer"] or finding.facts.get("engine") or "a peer", finding.facts["how"]
     if finding.facts["service"] and peer[0].isdigit():  # an address tells nobody whom it belongs to
         peer = f"{finding.facts['service'].rpartition('/')[2]} ({peer})"
     if _LIMITED.search(how):

@@ -25,6 +25,9 @@ _START = whole_words(
     r"|executable file not found|exec format error|failed to (create|start) containerd task|FailedCreatePodSandBox"
     r"|exec: \S+: (permission denied|stat)",
 )
+_PROGRAM = linear(
+    r"exec: \\?\"([^\"\\]+)\\?\": (?:stat \S+ )?(executable file not found|no such file|permission denied)"
+)
 _NETWORK = linear(r"FailedCreatePodSandBox", ignore_case=True)
 
 
@@ -34,7 +37,10 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         sandbox = any(_NETWORK.search(s.said) for s, _ in what.signals)
         category: Category = "infrastructure" if sandbox else "configuration_error"
         text = f"A container of {what.about} cannot start: {what.match[0]}"
-        yield finding(scene, "container_cannot_start", category, what, text, facts={"reason": what.match[0]})
+        program = next((m for signal, _ in what.signals if (m := _PROGRAM.search(signal.text))), None)
+        facts = {"reason": what.match[0], "sandbox": "yes" if sandbox else ""}
+        facts |= {"program": program[1], "why": program[2]} if program else {}
+        yield finding(scene, "container_cannot_start", category, what, text, facts=facts)
 
 
 def clear(scene: DiagnosisContext) -> str:
@@ -51,6 +57,16 @@ def clear(scene: DiagnosisContext) -> str:
 
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
+    if program := finding.facts.get("program"):
+        why = "may not be executed" if finding.facts["why"] == "permission denied" else "is not in the image"
+        return Brief(
+            f"cannot start: its program {program} {why}", "correct the command or the image of the container"
+        )
+    if finding.facts.get("sandbox"):
+        step = "look at the container runtime and the network plugin of its node"
+        return Brief(
+            f"cannot start its container: {finding.facts['reason']}", step, remedy=RemedyKind.REPAIR_NODE
+        )
     return Brief(
         f"cannot start its container: {finding.facts['reason']}",
         "correct the command or the image of the container",

@@ -15,6 +15,7 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
 from interlock.core.patterns import linear
+from interlock.core.wording import whole_words
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.activity import current_hash, pod_state, settled
 from interlock.tools.diagnose.findings.onset import first_of_pod
@@ -27,6 +28,7 @@ from interlock.tools.diagnose.model import Brief, Category, Finding, Moment, Sta
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.moments import ended, started, turned
 from interlock.tools.diagnose.report.phrases import plural, quoted, recorded, since
+from interlock.tools.logs.message import message
 
 _BACKOFF = "CrashLoopBackOff"
 _OLD = timedelta(hours=24)
@@ -35,6 +37,12 @@ _SAID = linear(r"Back-off restarting failed|CrashLoopBackOff")
 _BELOW = linear(
     r"^\s*(?:at |File \"|\.\.\. \d+ more|goroutine |\^|Node\.js v|\[signal |exit status|[})\]]*$)|^\s{2,}"
 )
+_FAILS = linear(
+    r"error|fail|fatal|cannot|can't|could not|unable|invalid|illegal|unknown|\bbad\b|missing|not found|no such|denied|must |refus|violat",
+    ignore_case=True,
+)
+_PROCESS = linear(r"^(?:nginx: )?(?:\[emerg\] )?(?:\d+#\d+: )?")
+_STOPPED = (0, 137, 143)
 _TAIL = 30
 _LONGEST = 240
 
@@ -93,7 +101,7 @@ def _active(scene: DiagnosisContext, pod: Pod, container: Container) -> Finding:
     text = f"{kind} {container.name} of {pod.ref} {doing} with {plural(container.restarts, 'restart')}"
     return Finding(
         "crash_loop", _category(last), pod.ref, pod.workload, Statement(text, (the_object(pod.ref),)), "active",
-        since=min((m.at for m in begun), default=None), details=_details(scene, pod, container, last), facts=_facts(pod, container, last),
+        since=min((m.at for m in begun), default=None), details=_details(scene, pod, container, last), facts={**_facts(pod, container, last), **_last_said(scene, pod, container)},
         moments=tuple(dict.fromkeys((*begun, *ended(pod.ref, container.name, last)))),
     )  # fmt: skip
 
@@ -112,7 +120,7 @@ def _back(scene: DiagnosisContext, pod: Pod, container: Container) -> Finding:
         "crash_loop", _category(last), pod.ref, pod.workload, Statement(text, (the_object(pod.ref),)),
         "recovered" if state == "recovered" else "active", "warning", since=min((m.at for m in begun), default=None),
         until=well_since, details=_details(scene, pod, container, last),
-        facts={**_facts(pod, container, last), "said": _said(scene, pod, container)},
+        facts={**_facts(pod, container, last), **_last_said(scene, pod, container)},
         moments=tuple(dict.fromkeys((*begun, *ended(pod.ref, container.name, last), *started(pod.ref, container),
                                      *_ready_again(pod, container)))),
     )  # fmt: skip
@@ -159,9 +167,17 @@ def _details(
     return tuple(found)
 
 
-def _said(scene: DiagnosisContext, pod: Pod, container: Container) -> str:
+def _last_said(scene: DiagnosisContext, pod: Pod, container: Container) -> dict[str, str]:
+    """The line with which it ended, unless that tells of ordinary work or something else stopped it."""
     line = last_line(scene.lines_of(pod.ref), container)
-    return line.body if line and line.bad else ""
+    stopped = container.ended.number("exitCode") in _STOPPED
+    if line is None or (not line.bad and (stopped or line.calm)):
+        return {}
+    fatal = line.bad or _FAILS.search(line.text)
+    return {
+        "said" if fatal else "last": _PROCESS.sub("", message(line.body)),
+        "line": whole_words(line.body, 400),
+    }
 
 
 def _facts(pod: Pod, container: Container, last: Termination | None) -> dict[str, str]:
@@ -215,7 +231,17 @@ def brief(finding: Finding) -> Brief:
     code, step = finding.facts["code"], "read the container's log from before the crash"
     said = f": {quoted(finding.facts['said'], 120)}" if finding.facts.get("said") else ""
     if finding.facts["oom"]:
-        return Brief("is killed for memory", "raise the memory limit")
+        return Brief(
+            "is killed for memory", "raise the memory limit", Symptom.OOM_KILLED, RemedyKind.SET_RESOURCES
+        )
+    if said and code != "0":
+        step = "correct what that line names"
+    if last := finding.facts.get("last"):
+        said = f" after it logs {quoted(last, 120)}"
+    if finding.facts.get("init") and code:
+        return Brief(
+            f"fails in its init container {finding.facts['container']} with exit code {code}{said}", step
+        )
     if code == "0":
         return Brief(f"ends by itself with exit code 0 and is restarted{said}", step)
     if code:

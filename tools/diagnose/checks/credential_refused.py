@@ -19,6 +19,7 @@ from interlock.tools.diagnose.checks import address_not_allowed, client_secret_r
 from interlock.tools.diagnose.findings.log_findings import groups, logged
 from interlock.tools.diagnose.findings.renewed import read_anew, with_newer_secret
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.engines import engine_of
 from interlock.tools.diagnose.inputs.hosts import peer_in
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
@@ -31,14 +32,14 @@ PATTERN = linear(
     r"(?:expired|revoked)(?: (?:at|on|since) [\w:.+-]{8,40})?"
     r"|\b(?:invalid|expired|revoked)[ _-](?:access[ _-]|api[ _-])?(?:token|key|credentials?)\b"
     r"|\b(?:answered|answers|returned|returns|responded|got|received|replied)(?: with)?(?: an?)?(?: HTTP)?(?: error)? 401\b"
-    r"|\bExpiredToken\w*|\bTokenExpired\w*|\bjwt expired|\binvalid_token\b|\bWRONGPASS\b.{0,60}|\bNOAUTH\b.{0,30}|\(AccessDenied\w*\)(?: when calling the \w+ operation)?|\bdoes not have [\w.]{3,80} access\b"
+    r"|\bExpiredToken\w*|\bTokenExpired\w*|\bjwt expired|\binvalid_token\b|\bWRONGPASS\b.{0,60}|\bNOAUTH\b.{0,30}|\bAuthenticationError: (?:Authentication required|invalid (?:username-)?password\b.{0,40})|\(AccessDenied\w*\)(?: when calling the \w+ operation)?|\bdoes not have [\w.]{3,80} access\b"
     rf"|{_SMTP}"
     r"|\bis not authorized to perform:? [\w:]{3,80}|\b401 Unauthorized\b|\bstatus(?: ?code)?[\"']?[:= ]{1,3}401\b",
     ignore_case=True,
 )
 _FAILS = linear(r"fail|refus|reject|denied|cannot|can't|could not|unable|\bnot \w+ed\b", ignore_case=True)
 _OWN = linear(
-    r"ExpiredToken|token included in the request|invalid_grant|WRONGPASS|NOAUTH|\(AccessDenied|does not have [\w.]+ access|not authorized to perform"
+    r"ExpiredToken|token included in the request|invalid_grant|WRONGPASS|NOAUTH|AuthenticationError: |\(AccessDenied|does not have [\w.]+ access|not authorized to perform"
     rf"|{_SMTP}"
     r"|\berr(?:or)?\"?[=:]\s?\"[^\"]{0,300}\b401 Unauthorized",
     ignore_case=True,
@@ -69,6 +70,7 @@ _NO_PEER = frozenset(
         "it",
     ]
 )
+_NO_PASSWORD = linear(r"NOAUTH|Authentication required")
 _RENEWED = linear(r"renew(?:ed|ing|s)\b|will renew|refresh(?:ed|ing)|rotat", ignore_case=True)
 
 
@@ -114,9 +116,14 @@ def clear(scene: DiagnosisContext) -> str:
 
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
-    peer = finding.facts["host"]
+    peer = finding.facts["host"] or engine_of(finding.lines).name
+    if _NO_PASSWORD.search(finding.facts["why"]):
+        what = f"sends no password, and {peer or 'a peer'} asks for one: {finding.facts['why']}"
+        return Brief(what, f"give {finding.workload.name} the password", remedy=RemedyKind.FIX_CONFIG)
     what = f"has a credential that {peer or 'a peer'} refuses: {finding.facts['why']}"
-    return Brief(what, read_anew(finding) or "renew the credential")
+    if step := read_anew(finding):
+        return Brief(what, step, remedy=RemedyKind.RESTART)
+    return Brief(what, "renew the credential")
 
 
 CHECK = Check(find, clear, brief, symptom=Symptom.REFUSED, remedy=RemedyKind.RENEW_CREDENTIAL)

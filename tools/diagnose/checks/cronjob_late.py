@@ -82,7 +82,7 @@ def brief(finding: Finding) -> Brief:
     if finding.facts["key"] == "suspended":
         note = finding.facts["note"]
         said = f" (its note says “{cut_at_word(note, 90)}”)" if note else ""
-        return Brief(f"is suspended{said}", "resume it if it is meant to run")
+        return Brief(f"is suspended{said}", "resume it if it is meant to run", remedy=RemedyKind.RESUME)
     return Brief(f"is late for its schedule {finding.facts['schedule']}", "check why no Job was started")
 
 

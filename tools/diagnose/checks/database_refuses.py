@@ -11,11 +11,14 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Match, linear
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.findings.log_findings import groups, logged
+from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.engines import engine_of, servers_of
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -43,7 +46,19 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Refused statements by workload and reason."""
     for group in groups(scene, PATTERN, _key):
         text = f"The database refuses statements of {group.subject}: {group.key}"
-        yield logged(scene, "database_refuses", "configuration_error", group, text, PATTERN)
+        finding = logged(scene, "database_refuses", "configuration_error", group, text, PATTERN)
+        yield replace(finding, related=_databases(scene, group)) if _only_reads(group.key) else finding
+
+
+def _databases(scene: DiagnosisContext, group: Group) -> tuple[ObjectRef, ...]:
+    """Which database it is, or the two that it can be where its address is in a Secret."""
+    servers = servers_of(scene, engine_of(group.lines), group.workload.namespace)
+    called = [ref for ref in servers if ref in scene.relied_on(group.workload)] or servers
+    return tuple(called) if len(called) <= 2 else ()
+
+
+def _only_reads(refusal: str) -> bool:
+    return "read" in refusal.lower() or "primary" in refusal.lower()
 
 
 def clear(scene: DiagnosisContext) -> str:
@@ -57,9 +72,12 @@ def clear(scene: DiagnosisContext) -> str:
 
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
-    reads = "read" in finding.facts["key"].lower() or "primary" in finding.facts["key"].lower()
-    step = "connect it to the primary" if reads else "run the migration, or correct the name"
-    return Brief(f"is refused by its database: {finding.facts['key']}", step)
+    refusal = finding.facts["key"]
+    if not _only_reads(refusal):
+        return Brief(f"is refused by its database: {refusal}", "run the migration, or correct the name")
+    which = f" ({' or '.join(ref.name for ref in finding.related)})" if finding.related else ""
+    step = "connect it to the primary, or make the database writable again"
+    return Brief(f"is refused by its database{which}: {refusal}", step, remedy=RemedyKind.REPAIR_DEPENDENCY)
 
 
 CHECK = Check(find, clear, brief, symptom=Symptom.REFUSED, remedy=RemedyKind.FIX_DATA)

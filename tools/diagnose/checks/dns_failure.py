@@ -13,13 +13,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from datetime import timedelta
 from difflib import get_close_matches
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Match, linear, whole_words
-from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.check import Check, shared
 from interlock.tools.diagnose.findings.forwarders import Forwarder, failing_forwarder
 from interlock.tools.diagnose.findings.log_findings import Group, groups, logged
+from interlock.tools.diagnose.findings.stopped import has_stopped
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import LABEL, is_internal, named_hosts, peer
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
@@ -32,11 +34,11 @@ PATTERN = whole_words(
     r"ENOTFOUND|EAI_AGAIN|no such host|NXDOMAIN|SERVFAIL|could ?n[o']t resolve|cannot resolve|unable to resolve"
     r"|failed to resolve|Name or service not known|nodename nor servname|Temporary failure in name resolution"
     r"|UnknownHostException|getaddrinfo (failed|error)|could not translate host name|NameResolutionError"
-    r"|server misbehaving|dns lookup failed|name resolution failed|unresolvable host",
+    r"|server misbehaving|dns lookup failed|name resolution failed|unresolvable host|host not found in upstream|lookup \S+ on \S+:53",
 )
 _H = rf"((?:{LABEL}\.)*{LABEL})\.?"
 _NAMED = linear(
-    rf"\b(?:ENOTFOUND|EAI_AGAIN|lookup|resolve(?: host(?:name)?)?:?|host name|hostname|UnknownHostException:|host:|name)"
+    rf"\b(?:ENOTFOUND|EAI_AGAIN|lookup|resolve(?: host(?:name)?)?:?|host name|hostname|UnknownHostException:|host:|name|not found in upstream)"
     rf"\s+[\"'`]?{_H}(?:[\"'`\s:;,)]|$)",
     ignore_case=True,
 )
@@ -64,6 +66,10 @@ _WORDS = frozenset(
 )
 
 
+_CACHED = timedelta(seconds=10)
+"""A name that exists now, and that a busy caller has not missed for so long, was only cached as absent."""
+
+
 def host_in(text: str) -> str:
     """The name that could not be resolved, or ''."""
     for match in _NAMED.finditer(text):
@@ -76,6 +82,7 @@ def _key(line: WorkloadLogLine, match: Match) -> str:
     return host_in(line.text)
 
 
+@shared
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Unresolved names by workload."""
     unresolved = groups(scene, PATTERN, _key)
@@ -104,8 +111,15 @@ def _finding(scene: DiagnosisContext, group: Group) -> Finding:
             failure = failure.with_facts(
                 target=target, service=target_peer.service.name if target_peer.service else ""
             )
+        elif raw and not sick and has_stopped(scene, group.workload, group.lines, _CACHED):
+            failure = replace(failure, state="recovered", until=group.last)
+        elif raw and raw.text("spec", "clusterIP") != "None":
+            failure = failure.with_facts(exists="yes")
         if target_peer.service is None and scene.seen("services", space):
-            near = get_close_matches(host.split(".")[0], scene.within("services", space) or (), 1, 0.8)
+            name = host.split(".")[0]
+            runs = any(ref.name == name and ref.namespace == space for ref in scene.workloads)
+            near = [] if runs else get_close_matches(name, scene.within("services", space) or (), 1, 0.8)
+            failure = failure.with_facts(absent=f"{space}/{name}", unexposed="yes" if runs else "")
             but = f"; Service {near[0]} does" if near else ""
             failure = failure.with_facts(near=near[0]) if near else failure
             extra.append(Statement(f"No Service {host.split('.')[0]} exists in namespace {space}{but}"))
@@ -153,6 +167,19 @@ def brief(finding: Finding) -> Brief:
         return Brief(
             f"cannot resolve {target}, to which Service {service} leads",
             f"correct the externalName of Service {service}",
+        )
+    if finding.facts.get("exists"):
+        return Brief(
+            f"{what}, though that Service exists",
+            "restore the DNS of the cluster",
+            remedy=RemedyKind.REPAIR_DEPENDENCY,
+        )
+    if finding.facts.get("unexposed"):
+        name = host.split(".")[0]
+        return Brief(
+            f"{what}: workload {name} has no Service",
+            f"create Service {name}",
+            remedy=RemedyKind.CREATE_OBJECT,
         )
     if near := finding.facts.get("near"):
         return Brief(f"{what}: no Service has that name, but {near} exists", f"call it {near}")

@@ -53,6 +53,7 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
             what,
             f"{what.about} {does}",
             facts={"does": does},
+            state="active" if fresh(scene, what.first.last) and what.first.channel == "event" else None,
         )
         yield _since_the_first(scene, latest, evicted)
     yield from _fillers(scene)

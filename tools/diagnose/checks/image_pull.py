@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Pattern, linear, whole_words
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.findings.activity import state_of
+from interlock.tools.diagnose.findings.overcome import present_state
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.signals import Signal
 from interlock.tools.diagnose.model import Brief, Category, Finding, Statement, the_object
@@ -44,6 +44,7 @@ _WHY: tuple[tuple[str, Category, Pattern], ...] = (
         r"no such host|timeout|timed out|connection refused|no route|unreachable|TLS handshake|5\d\d (Internal|Bad|Service)|x509|EOF")),
 )  # fmt: skip
 
+_UNRESOLVED = whole_words(r"no such host|server misbehaving|name resolution")
 _CLAUSES = {
     "denied": ": the registry refuses access",
     "missing": ": it does not exist in the registry",
@@ -82,7 +83,7 @@ def _finding(scene: DiagnosisContext, ref: ObjectRef, said: list[Signal]) -> Fin
     # With several images that cannot be pulled, the reason is that of the image which is named.
     why, category, signal = _why([s for s in said if image in s.text] or said)
     last = max((s.last for s in said if s.last), default=None)
-    state = "active" if waiting else state_of(scene, ref, said[0].workload, last)
+    state = "active" if waiting else present_state(scene, said)
     text = f"{ref} cannot pull image {image}: {reason}"
     need = (the_object(ref),) if waiting else (said[0].need,)
     details = (
@@ -94,7 +95,8 @@ def _finding(scene: DiagnosisContext, ref: ObjectRef, said: list[Signal]) -> Fin
         "image_pull", category, ref, said[0].workload, Statement(text, need), state,
         since=min((s.first for s in said if s.first), default=None), until=last if state == "recovered" else None, details=details,
         moments=first_signal(said),
-        facts={"image": image, "why": why, "reason": reason, "hash": pod.template_hash if pod else "", "key": image},
+        facts={"image": image, "why": why, "reason": reason, "hash": pod.template_hash if pod else "", "key": image,
+               "unresolved": "yes" if why == "unreachable" and signal and _UNRESOLVED.search(signal.text) else ""},
     )  # fmt: skip
 
 
@@ -121,6 +123,11 @@ def clear(scene: DiagnosisContext) -> str:
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
     image, why = finding.facts["image"], finding.facts["why"]
+    if finding.facts["unresolved"]:
+        return Brief(
+            f"cannot pull image {image}: the name of the registry does not resolve",
+            "correct the registry in the image name, or its DNS record",
+        )
     return Brief(
         f"cannot pull image {image}{_CLAUSES.get(why, '')}",
         _STEPS.get(why, "check the image and its registry"),

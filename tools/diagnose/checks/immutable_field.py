@@ -14,7 +14,7 @@ from collections.abc import Iterator
 
 from interlock.core.patterns import Match, linear
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.findings.signal_findings import each, finding
+from interlock.tools.diagnose.findings.signal_findings import finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -36,7 +36,7 @@ def _what(match: Match) -> str:
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Refused changes by who wanted them, and the field."""
-    for group in each(scene, PATTERN, _what):
+    for group in heard(scene, PATTERN, _what):
         named = _OBJECT.search(group.first.text)
         whose = f"{named['kind']} {named['name']}" if named else str(group.about)
         what = f"cannot change {group.key} of {whose}: it is immutable"

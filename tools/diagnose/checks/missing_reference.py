@@ -15,7 +15,7 @@ from collections.abc import Iterator
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Match, linear
-from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.check import Check, shared
 from interlock.tools.diagnose.findings.activity import pod_state
 from interlock.tools.diagnose.findings.signal_findings import finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -53,6 +53,7 @@ def _what(match: Match) -> str:
     return f"key {key} in {kind} {name}".strip() if key else f"{kind} {name}"
 
 
+@shared
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Missing references by pod."""
     named = set()

@@ -89,6 +89,8 @@ def brief(finding: Finding) -> Brief:
     return Brief(
         f"{'is refused its login' if _LOGIN.search(said) else 'reports a configuration error'}: {quoted(said, 100)}",
         read_anew(finding) or _step(finding),
+        Symptom.REFUSED if _LOGIN.search(said) else None,
+        RemedyKind.RESTART if read_anew(finding) else None,
     )
 
 

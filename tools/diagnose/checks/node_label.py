@@ -33,7 +33,8 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         if missing:
             labels = " and ".join(missing)
             what = f"wants a node with the label {labels}, and none of {len(nodes)} nodes has it"
-            step = f"label a node with {labels} or correct the node selector"
+            rule = "selector" if pod.raw.strings("spec", "nodeSelector") else "affinity"
+            step = f"label a node with {labels} or correct the node {rule}"
             yield wrong("node_label", pod.ref, what, step, workload=pod.workload, since=pod.raw.created)
 
 

@@ -15,6 +15,7 @@ from datetime import datetime, timedelta
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.patterns import whole_words
+from interlock.core.wording import cut_at_word
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Event
@@ -24,6 +25,7 @@ from interlock.tools.diagnose.report.moments import first_event, turned
 from interlock.tools.diagnose.report.phrases import at, quoted, since
 
 _LATELY = timedelta(hours=6)
+_RUNTIME = whole_words(r"container runtime is down|container runtime status check")
 _NOT_READY = whole_words(r"NodeNotReady|status is now: ?NodeNotReady|Kubelet stopped posting|NodeLost")
 
 
@@ -54,7 +56,7 @@ def _down(scene: DiagnosisContext, ref: ObjectRef, raw: KubeObject) -> Finding:
     if changed:
         details.append(Statement(f"Condition Ready of {ref} changed{at(changed)}", (the_object(ref),)))
     return Finding("node_not_ready", "infrastructure", ref, ref, Statement(text, (the_object(ref),)), since=begun,
-                   details=tuple(details), facts={"node": ref.name}, moments=turned(ref, ready))  # fmt: skip
+                   details=tuple(details), facts={"node": ref.name, "why": ready.text("message")}, moments=turned(ref, ready))  # fmt: skip
 
 
 def _back(ref: ObjectRef, raw: KubeObject, event: Event) -> Finding:
@@ -112,7 +114,11 @@ def clear(scene: DiagnosisContext) -> str:
 
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
-    return Brief("is NotReady", "check the machine and its kubelet")
+    why = finding.facts.get("why", "").strip("[].")
+    step = (
+        "restart the container runtime on it" if _RUNTIME.search(why) else "check the machine and its kubelet"
+    )
+    return Brief(f"is NotReady ({cut_at_word(why, 90)})" if why else "is NotReady", step)
 
 
 CHECK = Check(find, clear, brief, symptom=Symptom.NODE_DOWN, remedy=RemedyKind.REPAIR_NODE)

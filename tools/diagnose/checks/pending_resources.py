@@ -21,9 +21,10 @@ from interlock.core.errors import InterlockError
 from interlock.core.patterns import linear
 from interlock.core.wording import listed
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.checks.node_label import may_run_on
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.names import workload_by_name
-from interlock.tools.diagnose.inputs.scheduling import nodes_clear, unscheduled
+from interlock.tools.diagnose.inputs.scheduling import is_control_plane, nodes_clear, unscheduled
 from interlock.tools.diagnose.model import Brief, Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -40,16 +41,19 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         if rare and found.state == "active" and rare not in taken:
             taken[rare] = held(scene, rare)
         waiting = found.with_facts(resource=" and ".join(what), key=",".join(what))
-        closed = [] if rare else [node.name for node in scene.every_node() if _is_out(node)]
+        pod = scene.pod_by_ref.get(found.subject)
+        usable = (node for node in scene.every_node() if pod is None or may_run_on(pod.raw, node))
+        closed = [] if rare else [node.name for node in usable if _is_out(node)]
         if closed and found.state == "active":
             said = [Statement(f"Node {name} is cordoned") for name in closed]
             waiting = replace(waiting, details=(*said, *waiting.details)).with_facts(closed=listed(closed))
+            waiting = replace(waiting, related=tuple(ObjectRef("Node", "", name) for name in closed))
         yield _with_holders(waiting, taken.get(rare))
 
 
 def _is_out(node: KubeObject) -> bool:
     """Whether a worker takes no new pods; a control plane never does."""
-    return bool(node.flag("spec", "unschedulable")) and not any("control-plane" in key for key in node.labels)
+    return bool(node.flag("spec", "unschedulable")) and not is_control_plane(node)
 
 
 def _with_holders(finding: Finding, taken: ResourceHolders | None) -> Finding:
@@ -60,6 +64,7 @@ def _with_holders(finding: Finding, taken: ResourceHolders | None) -> Finding:
     said = Statement(f"{count} of {taken.total} {taken.resource} are held: {taken.words}")
     closed = [Statement(f"Node {name} has {taken.resource} and is cordoned") for name in taken.closed]
     detailed = replace(finding, details=(said, *closed, *finding.details))
+    detailed = replace(detailed, related=tuple(ObjectRef("Node", "", name) for name in taken.closed))
     return detailed.with_facts(holders=taken.words, closed=listed(taken.closed))
 
 
@@ -76,6 +81,7 @@ def brief(finding: Finding) -> Brief:
         return Brief(
             f"cannot be scheduled: no node has enough {resource} while {closed} {verb} cordoned",
             f"uncordon {closed} once {they} may take pods again, or free what others hold",
+            remedy=RemedyKind.UNCORDON,
         )
     if holders := finding.facts.get("holders"):
         return Brief(

@@ -11,6 +11,7 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from interlock.core.patterns import whole_words
 from interlock.tools.diagnose.check import Check
@@ -50,6 +51,7 @@ def _with_database(scene: DiagnosisContext, group: Group, finding: Finding) -> F
     database = full_database(scene, group)
     if database is None:
         return finding
+    finding = replace(finding, related=(database,))
     near = group.workload.namespace
     what = "has used up its connection slots"
     if database != group.workload:
@@ -59,7 +61,9 @@ def _with_database(scene: DiagnosisContext, group: Group, finding: Finding) -> F
         step = f"close what holds the connections of {database.name}, or raise its limit"
         return finding.with_facts(what=what, next=step)
     did, step = _in_words(growth, place(growth.client, near=near))
-    return finding.with_cause(growth.statement).with_facts(what=f"{what}, probably because {did}", next=step)
+    return finding.with_cause(growth.statement).with_facts(
+        what=f"{what}, probably because {did}", next=step, grown="yes"
+    )
 
 
 def _in_words(growth: Growth, client: str) -> tuple[str, str]:

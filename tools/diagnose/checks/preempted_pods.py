@@ -47,7 +47,7 @@ def _finding(scene: DiagnosisContext, what: SignalGroup) -> Finding:
     preempted = finding(
         scene, "preempted_pods", "resource_exhaustion", what, f"{what.about} was Preempted{whom}",
         state="recovered" if complete(scene, what.first.workload) else "active",
-        facts={"by": f"{taker.name} ({taker.namespace})" if taker else ""},
+        facts={"by": f"{taker.name} ({taker.namespace})" if taker else "", "names": taker.name if taker else ""},
     )  # fmt: skip
     return preempted.with_details(*_priority(by)) if by else preempted
 

@@ -1,7 +1,7 @@
 """Probes that fail: readiness takes a pod out of its Service, liveness and startup restart its container.
 
 Detects: Unhealthy and Killing events and the same words elsewhere; a container killed by its liveness probe ends with
-exit code 137 or 143 without OOMKilled.
+exit code 137 or 143 without OOMKilled. The probe is compared with the port, protocol and path that the container serves.
 Source: Kubernetes docs, "Liveness, Readiness, and Startup Probes"; kubelet events Unhealthy and Killing.
 Severity: critical
 Fix: correct port, path or timing of the probe, or what it asks.
@@ -18,6 +18,7 @@ from datetime import timedelta
 from interlock.core.patterns import Match, linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.activity import fresh
+from interlock.tools.diagnose.findings.probes import mismatch, seconds_allowed
 from interlock.tools.diagnose.findings.signal_findings import SignalGroup, finding, heard
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
@@ -51,14 +52,29 @@ def _finding(scene: DiagnosisContext, what: SignalGroup) -> Finding:
     failing = finding(
         scene, "probe_failing", "configuration_error", what,
         f"The {probe} probe of {what.about} failed", quote=PATTERN, facts={"probe": probe},
-        state="active" if still and probe != "readiness" else None,
+        state="active" if still and probe == "liveness" else None,
     )  # fmt: skip
     if pod and probe == "liveness" and _never_up(pod):
         failing = failing.with_facts(early="yes")
+    if pod and failing.state == "active":
+        failing = _compared(scene, pod, what, failing)
     killing = [Statement(f"{what.about} was restarted: {s.text.split(',')[0]}", (s.need,))
                for s, _ in what.signals if s.reason == "Killing"][:1]  # fmt: skip
     settings = tuple(_settings(scene, what, probe))
     return replace(failing, details=(*failing.details, *killing, *settings))
+
+
+def _compared(scene: DiagnosisContext, pod: Pod, what: SignalGroup, failing: Finding) -> Finding:
+    """The finding with what the probe asks and its container does not give."""
+    named = {signal.container for signal, _ in what.signals} - {""}
+    probed = (c for c in pod.containers if c.spec.node(f"{what.key}Probe") and (not named or c.name in named))
+    for container in probed:
+        for signal, _ in reversed(what.signals):
+            if wrong := mismatch(scene, pod, container, what.key, signal.text):
+                return failing.with_facts(why=wrong.why, next=wrong.step)
+        if failing.facts.get("early") and (seconds := seconds_allowed(container)) is not None:
+            return failing.with_facts(allowed=str(seconds))
+    return failing
 
 
 def _never_up(pod: Pod) -> bool:
@@ -96,6 +112,11 @@ def clear(scene: DiagnosisContext) -> str:
 def brief(finding: Finding) -> Brief:
     """The finding in a clause, and the next step."""
     probe = finding.facts["probe"]
+    if why := finding.facts.get("why"):
+        return Brief(f"fails its {probe} probe: {why}", finding.facts["next"])
+    if seconds := finding.facts.get("allowed"):
+        what = f"fails its liveness probe before it is up: the probe allows it {seconds} s"
+        return Brief(what, "give it more time to start, by initialDelaySeconds or a startup probe")
     time = "" if probe == "readiness" else "give it more time to start, or "
     early = " before it is up" if finding.facts.get("early") else ""
     return Brief(f"fails its {probe} probe{early}", f"{time}check the port and path of the {probe} probe")

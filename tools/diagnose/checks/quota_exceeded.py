@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.signal_findings import SignalGroup, finding, heard
@@ -58,10 +59,11 @@ def _finding(scene: DiagnosisContext, what: SignalGroup) -> Finding:
         text += f" of {resource}"
     if best:
         what = replace(what, signals=((best[0], what.match), *what.signals))
-    return finding(
+    refused = finding(
         scene, "quota_exceeded", "resource_exhaustion", what, text, quote=PATTERN,
         facts={"quota": quota, "resource": resource, "namespace": namespace, "key": quota, "unset": unset},
     )  # fmt: skip
+    return replace(refused, related=(ObjectRef("ResourceQuota", namespace, quota),) if quota else ())
 
 
 def _resources(text: str) -> str:

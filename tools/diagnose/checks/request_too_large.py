@@ -16,6 +16,7 @@ from decimal import Decimal
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.quantities import quantity, rounded
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.checks.node_label import may_run_on
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.scheduling import unplaced
@@ -26,14 +27,16 @@ from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Requests that no node can hold."""
-    nodes = scene.every_node()
-    for pod in unplaced(scene) if nodes else ():
+    every = scene.every_node()
+    for pod in unplaced(scene) if every else ():
+        nodes = [node for node in every if may_run_on(pod.raw, node)] or every
+        which = "node" if len(nodes) == len(every) else "node that it may run on"
         for resource in ("memory", "cpu"):
             asked, words = _asked(pod, resource)
             sizes = [(size, node) for node in nodes if (size := _size(node, resource)) is not None]
             if len(sizes) == len(nodes) and asked > max(size for size, _ in sizes):
                 largest = max(sizes, key=lambda each: each[0])[1].text("status", "allocatable", resource)
-                what = f"asks for {words} of {resource}, and the largest node has {rounded(largest)}"
+                what = f"asks for {words} of {resource}, and the largest {which} has {rounded(largest)}"
                 step = f"lower the {resource} request or add a larger node"
                 yield wrong("request_too_large", pod.ref, what, step, category="resource_exhaustion",
                             workload=pod.workload, since=pod.raw.created, key=resource)  # fmt: skip

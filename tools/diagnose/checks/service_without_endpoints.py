@@ -2,7 +2,7 @@
 
 Detects: a selector that matches no pod, one whose pods are none of them Ready, and a targetPort that no container of the
 selected pods declares: a named one always, a number where a caller is refused,
-the pods say that they listen elsewhere, or their last rollout took the port away.
+the pods say that they listen elsewhere, or their last rollout took the port away. A port that is forwarded by UDP to a TCP server.
 Source: Kubernetes docs, "Service", "EndpointSlices": only Ready pods become endpoints.
 Severity: critical
 Fix: correct the selector or the targetPort, or bring the pods up.
@@ -16,10 +16,11 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.patterns import LineBlocks, linear
+from interlock.core.patterns import LineBlocks
 from interlock.core.wording import cut_at_word, listed
-from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.check import Check, shared
 from interlock.tools.diagnose.checks import connection_failure
+from interlock.tools.diagnose.findings.probes import LISTENS
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.revisions import last_change
 from interlock.tools.diagnose.inputs.views import Pod
@@ -27,9 +28,10 @@ from interlock.tools.diagnose.model import Brief, Finding, Part, Statement, the_
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import noted, quoted, whose
 
-_LISTENS = linear(r"(?i)\blisten(?:s|ing)?\b[^\n]{0,60}?(?:port |port=|[:=])(\d{2,5})\b")
+_PUBLIC = ("LoadBalancer", "NodePort")
 
 
+@shared
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Services without endpoints."""
     for ref, raw in scene.services.items():
@@ -41,6 +43,8 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         elif not any(pod.ready for pod in pods):
             text = f"{ref} has 0 ready endpoints: 0 of {len(pods)} selected pods are Ready"
             yield _finding(scene, ref, text, pods, "effect")
+        elif (other := _other_protocol(raw, pods)) and _is_missed(scene, ref, pods):
+            yield _finding(scene, ref, f"{ref} {other}", pods, "fault").with_facts(other_protocol=other)
         elif port := _unknown_port(raw, pods):
             text = f"{ref} targets port {port}, which no container of its pods declares"
             yield _finding(scene, ref, text, pods, "fault").with_facts(port=port, names=_port_names(pods))
@@ -48,6 +52,16 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
             yield _finding(scene, ref, f"{ref} {other}", pods, "fault").with_facts(other_port=other)
         elif (said := _said_port(scene, raw, pods)) and str(ref) in _refused(scene):
             yield _finding(scene, ref, f"{ref} {said}", pods, "fault").with_facts(other_port=said)
+
+
+def _is_missed(scene: DiagnosisContext, ref: ObjectRef, pods: list[Pod]) -> bool:
+    """Whether the pods surely serve TCP, since their probes use it, or a caller is refused."""
+    probes = (c.spec.node(f"{kind}Probe") for c in pods[0].containers for kind in ("readiness", "liveness"))
+    ports = {probe.text(handler, "port") for probe in probes for handler in ("httpGet", "tcpSocket", "grpc")}
+    targets = {
+        port.text("targetPort") or port.text("port") for port in scene.services[ref].nodes("spec", "ports")
+    }
+    return bool(ports & targets) or str(ref) in _refused(scene)
 
 
 def _nobody(scene: DiagnosisContext, ref: ObjectRef, raw: KubeObject) -> Iterator[Finding]:
@@ -79,7 +93,20 @@ def _nobody(scene: DiagnosisContext, ref: ObjectRef, raw: KubeObject) -> Iterato
             if near
             else []
         )
-        yield missing.with_details(*but).with_facts(selector=selector, differing=" and ".join(differing))
+        missing = missing.with_details(*but).with_facts(selector=selector, differing=" and ".join(differing))
+        yield missing if near or _is_wanted(scene, ref) else replace(missing, part="context", severity="info")
+
+
+def _is_wanted(scene: DiagnosisContext, ref: ObjectRef) -> bool:
+    """Whether anything leads to a Service. Clusters hold many that outlived their workload, or wait for a role."""
+    if (
+        ref in scene.targets
+        or ref in scene.routes.services
+        or scene.services[ref].text("spec", "type") in _PUBLIC
+    ):
+        return True
+    callers = (workload for workload in scene.workloads if workload.namespace == ref.namespace)
+    return str(ref) in _refused(scene) or any(ref in scene.relied_on(caller) for caller in callers)
 
 
 def _differing(scene: DiagnosisContext, raw: KubeObject, near: ObjectRef) -> list[str]:
@@ -96,6 +123,25 @@ def _differing(scene: DiagnosisContext, raw: KubeObject, near: ObjectRef) -> lis
 def _refused(scene: DiagnosisContext) -> set[str]:
     """Services that a workload cannot reach, by its log. A port that no container declares may be open all the same."""
     return {finding.facts["service"] for finding in connection_failure.find(scene)}
+
+
+def _other_protocol(raw: KubeObject, pods: list[Pod]) -> str:
+    """A port that the Service forwards only by a protocol which the containers do not serve on it."""
+    declared = [port for container in pods[0].containers for port in container.spec.nodes("ports")]
+    forwarded: dict[str, set[str]] = {}
+    for port in raw.nodes("spec", "ports"):
+        target = port.text("targetPort") or port.text("port")
+        forwarded.setdefault(target, set()).add(port.text("protocol") or "TCP")
+    for target, protocols in forwarded.items():
+        served = {
+            p.text("protocol") or "TCP"
+            for p in declared
+            if target in (p.text("containerPort"), p.text("name"))
+        }
+        # TCP is the default of a declared port, so a program that speaks UDP is often declared wrongly and works.
+        if served and not served & protocols and "TCP" in served:
+            return f"forwards port {target} by protocol {listed(sorted(protocols))}, and its pods serve TCP there"
+    return ""
 
 
 def _other_port(raw: KubeObject, pods: list[Pod]) -> str:
@@ -121,7 +167,7 @@ def _moved(scene: DiagnosisContext, raw: KubeObject, pods: list[Pod]) -> bool:
 def _heard(scene: DiagnosisContext, pods: list[Pod]) -> set[str]:
     """The ports on which the pods say that they listen."""
     logs = (LineBlocks([line.text for line in scene.lines_of(pod.ref)]) for pod in pods)
-    return {match[1] for log in logs for _, match in log.search(_LISTENS)}
+    return {match[1] for log in logs for _, match in log.search(LISTENS)}
 
 
 def _said_port(scene: DiagnosisContext, raw: KubeObject, pods: list[Pod]) -> str:
@@ -188,6 +234,8 @@ def brief(finding: Finding) -> Brief:
     selector, port, off = (finding.facts.get(key, "") for key in ("selector", "port", "scaled_down"))
     if finding.facts.get("other_port"):
         return Brief(finding.facts["other_port"], "correct the targetPort")
+    if finding.facts.get("other_protocol"):
+        return Brief(finding.facts["other_protocol"], "set the protocol of that port of the Service to TCP")
     if selector:
         near = finding.facts.get("differing")
         return Brief(
@@ -204,6 +252,7 @@ def brief(finding: Finding) -> Brief:
     return Brief(
         f"has no endpoint: {off} is scaled to 0{said}" if off else "has no ready endpoint",
         f"scale up {off} if it is meant to run" if off else "",
+        remedy=RemedyKind.SCALE if off else None,
     )
 
 

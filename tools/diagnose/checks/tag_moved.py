@@ -83,5 +83,5 @@ CHECK = Check(
     told,
     explains=frozenset({"application_errors", "crash_loop", "probe_failing"}),
     symptom=Symptom.MISCONFIGURED,
-    remedy=RemedyKind.FIX_IMAGE,
+    remedy=RemedyKind.RESTART,
 )

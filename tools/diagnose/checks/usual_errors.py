@@ -18,6 +18,7 @@ from interlock.core.wording import duration
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.usual import last_words, usual_errors
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.log_history import LogHistory, Saying
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import quoted
@@ -38,13 +39,17 @@ def clear(scene: DiagnosisContext) -> str:
     """The most frequent of the usual errors of what was asked about."""
     for history, saying in usual_errors(scene):
         if not scene.target_workloads or history.workload in scene.target_workloads:
-            an_hour = len(saying.lines) * _HOUR / history.span.total_seconds()
-            said = quoted(words(saying.last.text), 130)
-            return f"{history.workload.name} logs {said}{ALL_THE_TIME}{an_hour:.0f} times an hour for {duration(history.span)}"
+            return f"{history.workload.name} {usual_clause(history, saying)}"
     for workload, line in last_words(scene):
         if line.at and (not scene.target_workloads or workload in scene.target_workloads):
             return f"{workload.name} logged its last error{WHILE_REPLACED}, at {format_time(line.at)}: {quoted(words(line.text), 100)}"
     return ""
+
+
+def usual_clause(history: LogHistory, saying: Saying) -> str:
+    """What the workload logs, how often and for how long."""
+    an_hour = len(saying.lines) * _HOUR / history.span.total_seconds()
+    return f"logs {quoted(words(saying.last.text), 130)}{ALL_THE_TIME}{an_hour:.0f} times an hour for {duration(history.span)}"
 
 
 def brief(finding: Finding) -> Brief:

@@ -49,6 +49,8 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
     for each in list(absent.values())[:_MOST]:
         kind, name, home = each.wanted.kind, each.wanted.name, each.wanted.namespace
         others = [space for space in scene.namespaces_with(f"{kind.lower()}s", name) if space != home]
+        if each.workload.namespace in others:
+            others = [each.workload.namespace]
         if others:
             where = f"namespace{'s' if len(others) > 1 else ''} {', '.join(others)}"
             step = (
@@ -57,6 +59,8 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
                 else f"copy {kind} {name} into namespace {home}"
             )
             what = f"names {kind} {name}, which exists only in {where}"
+            if home != each.workload.namespace:
+                what = f"looks for {kind} {name} in namespace {home}, which has none; it is in {where}"
             yield wrong(
                 "wrong_namespace",
                 each.subject,
@@ -81,6 +85,8 @@ def _of_logs(scene: DiagnosisContext) -> Iterator[AbsentObject]:
         host, home = finding.facts["host"], finding.workload.namespace
         if finding.state != "active" or not host or not is_internal(host, scene, home):
             continue
+        if finding.facts.get("unexposed") or finding.facts.get("near"):
+            continue  # its own namespace explains the name, and a namesake elsewhere is another team's
         space, name = service_names(host, home)
         services = scene.within("services", space)
         if services is not None and name not in services:

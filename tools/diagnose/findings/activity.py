@@ -12,6 +12,7 @@ from interlock.tools.diagnose.model import State
 
 RECENT = timedelta(minutes=15)
 _REPEATED, _DAY = 3, timedelta(days=1)
+_PROVEN, _AT_THE_START = timedelta(minutes=3), timedelta(seconds=20)
 _LOST = 255
 """The exit code of a container whose node went away."""
 _LEAVING = linear(r"\bterminating\b", ignore_case=True)
@@ -71,7 +72,21 @@ def settled(scene: DiagnosisContext, container: Container) -> bool:
         return False
     if container.restarts == 0 or since is None:
         return True
-    return scene.now - since >= SETTLED and not comes_back(scene.now, container)
+    lasted = scene.now - since
+    return (lasted >= SETTLED or _outlasts(container, lasted)) and not comes_back(scene.now, container)
+
+
+def _outlasts(container: Container, lasted: timedelta) -> bool:
+    """Whether a container that ended once, or only right after its starts, has run far longer since.
+
+    A kill for memory is left out: it comes back when the memory has filled again.
+    """
+    last = container.ended
+    begun, ended = last.time("startedAt"), last.time("finishedAt")
+    if lasted < _PROVEN or not last or last.text("reason") == "OOMKilled":
+        return False
+    short = begun is not None and ended is not None and ended - begun <= min(lasted / 4, _AT_THE_START)
+    return container.restarts == 1 or short
 
 
 def comes_back(now: datetime, container: Container) -> bool:

@@ -5,15 +5,20 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import replace
+from datetime import timedelta
 
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding, Statement
 
+_PAUSE = timedelta(minutes=5)
+
 
 def collapse(scene: DiagnosisContext, findings: Iterable[Finding]) -> list[Finding]:
-    """One finding for each check, workload, key and state."""
+    """One finding for each check, workload, key and state. Blips are left out."""
     found: dict[tuple[str, ...], list[Finding]] = defaultdict(list)
     for finding in findings:
+        if finding.facts.get("blip"):
+            continue
         key = (
             finding.check,
             str(finding.workload),
@@ -25,7 +30,20 @@ def collapse(scene: DiagnosisContext, findings: Iterable[Finding]) -> list[Findi
     return [_one(scene, together) for together in found.values()]
 
 
+def _last_outage(over: list[Finding]) -> list[Finding]:
+    """The findings of the newest outage: those that a healthy time parts from it are other outages."""
+    timed = sorted((f for f in over if f.until), key=lambda f: str(f.until), reverse=True)
+    outage = timed[:1]
+    for finding in timed[1:]:
+        begun = min(at for f in outage if (at := f.since or f.until))
+        if finding.until and begun - finding.until <= _PAUSE:
+            outage.append(finding)
+    return [f for f in over if f.until is None or any(f is each for each in outage)]
+
+
 def _one(scene: DiagnosisContext, together: list[Finding]) -> Finding:
+    if together[0].state == "recovered":
+        together = _last_outage(together)
     if len(together) == 1:
         return together[0]
     named = [

@@ -59,6 +59,10 @@ def full_database(scene: DiagnosisContext, group: Group) -> ObjectRef | None:
     called = peer(scene, host, port, group.workload.namespace).workloads if port else None
     relied = scene.relied_on(group.workload) if called is None else called
     databases = [ref for ref in relied if _is_database(scene, ref)]
+    if not databases and called is None:
+        # Its address is in a Secret: the database of its namespace that logs the same refusal is the one.
+        home = (ref for ref in scene.lines_by_workload if ref.namespace == group.workload.namespace)
+        databases = [ref for ref in home if _is_database(scene, ref) and any(scene.lines_with(ref, _SLOTS))]
     full = [ref for ref in databases if any(scene.lines_with(ref, _SLOTS))] or databases
     return full[0] if len(full) == 1 else None
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from interlock.tools.diagnose.model import CausalLink, Finding
 
 _NO_REASON = frozenset(
-    {"application_errors", "crash_loop", "failing_requests", "probe_failing", "server_errors"}
+    {"application_errors", "crash_loop", "failing_requests", "probe_failing", "server_errors", "slow_service"}
 )
 """These say that a program fails, and not why."""
 

@@ -5,16 +5,21 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from itertools import pairwise
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Match, Pattern, linear
 from interlock.core.wording import whole_words
-from interlock.tools.diagnose.findings.activity import RECENT, counts, fresh, is_superseded, ran
+from interlock.tools.diagnose.findings.activity import RECENT, counts, fresh, is_superseded, pod_state, ran
 from interlock.tools.diagnose.findings.first_sign import first_sign
+from interlock.tools.diagnose.findings.stopped import has_stopped
 from interlock.tools.diagnose.findings.usual import is_stray, is_usual
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import peer
+from interlock.tools.diagnose.inputs.log_history import LASTING
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.inputs.work import PROBED
 from interlock.tools.diagnose.model import Category, Finding, State, Statement
 from interlock.tools.diagnose.report.moments import first_line
 from interlock.tools.diagnose.report.phrases import clause, piece, quoted
@@ -22,6 +27,7 @@ from interlock.tools.diagnose.report.phrases import clause, piece, quoted
 _NEXT_SENTENCE = linear(r"\. [A-Z]")
 _NAME = linear(r"[a-z][a-z0-9-]{2,62}")
 _QUIET_AFTER = timedelta(minutes=10)
+_STARTING = timedelta(minutes=5)
 _SEVERAL = 3
 _NEWEST = 20
 _QUOTE = 400
@@ -63,9 +69,10 @@ def groups(
     key: Callable[[WorkloadLogLine, Match], str | None] = lambda *_: "",
 ) -> list[Group]:
     """Matching lines by workload and key. A line whose key is None does not count, nor does a usual error or a stray request."""
-    return _grouped(
-        scene, ((workload, line, key(line, match)) for workload, line, match in scene.matching(pattern))
-    )
+    if (pattern, key) not in scene.groups:
+        keyed = ((workload, line, key(line, match)) for workload, line, match in scene.matching(pattern))
+        scene.groups[pattern, key] = _grouped(scene, keyed)
+    return scene.groups[pattern, key]
 
 
 def error_groups(scene: DiagnosisContext, wanted: Callable[[WorkloadLogLine], bool]) -> list[Group]:
@@ -82,7 +89,14 @@ def _grouped(
     for workload, line, key in keyed:
         if key is not None and not is_usual(scene, workload, line) and not is_stray(line.text):
             found.setdefault((workload, key), []).append(line)
-    return [Group(workload, key, tuple(lines)) for (workload, key), lines in found.items()]
+    return [Group(workload, key, _of_this_run(scene, lines)) for (workload, key), lines in found.items()]
+
+
+def _of_this_run(scene: DiagnosisContext, lines: list[WorkloadLogLine]) -> tuple[WorkloadLogLine, ...]:
+    """The lines without those of earlier runs, where the pod is well by now and its present run has some too."""
+    pod = scene.pod_by_ref.get(ObjectRef("Pod", lines[-1].namespace, lines[-1].pod))
+    well = pod is not None and not lines[-1].previous and pod_state(scene, pod) == "recovered"
+    return tuple(line for line in lines if not (well and line.previous))
 
 
 def speaker(group: Group) -> str:
@@ -114,7 +128,7 @@ def logged(
         facts={"key": group.key, "fresh": "yes" if group.last is None or fresh(scene, group.last, RECENT) else "no", "lines": str(len(group.lines)), "hash": pod.template_hash if pod else "",
                "container": line.container, "line": whole_words(line.body, _QUOTE),
                "node": pod.node if pod else "", "only": _only_pod(scene, group), "upstreams": _upstreams(scene, group),
-               "names": " ".join(match[0] for match in _NAME.finditer(line.text)), **(facts or {})}, sure=False, moments=first_line(group.lines),
+               "names": " ".join(match[0] for match in _NAME.finditer(line.text)), **(facts or {})}, sure=False, moments=first_line(group.lines), lines=group.lines,
     )  # fmt: skip
 
 
@@ -148,7 +162,6 @@ def _sentence(said: str, pattern: Pattern) -> str:
 
 
 _WORKED = linear(r"(?:\s|status(?:_?code)?[\"']?[=:]\s?)[23]\d\d\b")
-PROBED = linear(r"kube-probe|/(?:healthz?|readyz?|livez?|metrics|ping|status)\b|prometheus", ignore_case=True)
 _LEAST_WORK = 20
 
 
@@ -157,16 +170,13 @@ def _rare(scene: DiagnosisContext, group: Group) -> bool:
 
     An alert or monitor that fires says that the errors are felt, however few they are.
     """
-    alert = scene.scope.alert
-    if (alert and alert.firing) or any(
-        m.state == "firing" and m.concerns(group.workload) for m in scene.monitors or ()
-    ):
+    if scene.is_felt(group.workload):
         return False
     failed = sum(fresh(scene, line.at, RECENT) for line in group.lines)
     worked = sum(
         (line.calm or bool(_WORKED.search(line.text))) and not PROBED.search(line.text)
-        for workload, line in scene.spoken
-        if workload == group.workload and not line.warns and fresh(scene, line.at, RECENT)
+        for line in scene.lines_by_workload.get(group.workload, ())
+        if not line.warns and fresh(scene, line.at, RECENT)
     )
     return worked >= _LEAST_WORK * max(failed, 1)
 
@@ -176,6 +186,17 @@ def _peer_is_down(scene: DiagnosisContext, group: Group) -> bool:
     host, _, port = group.key.partition(":")
     called = peer(scene, host, port, group.workload.namespace).workloads if host else ()
     return any((counts(scene, ref) or (None, 0))[0] == 0 for ref in called)
+
+
+def _is_of_an_earlier_start(scene: DiagnosisContext, pod: Pod, group: Group) -> bool:
+    """Whether the lines are of a run that has ended, or of the pod's first minutes long ago, and the pod is well now."""
+    last = group.last
+    if last is None or pod_state(scene, pod) != "recovered" or pod.done or LASTING.search(group.sample.text):
+        return False
+    starts = [at for c in pod.containers if c.name == group.sample.container and (at := c.running_since)]
+    if group.sample.previous or (starts and last < starts[0]):
+        return True
+    return bool(starts) and last - starts[0] <= _STARTING and not fresh(scene, last, 2 * RECENT)
 
 
 def state_of_lines(scene: DiagnosisContext, group: Group) -> State:
@@ -190,12 +211,17 @@ def state_of_lines(scene: DiagnosisContext, group: Group) -> State:
         return "recovered" if done and done > last else "active"
     if last is None:
         return "active" if pod is None or not pod.ready else "recovered"
+    if pod and _is_of_an_earlier_start(scene, pod, group):
+        return "recovered"
+    if has_stopped(scene, group.workload, group.lines) and not _peer_is_down(scene, group):
+        return "recovered"
     if fresh(scene, last, RECENT):
         return "recovered" if _rare(scene, group) and not _peer_is_down(scene, group) else "active"
-    later = [
-        x.at for x in scene.lines if x.workload == group.workload and x.at and x.at > last and not x.warns
-    ]
-    went_on = bool(later) and max(later) - last >= _QUIET_AFTER
+    own = scene.lines_by_workload.get(group.workload, ())
+    later = [line.at for line in own if line.at and line.at > last and not line.warns]
+    times = sorted(line.at for line in group.lines if line.at)
+    overdue = 2 * max((RECENT, *(after - before for before, after in pairwise(times))))
+    went_on = bool(later) and (max(later) - last >= _QUIET_AFTER or not fresh(scene, last, overdue))
     if went_on or scene.monitors_calm(group.workload) or not fresh(scene, last, scene.window):
         return "recovered"
     return "active"

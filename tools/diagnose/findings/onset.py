@@ -22,7 +22,10 @@ def onset(scene: DiagnosisContext, workload: ObjectRef, template_hash: str = "")
         and template_hash in ("", pod.template_hash)
     ]
     moments = [moment for pod in pods for moment in first_of_pod(scene, pod)]
-    moments += _unavailable(scene, workload) if pods else _refused(scene, workload)
+    if not (
+        template_hash and moments
+    ):  # strategy Recreate makes a workload unavailable before its new pods exist
+        moments += _unavailable(scene, workload) if pods else _refused(scene, workload)
     return min(moments, key=lambda moment: moment.at, default=None)
 
 

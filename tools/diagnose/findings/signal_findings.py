@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import Match, Pattern
-from interlock.tools.diagnose.findings.activity import is_superseded, state_of
+from interlock.tools.diagnose.findings.activity import is_superseded
+from interlock.tools.diagnose.findings.overcome import is_blip, is_overcome, is_unbroken, present_state
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.signals import Signal
 from interlock.tools.diagnose.model import Category, Finding, Severity, State, Statement
@@ -46,7 +47,12 @@ def heard(
         match = pattern.search(signal.said)
         if match:
             found.setdefault((signal.about, key(match)), []).append((signal, match))
-    return [SignalGroup(about, said, tuple(signals), pattern) for (about, said), signals in found.items()]
+    return [
+        SignalGroup(
+            about, name, tuple(sorted(signals, key=lambda each: is_overcome(scene, each[0]))), pattern
+        )
+        for (about, name), signals in found.items()
+    ]
 
 
 def finding(
@@ -67,23 +73,20 @@ def finding(
     workload = what.first.workload
     # The old pods keep a workload complete while its new ReplicaSet is refused.
     refused = what.about.kind == "ReplicaSet" and any(signal.channel == "status" for signal in signals)
-    now: State = state or ("active" if refused else state_of(scene, what.about, workload, last))
+    now: State = state or ("active" if refused else present_state(scene, signals))
     pod = scene.pod_by_ref.get(what.about)
     if pod and is_superseded(scene, pod):
         now = "expected"
+    if now == "active":
+        signals = [signal for signal in signals if not is_overcome(scene, signal)] or signals
+    blips = now == "recovered" and what.first.reason == "Unhealthy" and not is_unbroken(signals)
     said = clause(what.first.text, quote or what.pattern, 150)
     who = f"{what.first.speaker} logged" if what.first.channel == "log" else f"{what.about} reports"
     details = (Statement(f"{who} {quoted(said)}", (what.first.need,)),) if what.first.text else ()
     return Finding(
         check, category, what.about, workload, Statement(headline, (what.first.need,)), now, severity,
-        since=min((s.first for s in signals if s.first), default=None), until=last if now == "recovered" else None,
+        since=None if blips else min((s.first for s in signals if s.first), default=None), until=last if now == "recovered" else None,
         details=details, moments=first_signal(signals),
-        facts={"key": what.key, "node": pod.node if pod else "", "hash": pod.template_hash if pod else "", **(facts or {})},
+        facts={"key": what.key, "node": pod.node if pod else "", "hash": pod.template_hash if pod else "",
+               "blip": "yes" if now == "recovered" and is_blip(scene, signals) else "", **(facts or {})},
     )  # fmt: skip
-
-
-def each(
-    scene: DiagnosisContext, pattern: Pattern, key: Callable[[Match], str] = lambda _: ""
-) -> Iterator[SignalGroup]:
-    """The same as `heard`, one by one."""
-    yield from heard(scene, pattern, key)

@@ -35,7 +35,7 @@ def is_usual(scene: DiagnosisContext, workload: ObjectRef, line: WorkloadLogLine
     An alert or a monitor that fires says that the errors are felt, however usual they are.
     """
     history = scene.histories.get(workload)
-    if history is None or line.text not in history.usual_texts or _felt(scene, workload):
+    if history is None or line.text not in history.usual_texts or scene.is_felt(workload):
         return False
     return not (line.bad and _since_a_release(scene, history))
 
@@ -43,7 +43,7 @@ def is_usual(scene: DiagnosisContext, workload: ObjectRef, line: WorkloadLogLine
 def usual_errors(scene: DiagnosisContext) -> Iterator[tuple[LogHistory, Saying]]:
     """What each workload complains of at any time, the most frequent first."""
     for history in scene.histories.values():
-        if history.usual_errors and not _felt(scene, history.workload):
+        if history.usual_errors and not scene.is_felt(history.workload):
             new = _since_a_release(scene, history)
             yield from ((history, saying) for saying in history.usual_errors if not (new and saying.bad))
 
@@ -67,9 +67,3 @@ def last_words(scene: DiagnosisContext) -> Iterator[tuple[ObjectRef, WorkloadLog
         later = [line for line in lines if line.at and line.at > rolled_out + _LONG and not line.warns]
         if at_that_time and len(later) >= _WORKS:
             yield workload, errors[-1]
-
-
-def _felt(scene: DiagnosisContext, workload: ObjectRef) -> bool:
-    alert = scene.scope.alert
-    firing = any(m.state == "firing" and m.concerns(workload) for m in scene.monitors or ())
-    return firing or (alert is not None and alert.firing)

@@ -17,13 +17,16 @@ from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.monitors import MonitorView
 from interlock.tools.diagnose.inputs.routes import Routes
 from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.inputs.work import Work, work_in
 from interlock.tools.logs.backend import LogQuery
 
 if TYPE_CHECKING:
+    from interlock.tools.diagnose.findings.log_findings import Group
     from interlock.tools.diagnose.inputs.dependencies import Dependency
     from interlock.tools.diagnose.inputs.log_history import LogHistory
     from interlock.tools.diagnose.inputs.measures import WorkloadMeasure
     from interlock.tools.diagnose.inputs.signals import Signal
+    from interlock.tools.diagnose.model import Finding
 
 _PLATFORM = linear(
     r"^\W*(?:kubelet|kube-controller-manager|kube-scheduler|kube-apiserver|kube-proxy)\b", ignore_case=True
@@ -63,6 +66,9 @@ class DiagnosisContext(ObjectGraph):
             "_spoken_blocks",
             "_blocks_by_workload",
             "_matching",
+            "_work",
+            "groups",
+            "findings_by_check",
         ):
             self.__dict__.pop(name, None)
 
@@ -165,6 +171,33 @@ class DiagnosisContext(ObjectGraph):
 
             self._relied_on[caller] = dependencies_of(self, caller)
         return self._relied_on[caller]
+
+    @cached_property
+    def _work(self) -> dict[ObjectRef, Work]:
+        """What `work_of` has answered."""
+        return {}
+
+    @cached_property
+    def findings_by_check(self) -> dict[object, tuple[Finding, ...]]:
+        """What the checks that others build on have found."""
+        return {}
+
+    @cached_property
+    def groups(self) -> dict[tuple[Pattern, object], list[Group]]:
+        """What `log_findings.groups` has answered."""
+        return {}
+
+    def work_of(self, workload: ObjectRef) -> Work:
+        """The ordinary work that a workload's log shows."""
+        if workload not in self._work:
+            self._work[workload] = work_in(self.lines_by_workload.get(workload, ()))
+        return self._work[workload]
+
+    def is_felt(self, workload: ObjectRef) -> bool:
+        """Whether the alert in question fires, or a monitor about the workload does."""
+        alert = self.scope.alert
+        firing = any(m.state == "firing" and m.concerns(workload) for m in self.monitors or ())
+        return firing or (alert is not None and alert.firing)
 
     def monitors_calm(self, workload: ObjectRef) -> bool:
         """Whether there are monitors about the workload (or at all) and every one of them is OK."""

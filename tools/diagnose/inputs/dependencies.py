@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import JsonView, ObjectRef
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import (
@@ -51,6 +51,8 @@ class Setting:
     place: str
     key: str
     text: str
+    holder: ObjectRef | None = None
+    """The ConfigMap; None for a value of the pod template."""
 
 
 @dataclass(frozen=True)
@@ -182,8 +184,10 @@ def settings_of(
 def _of_map(scene: DiagnosisContext, ref: ObjectRef, name: str, key: str = "") -> Iterator[Setting]:
     if not name:
         return
-    maps: dict[str, KubeObject] = {item.name: item for item in scene.if_seen("configmaps", ref.namespace)}
-    values = maps[name].strings("data") if name in maps else {}
+    config = next((item for item in scene.if_seen("configmaps", ref.namespace) if item.name == name), None)
+    values = config.strings("data") if config else {}
     for held, text in values.items():
         if key in ("", held):
-            yield Setting(f"key {held} of ConfigMap {name}", held, text)
+            yield Setting(
+                f"key {held} of ConfigMap {name}", held, text, ObjectRef("ConfigMap", ref.namespace, name)
+            )

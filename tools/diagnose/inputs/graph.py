@@ -121,7 +121,7 @@ class ObjectGraph(Lists):
     def workload_of_pod(self, pod: KubeObject) -> ObjectRef:
         """The workload a pod belongs to; the pod itself when it stands alone."""
         owner = pod.controller
-        if owner is None:
+        if owner is None or owner[0] == "Node":  # the mirror of a static pod belongs to its node
             own = ObjectRef("Pod", pod.namespace, pod.name)
             return self._by_name_alone(own) or own
         kind, name = owner

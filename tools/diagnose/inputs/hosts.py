@@ -82,7 +82,8 @@ def named_hosts(text: str) -> Iterator[tuple[str, str]]:
         if not match[1].isdigit() and not code and not _goes_on(text, match, ":"):
             yield match[1], match[2]
     for match in _DOTTED.finditer(text):
-        if not _NOT_HOSTS.search(match[1]) and not _CODE.search(match[1]) and not _goes_on(text, match, "("):
+        no_host = _NOT_HOSTS.search(match[1]) or _CODE.search(match[1]) or text.startswith('":', match.end())
+        if not no_host and not _goes_on(text, match, "(="):
             yield match[1], ""
 
 
@@ -99,9 +100,10 @@ def peer_in(text: str) -> tuple[str, str]:
         # Beside an address the same line may say the name that it was resolved from.
         same = (host for host, port in named_hosts(text) if port == called[2]) if _IP.match(called[1]) else ()
         return next(iter(same), called[1]), called[2]
-    for host, port in named_hosts(text):
-        if host != "localhost":
-            return host, port
+    # A host with a port was called; a bare address beside it is often that of a help page.
+    hosts = [(host, port) for host, port in named_hosts(text) if host != "localhost"]
+    if hosts:
+        return next((each for each in hosts if each[1] or ".svc" in each[0]), hosts[0])
     address = next((m for m in _ADDRESS.finditer(text) if not _LISTENING.match(m[1])), None)
     if address is None:
         return "", ""

@@ -22,7 +22,7 @@ _TIME = linear(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\
 _ERROR = linear(
     r"\b(ERROR|FATAL|CRITICAL|SEVERE|PANIC)\b|level=\"?(error|fatal|crit)|\[(error|crit|alert|emerg)\]"
     r"|\"(?:level|severity|levelname|log\.level|lvl)\":\s?(?:\"(?i:err|fatal|crit|emerg|alert|panic)|[56]0\b)"
-    r"|^(E|F)\d{4} |\b[A-Z]\w*(Error|Exception)\b|^panic:|Traceback \(most recent|\bError: |\berror:|\d (?:ERR|FTL)\]",
+    r"|^(E|F)\d{4} |\b[A-Z]\w*(Error|Exception)\b|^[a-z]\w*\.(?:errors|exceptions)\.[A-Z]\w+: |^panic:|Traceback \(most recent|\bError: |\berror:|\d (?:ERR|FTL)\]",
 )
 _WARN = linear(
     r"\b(WARN|WARNING)\b|\d WRN\]|level=\"?warn|^W\d{4} |\"(?:level|severity|levelname)\":\s?(?:\"warn|40\b)",

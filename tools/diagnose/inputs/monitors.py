@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Literal
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError
 from interlock.core.patterns import linear, stands_in
+from interlock.core.wording import moment
 from interlock.tools.metrics.monitors import MonitorBackend
 from interlock.tools.metrics.sources import MetricSources
 from interlock.tools.tool import Context
@@ -30,6 +32,8 @@ class MonitorView:
     said: str
     about: str
     measures: str = ""
+    message: str = ""
+    since: datetime | None = None
 
     @property
     def state(self) -> MonitorState:
@@ -68,6 +72,13 @@ def read_monitors(
         limits.append(f"not looked at: monitors ({error.message})")
         return None
     return tuple(
-        MonitorView(m.name, m.state, " ".join((m.name, m.query, m.message, *m.tags)), f"{m.name} {m.query}")
+        MonitorView(
+            m.name,
+            m.state,
+            " ".join((m.name, m.query, m.message, *m.tags)),
+            f"{m.name} {m.query}",
+            m.message,
+            moment(m.since),
+        )
         for m in every
     )

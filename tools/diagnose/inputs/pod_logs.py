@@ -84,7 +84,7 @@ def _worth_reading(scene: DiagnosisContext) -> list[Pod]:
         pods = sorted(scene.pods_of(ref), key=lambda pod: (not _troubled(pod), pod.raw.name))
         wanted += pods[:_PODS_A_WORKLOAD]
     by_workload: Counter[ObjectRef] = Counter()
-    for pod in scene.pods:
+    for pod in sorted(scene.pods, key=lambda pod: pod.ready):
         if _troubled(pod) and not is_superseded(scene, pod):
             by_workload[pod.workload] += 1
             if by_workload[pod.workload] <= _PODS_A_WORKLOAD:
@@ -92,12 +92,13 @@ def _worth_reading(scene: DiagnosisContext) -> list[Pod]:
     if scene.targets:
         return wanted
     troubled = wanted[:_PODS_IN_ALL]
-    room = _BESIDE_TROUBLE - len(troubled) if troubled and scene.scope.namespaces else _HEALTHY_IN_ALL
+    broken = any(not pod.ready for pod in troubled)
+    room = _BESIDE_TROUBLE - len(troubled) if broken and scene.scope.namespaces else _HEALTHY_IN_ALL
     return [*troubled, *_of_the_healthy(scene, set(by_workload), max(room, 0))]
 
 
 def _of_the_healthy(scene: DiagnosisContext, troubled: set[ObjectRef], most: int) -> list[Pod]:
-    """One pod of each other workload that serves, those changed last first."""
+    """One pod of each other workload that serves: those with a firing monitor first, then those changed last."""
     first: dict[ObjectRef, Pod] = {}
     spoken = Counter(line.pod for line in scene.lines)
     for pod in scene.pods:
@@ -112,7 +113,9 @@ def _of_the_healthy(scene: DiagnosisContext, troubled: set[ObjectRef], most: int
             f"not looked at: logs of {len(serving) - most} workloads whose pods are all ready; name one to read them"
         )
     runs = [pod for _, pods in last_runs(scene) for pod in pods]
-    return [*runs, *sorted(serving, key=_newest_first)][:most]
+    return [*runs, *sorted(serving, key=lambda pod: (not scene.is_felt(pod.workload), _newest_first(pod)))][
+        :most
+    ]
 
 
 def _newest_first(pod: Pod) -> tuple[float, str]:

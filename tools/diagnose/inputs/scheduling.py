@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.patterns import Pattern, linear
-from interlock.tools.diagnose.findings.activity import state_of
+from interlock.tools.diagnose.findings.overcome import is_overcome, present_state
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.signals import Signal
 from interlock.tools.diagnose.inputs.views import Pod
@@ -26,7 +26,12 @@ def unscheduled(
     for signal in scene.signals:
         if _SCHEDULER.search(signal.said) and pattern.search(_PREEMPTION.sub("", signal.text)):
             by_pod.setdefault(signal.about, []).append(signal)
-    for ref, said in by_pod.items():
+    for ref, signals in by_pod.items():
+        holding = [signal for signal in signals if not is_overcome(scene, signal)]
+        pod = scene.pod_by_ref.get(ref)
+        if not holding and pod and not pod.node:
+            continue  # it still waits, for another reason
+        said = holding or signals
         yield _finding(scene, check, category, ref, said), _PREEMPTION.sub("", said[0].text)
 
 
@@ -54,7 +59,7 @@ def _finding(
         text = f"{ref} was Pending, it could not be scheduled: {quoted(why)}"
     need = (said[0].need,) if waits or not pod else (the_object(ref), said[0].need)
     last = max((s.last for s in said if s.last), default=None)
-    over = pod is not None or state_of(scene, ref, said[0].workload, last) == "recovered"
+    over = pod is not None or present_state(scene, said) == "recovered"
     return Finding(
         check, category, ref, said[0].workload, Statement(text, need),
         "recovered" if over and not waits else "active",
@@ -71,6 +76,13 @@ def _room(scene: DiagnosisContext, ref: ObjectRef) -> Iterator[Statement]:
             text = f"The cluster autoscaler added room for {ref}: {event.reason} {quoted(event.message)}"
             yield Statement(text, (the_events(ref),))
             return
+
+
+def is_control_plane(node: KubeObject) -> bool:
+    """Whether a node runs the control plane, by the labels that installers give it."""
+    roles = {key.rpartition("/")[2] for key in node.labels if key.startswith("node-role.kubernetes.io/")}
+    roles.add(node.labels.get("kubernetes.io/role", ""))
+    return bool(roles & {"control-plane", "master"}) and "worker" not in roles
 
 
 def nodes_clear(scene: DiagnosisContext, nothing: str) -> str:

@@ -73,6 +73,8 @@ NAME_LABELS: dict[str, tuple[str, ...]] = {
     "instance": ("Node", "Pod"),
 }
 MOST_ALERTS = 20
+_EXPORTED = "exported_"
+_OF_A_TARGET = frozenset({"pod", "container", "service", "job", "instance"})
 Concern = Literal["state", "traffic", "other"]
 _STATE_WORDS = linear(
     r"crash|restart|pending|schedul|replica|rollout|not ?ready|unavailable pod|\boom|\bimage|evict|\bquotas?\b|\bnode|flap"
@@ -154,7 +156,7 @@ class Scope:
 
 def scope_of(namespace: str, kind: str, name: str, alert: AlertIn | None) -> Scope:
     """The scope of the arguments and the alert; the arguments win."""
-    told = [(each, each.tags) for each in alert.each] if alert else []
+    told = [(each, _of_the_subject(each.tags)) for each in alert.each] if alert else []
     labelled = [next((tags[label] for label in NAMESPACE_LABELS if tags.get(label)), "") for _, tags in told]
     namespaces = (namespace,) if namespace else tuple(dict.fromkeys(filter(None, labelled)))
     named: dict[str, set[str]] = {}
@@ -166,6 +168,18 @@ def scope_of(namespace: str, kind: str, name: str, alert: AlertIn | None) -> Sco
                 named.setdefault(each, set()).add(tags[label].split(":")[0])
     words = frozenset[str]().union(*(names_in(f"{one.summary} {one.description}") for one, _ in told))
     return Scope(namespaces, {k: frozenset(v) for k, v in named.items()}, words, alert, name)
+
+
+def _of_the_subject(tags: dict[str, str]) -> dict[str, str]:
+    """The labels without those of the exporter. Prometheus renames a label to `exported_NAME` where the target has it too."""
+    exported = {
+        key.removeprefix(_EXPORTED): value
+        for key, value in tags.items()
+        if key.startswith(_EXPORTED) and value
+    }
+    if not exported.keys() & {"namespace", "pod"}:
+        return tags
+    return {key: value for key, value in tags.items() if key not in _OF_A_TARGET} | exported
 
 
 def _spaced(text: str) -> str:

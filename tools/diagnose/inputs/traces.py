@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from interlock.core.patterns import LineBlocks, linear
 
 _FRAME = linear(
-    r"^\s+at [\w$.<>/@-]+\s?\(|^\s*\.\.\. \d+ (?:more|common frames omitted)|^\s+File \"[^\"]+\", line \d+"
+    r"^\s*at [\w$.<>/@-]+\s?\(|^[a-z][\w$]*(?:\.[\w$<>]+){2,}\(\w+\.java:\d+\)|^\s*\.\.\. \d+ (?:more|common frames omitted)|^\s+File \"[^\"]+\", line \d+"
 )
 _CAUSE = linear(r"^\s*(?:Caused by|Suppressed): ")
 _EXCEPTION = linear(r"^(?:[a-z_]\w*\.)+[A-Z]\w*(?:Exception|Error|Failure)\b")

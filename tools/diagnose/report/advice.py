@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.patterns import linear
-from interlock.tools.diagnose.causes.rollouts import rollback
 from interlock.tools.diagnose.chains import brings_about
 from interlock.tools.diagnose.findings.activity import desired
 from interlock.tools.diagnose.findings.briefs import brief_of, remedy_of
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.references import references
 from interlock.tools.diagnose.model import Chain, Finding
 from interlock.tools.diagnose.problem import Remedy, RemedyKind
 
@@ -22,10 +22,6 @@ _NEW_TEMPLATE = frozenset({
 })  # fmt: skip
 """Checks whose step changes the pod template, which replaces the pods."""
 _SETTING = linear(r"\b[A-Z][A-Z0-9]*_[A-Z0-9_]+\b")
-_REFERENCES = (
-    ("configMapRef", "name", "ConfigMap"), ("configMapKeyRef", "name", "ConfigMap"), ("configMap", "name", "ConfigMap"),
-    ("secretRef", "name", "Secret"), ("secretKeyRef", "name", "Secret"), ("secret", "secretName", "Secret"),
-)  # fmt: skip
 _ACTIONS = {
     (RemedyKind.RESTART, "Deployment"): "rollout-restart",
     (RemedyKind.RESTART, "StatefulSet"): "rollout-restart",
@@ -47,6 +43,8 @@ def own_remedy(finding: Finding) -> tuple[Remedy, ...]:
     elif kind in (RemedyKind.UNCORDON, RemedyKind.DELETE_POD):
         wanted = "Node" if kind is RemedyKind.UNCORDON else "Pod"
         target = next((ref for ref in finding.related if ref.kind == wanted), target)
+    elif kind is RemedyKind.RESTART:
+        target = next((ref for ref in finding.related if (kind, ref.kind) in _ACTIONS), target)
     action = _ACTIONS.get((kind, target.kind), "")
     arguments: dict[str, JsonValue] = {"name": target.name} if action else {}
     if action and target.namespace:
@@ -83,6 +81,16 @@ def remedies(scene: DiagnosisContext, chain: Chain) -> tuple[Remedy, ...]:
     return own
 
 
+def rollback(workload: ObjectRef, revision: int | None, summary: str) -> Remedy:
+    """The way back to a revision, with the catalogue's action where its number is known."""
+    if not revision:
+        return Remedy(kind=RemedyKind.ROLLBACK, target=workload, summary=summary)
+    return Remedy(
+        kind=RemedyKind.ROLLBACK, target=workload, summary=summary, action="rollout-undo",
+        arguments={"kind": workload.kind, "namespace": workload.namespace, "name": workload.name, "revision": revision},
+    )  # fmt: skip
+
+
 def _worded(remedy: Remedy, summary: str) -> Remedy:
     return remedy.model_copy(update={"summary": summary})
 
@@ -92,21 +100,9 @@ def _put_back(scene: DiagnosisContext, root: Finding) -> str:
     if root.check == "missing_reference":
         return ""
     name = _SETTING.search(root.headline.text)
-    raw = scene.workloads.get(root.workload)
-    sources = _sources(raw) if raw else []
+    sources = list(dict.fromkeys(f"{each.kind} {each.name}" for each in references(scene, root.workload)))
     where = sources[0] if len(sources) == 1 else "its configuration"
     return f"put {name[0]} back in {where}" if name else f"put back what {where} held before"
-
-
-def _sources(workload: KubeObject) -> list[str]:
-    """The ConfigMaps and Secrets that the pods are made with."""
-    spec = workload.node("spec", "template", "spec")
-    containers = spec.nodes("containers")
-    named = [source for container in containers for source in container.nodes("envFrom")]
-    named += [variable.node("valueFrom") for container in containers for variable in container.nodes("env")]
-    named += spec.nodes("volumes")
-    found = (f"{kind} {name}" for each in named for *path, kind in _REFERENCES if (name := each.text(*path)))
-    return list(dict.fromkeys(found))
 
 
 def _stops_the_last(scene: DiagnosisContext, ref: ObjectRef) -> bool:

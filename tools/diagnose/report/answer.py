@@ -25,7 +25,7 @@ from interlock.tools.diagnose.model import Chain, Claim, Finding, Moment
 from interlock.tools.diagnose.problem import Problem, Support
 from interlock.tools.diagnose.report.code_owner import claims_of_owner
 from interlock.tools.diagnose.report.phrases import quoted
-from interlock.tools.diagnose.report.problems import brief_facts
+from interlock.tools.diagnose.report.problems import brief_facts, noise_of
 from interlock.tools.diagnose.report.sentences import advice, brief, cause_of, condition, impact
 from interlock.tools.diagnose.report.suggest import suggestions
 from interlock.tools.diagnose.report.verbatim import carries, names_stand_in, says_a_change
@@ -54,6 +54,7 @@ def answer(
         for claim in verdict.claims
     ]
     problems = [_with_evidence(problem, cited) for problem in verdict.problems]
+    noise = noise_of(scene, diagnosed.noise)
     chains = diagnosed.chains if any(problem.ongoing for problem in problems) else ()
     timeline: list[JsonValue] = [
         {
@@ -82,6 +83,7 @@ def answer(
             ],
         },
         "problems": [problem.model_dump(mode="json") for problem in problems],
+        "noise": [each.model_dump(mode="json") for each in noise],
         "claims": claims,
         "findings": [_finding(f) for f in diagnosed.findings if _counts(diagnosed, f)][:60],
         "also_seen": list[JsonValue]([f.headline.text for f in diagnosed.also[:10]]),
@@ -89,7 +91,14 @@ def answer(
         "limits": list(limits),
         "suggested": suggested,
         "brief": " ".join(first),
-        "report": [*first, *_report(diagnosed, verdict, _sentences(problems, scene.now, first))],
+        "report": [
+            *first,
+            *_report(
+                diagnosed,
+                verdict,
+                [*_sentences(problems, scene.now, first), *(each.support[0].text for each in noise)],
+            ),
+        ],
     }
     locator = QueryLocator(system="diagnose", query=subject or ", ".join(scene.namespaces[:5]) or "everything",
                            start=scene.now - scene.window, end=scene.now)  # fmt: skip

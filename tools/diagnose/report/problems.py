@@ -11,15 +11,19 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.changes.fields import in_short
 from interlock.tools.diagnose.causes.rollouts import briefly
 from interlock.tools.diagnose.chains import effects_of, guesses
+from interlock.tools.diagnose.checks.usual_errors import usual_clause
 from interlock.tools.diagnose.findings.activity import counts, ran
 from interlock.tools.diagnose.findings.briefs import begun, brief_of, occurred, symptom_of
 from interlock.tools.diagnose.findings.log_findings import upstreams_of
 from interlock.tools.diagnose.findings.past import reason_of, span
+from interlock.tools.diagnose.findings.usual import usual_errors
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import CausalLink, Chain, Finding, VerdictState
-from interlock.tools.diagnose.problem import Cause, Problem, Remedy, RemedyKind, Support, Symptom
+from interlock.tools.diagnose.problem import Cause, Noise, Problem, Remedy, RemedyKind, Support, Symptom
 from interlock.tools.diagnose.report.advice import own_remedy, remedies
-from interlock.tools.diagnose.report.sentences import place, steps
+from interlock.tools.diagnose.report.phrases import quoted
+from interlock.tools.diagnose.report.sentences import cause_of, place, steps
+from interlock.tools.logs.message import message
 
 # Kinds that are a subject themselves. Pods, ReplicaSets and monitors stand for their workload.
 _SUBJECTS = frozenset({"Node", "Service", "PersistentVolumeClaim", "HorizontalPodAutoscaler"})
@@ -29,10 +33,11 @@ _OF_SOME_PODS = frozenset({
     Symptom.NONE,
 })  # fmt: skip
 """Symptoms that leave the Ready pods at their work."""
+_MOST_NOISE = 5
 _PAST = {
     "is": "was", "are": "were", "has": "had", "cannot": "could not", "fails": "failed", "crashes": "crashed",
     "ends": "ended", "reports": "reported", "restarts": "restarted", "logs": "logged", "runs": "ran", "waits": "waited", "uses": "used",
-    "selects": "selected", "loses": "lost", "leads": "led",
+    "selects": "selected", "gets": "got", "sends": "sent", "forwards": "forwarded", "loses": "lost", "leads": "led",
 }  # fmt: skip
 _PAST_WITHIN = (
     ("cannot ", "could not "),
@@ -47,6 +52,8 @@ def of_chain(
 ) -> Problem:
     """The problem of a chain, as its root and its cause tell it."""
     hurt = {effect.workload for effect in effects_of(chain.root, edges) if not upstreams_of(effect)}
+    if symptom_of(chain.root) is Symptom.NODE_DOWN:  # a workload with pods elsewhere is not down
+        hurt = {ref for ref in hurt if ref.kind != "DaemonSet" and (counts(scene, ref) or (0, 0))[0] == 0}
     statements = (chain.root.headline, *chain.root.details[:2], *chain.statements)
     statements += tuple(change.headline for change in chain.changes)
     problem = of_finding(scene, chain.root, state).model_copy(
@@ -100,7 +107,9 @@ def of_finding(scene: DiagnosisContext, finding: Finding, state: VerdictState) -
         since=occurred(finding),
         ready=ready,
         wanted=wanted,
-        serving=symptom in _OF_SOME_PODS or bool(only) or (pod is not None and not pod.ready),
+        serving=(symptom in _OF_SOME_PODS and not finding.lines)
+        or bool(only)
+        or (pod is not None and not pod.ready),
         summary=f"{brief_of(finding).what}{f', only in pod {only}' if only else ''}",
         quote=finding.facts.get("line", ""),
         remedies=own_remedy(finding),
@@ -116,6 +125,25 @@ def of_past(scene: DiagnosisContext, finding: Finding, edges: Sequence[CausalLin
     clause, colon, reason = in_past(problem.summary).partition(": ")
     summary = f"{clause}{span(cause.since, cause.until, scene.now)}{colon}{_then(reason)}"
     return problem.model_copy(update={"summary": summary, "since": cause.since, "until": cause.until})
+
+
+def noise_of(scene: DiagnosisContext, findings: Iterable[Finding]) -> list[Noise]:
+    """Errors in logs that are no fault, each with the reason. The report holds each sentence."""
+    clauses = [(f.workload, _as_noise(f)) for f in findings]
+    clauses += [(history.workload, usual_clause(history, saying)) for history, saying in usual_errors(scene)]
+    asked = [
+        (ref, clause)
+        for ref, clause in clauses
+        if not scene.target_workloads or ref in scene.target_workloads
+    ]
+    return [
+        Noise(subject=ref, summary=clause, support=(Support(text=f"{ref} {clause}", evidence=("self",)),))
+        for ref, clause in list(dict.fromkeys(asked))[:_MOST_NOISE]
+    ]
+
+
+def _as_noise(finding: Finding) -> str:
+    return f"logs {quoted(message(finding.lines[-1].body), 130)}, which is no fault: {finding.facts['noise']}"
 
 
 def of_healthy(scene: DiagnosisContext, workloads: Iterable[ObjectRef]) -> tuple[Problem, ...]:
@@ -163,9 +191,13 @@ def brief_facts(problem: Problem, chain: Chain | None) -> dict[str, JsonValue]:
         "change": change,
         "affects": list[JsonValue](sorted({ref.name for ref in problem.affects})),
         "may_affect": list[JsonValue](sorted({ref.name for ref in problem.may_affect})),
-        "changed_then": [briefly(finding) for finding in chain.nearby] if chain else [],
-        "changed_peer": briefly(chain.changed_peer) if chain and chain.changed_peer else "",
+        "changed_then": [briefly(finding, subject.namespace) for finding in chain.nearby] if chain else [],
+        "changed_peer": briefly(chain.changed_peer, subject.namespace)
+        if chain and chain.changed_peer
+        else "",
         "check": problem.check,
         "next": steps(problem),
+        "cause": cause_of(problem),
+        "serving": problem.serving,
         "state": problem.state,
     }

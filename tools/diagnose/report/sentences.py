@@ -39,7 +39,7 @@ def condition(problem: Problem, now: datetime | None = None, *, near: str = "") 
     subject = problem.subject
     kind = "" if subject.kind in _BY_NAME else f"{subject.kind} "
     text = f"{kind}{place(subject, near=near)} {problem.summary}"
-    if subject.kind == "Node" and problem.affects:
+    if problem.symptom is Symptom.NODE_DOWN and problem.affects:
         verb = "is" if len(problem.affects) == 1 else "are"
         text += f", and {_names(problem.affects, '')} {verb} down with it"
     text += _pods(problem)
@@ -70,11 +70,10 @@ def impact(problem: Problem) -> str:
     home = problem.subject.namespace
     if problem.may_affect and not problem.affects:
         return f"It is the likely cause of the trouble of {_names(problem.may_affect, home)}."
-    if not problem.affects or problem.subject.kind == "Node":
+    if not problem.affects or problem.symptom is Symptom.NODE_DOWN:
         return ""
-    return (
-        f"{_names(problem.affects, home)} {'fails' if len(problem.affects) == 1 else 'fail'} because of it."
-    )
+    one, many = ("is slowed", "are slowed") if problem.symptom is Symptom.SLOW else ("fails", "fail")
+    return f"{_names(problem.affects, home)} {one if len(problem.affects) == 1 else many} because of it."
 
 
 def _names(refs: Iterable[ObjectRef], home: str) -> str:

@@ -50,6 +50,9 @@ class Trouble:
     changed_then: tuple[str, ...] = ()
     changed_peer: str = ""
     check: str = ""
+    serving: bool = True
+    why: str | None = None
+    """The sentence about its cause; None in evidence that was stored without one."""
 
     @classmethod
     def read(cls, node: JsonView) -> Trouble:
@@ -73,6 +76,8 @@ class Trouble:
             changed_then=tuple(node.names("changed_then")),
             changed_peer=node.text("changed_peer"),
             check=node.text("check"),
+            serving=node.flag("serving") is not False,
+            why=node.text("cause") if "cause" in node.raw else None,
         )
 
     @property
@@ -99,11 +104,12 @@ class Trouble:
             said = f"{self.subject.kind} {said}"
         if self.subject.kind == "Node":
             said = f"Node {said}"
-            if self.affects:
+            if self.affects and self.check in ("", "node_not_ready", "node_network"):
                 said += (
                     f", and {listed(self.affects)} {'is' if len(self.affects) == 1 else 'are'} down with it"
                 )
-        if self.ready is not None and self.wanted and self.state != "healthy":
+        counts = self.serving or (self.ready or 0) < (self.wanted or 0)
+        if self.ready is not None and self.wanted and self.state != "healthy" and counts:
             whole = self.ready >= self.wanted
             verb = (
                 ("still serves" if whole else "is ready")
@@ -129,6 +135,8 @@ class Trouble:
 
     def cause(self) -> str:
         """The change that brought it about, or what else changed then; '' without either."""
+        if self.why is not None:
+            return self.why
         if named := self._named_change:
             who, what, old, new = named.groups()
             if who in self.what and f"from {old} to {new}" in self.what:
@@ -152,6 +160,8 @@ class Trouble:
 
     def advice(self) -> str:
         """The next step; '' without one."""
+        if self.why is not None:
+            return f"Next: {self.next.rstrip('.')}." if self.next else ""
         if named := self._named_change:
             return f"Next: set {named['what']} of {named['who']} back to {named['old']}."
         back = f"take back the change of {self.peer} or " if self.peer else ""

@@ -1,0 +1,39 @@
+"""A diagnosis goes the last step: it compares what is asked with what is there."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import pytest
+
+sys.path.append(str(Path(__file__).parent))
+
+from diagnosing import Diagnose
+from last_steps import LAST_STEPS, NS
+
+from interlock.tools.diagnose.inputs.scope import AlertIn, scope_of
+from interlock.tools.diagnose.problem import problems_in
+
+
+@pytest.mark.parametrize("name", LAST_STEPS)
+def test_the_first_problem_names_the_last_step(diagnose: Diagnose, tmp_path: Path, name: str) -> None:
+    wrong, alike, check, words = LAST_STEPS[name]
+    told = diagnose(wrong().write(tmp_path / "wrong"), namespace=NS)
+    assert problems_in(told.data)[0].check == check
+    assert words in told.data["brief"]
+    assert not told.unverified()
+    other = diagnose(alike().write(tmp_path / "alike"), namespace=NS).data["brief"]
+    assert words not in other
+    assert "uncordon master" not in other
+
+
+def test_the_labels_of_an_exporter_yield_to_those_of_what_it_measures() -> None:
+    labels = {
+        "namespace": "monitoring",
+        "pod": "exporter-0",
+        "exported_namespace": "ml",
+        "exported_pod": "train-0",
+    }
+    scope = scope_of("", "", "", AlertIn(labels=labels))
+    assert (scope.namespaces, scope.named["Pod"]) == (("ml",), {"train-0"})
