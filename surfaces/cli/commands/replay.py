@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from contextlib import closing
-
 import os
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
@@ -130,7 +129,9 @@ def record(
     click.echo(f"next: interlock ask --replay {folder} 'what is wrong?'")
 
 
-def _alerting_rules(settings: Settings, cluster: str, namespaces: tuple[str, ...]) -> list[dict[str, JsonValue]] | None:
+def _alerting_rules(
+    settings: Settings, cluster: str, namespaces: tuple[str, ...]
+) -> list[dict[str, JsonValue]] | None:
     """The rules of the metric stores that measure a cluster; None, with a warning, where they cannot be read."""
     from interlock.core.errors import InterlockError
     from interlock.tools.metrics.settings import MetricsSettings
