@@ -13,8 +13,9 @@ from interlock.tools.kubernetes.relevance import stems
 _ASSIGNMENT = re.compile(r'(?:- )?"?([\w./-]{1,100})"?\s{0,60}(?:=|:(?= |$))\s{0,60}(.*)')
 _BLOCK = re.compile(r'([\w-]{1,60})((?: "[^"]{1,100}"){0,2}) ?\{')
 _OPENERS = frozenset({"", "{", "[", "|", ">", "|-", ">-", "({", "[{"})
-_ABOUT = frozenset({"description", "type", "sensitive", "apiVersion", "kind", "nullable"})
+_ABOUT = frozenset({"description", "type", "sensitive", "apiVersion", "kind", "nullable", "operator"})
 """Keys that describe a block and set nothing."""
+_COVERED, _CLOSE = 0.75, 0.8
 _KEY, _PARENT, _PLACE, _VALUE = 1.0, 0.8, 0.6, 0.4
 """The weight of a word by where it is found: `_PLACE` is the path of the file, the title and the description."""
 
@@ -32,7 +33,7 @@ class Assignment:
     @property
     def name(self) -> str:
         """The key as people say it; of a variable's default, the variable."""
-        return self.parents[-1] if self.key in ("default", "value") and self.parents else self.key
+        return self.parents[-1] if self.key in ("default", "value", "values") and self.parents else self.key
 
 
 def assignments_of(piece: Piece) -> Iterator[Assignment]:
@@ -62,6 +63,9 @@ def best_assignments(words: Sequence[str], pieces: Sequence[Piece]) -> list[Assi
     weights = [_weights(each, words) for each in every]
     rarity = [math.log(2 + len(every) / (1 + sum(row[n] > 0 for row in weights))) for n in range(len(words))]
     ranks = {piece: place for place, piece in enumerate(pieces)}
+    # A word that no piece holds is mostly a verb of the question; of the others a line has to cover nearly all.
+    present = sum(any(row[n] for row in weights) for n in range(len(words)))
+    least = max(_COVERED * present, len(words) / 2)
     scored = [
         (
             sum(map(math.prod, zip(row, rarity, strict=True)))
@@ -70,10 +74,26 @@ def best_assignments(words: Sequence[str], pieces: Sequence[Piece]) -> list[Assi
             each,
         )
         for each, row in zip(every, weights, strict=True)
-        if max(row, default=0) >= _PARENT and 2 * sum(map(bool, row)) >= len(words)
+        if max(row, default=0) >= _PARENT and sum(map(bool, row)) >= least
     ]
-    scored.sort(key=lambda pair: -pair[0])
-    return [each for score, each in scored if score >= 0.7 * scored[0][0]]
+    if not scored:
+        return []
+    top, first = max(scored, key=lambda pair: pair[0])
+    # The same key in another file is mostly the value of another stage.
+    namesakes = [
+        each
+        for each in every
+        if each.name == first.name and each.value != first.value and _is_near(each, first)
+    ]
+    close = [each for score, each in sorted(scored, key=lambda pair: -pair[0]) if score >= _CLOSE * top]
+    defaults = [each for each in every if each.key == "default" and f"var.{each.name}" == first.value]
+    return list(dict.fromkeys([first, *defaults, *close, *namesakes]))
+
+
+def _is_near(one: Assignment, other: Assignment) -> bool:
+    """Return whether two assignments stand in blocks of the same names, and the one file's name is in the other's path."""
+    shared = set(stems(one.piece.path.rpartition("/")[2].partition(".")[0])) & set(stems(other.piece.path))
+    return one.parents == other.parents and bool(shared)
 
 
 def _weights(each: Assignment, words: Sequence[str]) -> list[float]:

@@ -99,6 +99,11 @@ def text_lines(lines: Sequence[FileLine]) -> list[FileLine]:
     return [line for line in lines if line.text.strip() and not line.text.strip().startswith(_FENCES)]
 
 
+def code_lines(lines: Sequence[FileLine]) -> set[FileLine]:
+    """Return the lines between fences."""
+    return {line for line, is_code in _with_fences(lines) if is_code}
+
+
 def words_of(line: FileLine) -> str:
     """Return a line without its list marker."""
     return _without_marker(line.text.strip())

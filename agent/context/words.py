@@ -115,7 +115,7 @@ _SYNONYMS = {
     for group in word_set("""
         mail|email|smtp queue|backlog|lag database|db|postgres|mysql|sql cache|redis|memcached login|signin|auth|sso|sign
         picture|image|photo retry|retries|attempts maximum|max minimum|min certificate|cert|tls|x509 disk|storage|volume
-        gpu|cuda|nvidia memory|mem|ram cleanup|purge|prune|retention host|hostname|url|server|address resize|expand|expansion
+        gpu|cuda|nvidia memory|mem|ram cleanup|purge|prune version|revision|tag host|hostname|url|server|address resize|expand|expansion
         production|prod staging|stage enable|enabled|turn
     """)
     for word in group.split("|")

@@ -91,3 +91,10 @@ def test_a_value_is_told_with_its_file_and_line(words: str, first: str) -> None:
 
 def test_a_line_that_shares_one_word_of_three_is_no_answer() -> None:
     assert code(["kafka", "broker", "version"], [VARIABLES, MANIFEST]).verdict == "unknown"
+
+
+def test_a_variable_is_followed_to_its_default() -> None:
+    module = piece("main.tf", 'module "eks" {\n  release = var.cluster_version\n}')
+    assert brief(code(["eks", "release"], [module, VARIABLES])).endswith(
+        'the default of cluster_version to "1.34".'
+    )

@@ -3,12 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import takewhile
 
 from interlock.agent.answer_parts import Code, Steps
 from interlock.agent.builtin.assignments import Assignment, best_assignments
 from interlock.agent.builtin.code_question import CodeQuestion, code_question
 from interlock.agent.builtin.model import ParsedQuestion, Reply, Section, Statement, cannot_tell
-from interlock.agent.builtin.runbook_steps import Block, best_block, blocks_of, steps_of, text_lines, words_of
+from interlock.agent.builtin.runbook_steps import (
+    Block,
+    best_block,
+    blocks_of,
+    code_lines,
+    steps_of,
+    text_lines,
+    words_of,
+)
 from interlock.agent.builtin.situation import Sources
 from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.reader import Reader
@@ -101,6 +110,7 @@ def code(words: Sequence[str], pieces: Sequence[Piece]) -> Reply:
             Statement(
                 f"{each.line.path}:{each.line.number} sets {_name(each)} to {shortened(each.value, 80)}.",
                 (each.line.fact,),
+                derived=(_name(each),),
             )
             for each in chosen
         )
@@ -197,24 +207,26 @@ def _stems_of(piece: Piece) -> frozenset[str]:
 def _steps(page: Piece, block: Block, words: Sequence[str]) -> Reply:
     steps = steps_of(block)[:_MOST_STEPS]
     lines = text_lines([line for step in steps for line in step.lines])
-    # A command or a line with the words of the question tells more than an introduction.
-    telling = max(
-        lines[1:],
-        key=lambda line: sum(holds(word, frozenset(stems(line.text))) for word in words),
-        default=None,
-    )
+    commands = code_lines(block.lines)
+    opening = list(takewhile(lambda line: line not in commands, text_lines(steps[0].lines))) or lines[:1]
+    text = shortened(" ".join(map(words_of, opening)), 170)
     statements = [
-        Statement(
-            f"{page.path}:{lines[0].number}: “{shortened(words_of(lines[0]), 200)}”",
-            (lines[0].fact,),
-            "quote",
-        )
+        Statement(f"{page.path}:{opening[0].number}: “{text}”", tuple(line.fact for line in opening), "quote")
     ]
-    if telling and any(holds(word, frozenset(stems(telling.text))) for word in words):
+    held = {
+        line: sum(holds(word, frozenset(stems(line.text))) for word in words)
+        for line in lines
+        if line not in opening
+    }
+    # The command and the line of text that hold most words of the question.
+    kinds = (
+        [line for line in held if held[line] and (line in commands) == is_code] for is_code in (True, False)
+    )
+    for line in sorted(
+        (max(kind, key=held.__getitem__) for kind in kinds if kind), key=lambda line: line.number
+    ):
         statements.append(
-            Statement(
-                f"Line {telling.number}: “{shortened(words_of(telling), 170)}”", (telling.fact,), "quote"
-            )
+            Statement(f"Line {line.number}: “{shortened(words_of(line), 110)}”", (line.fact,), "quote")
         )
     evidence = tuple(dict.fromkeys(line.display for line in lines))
     part = Steps(
