@@ -36,7 +36,7 @@ from interlock.agent.builtin.model import Earlier, ParsedQuestion, Reply, Statem
 from interlock.agent.builtin.parse import parse
 from interlock.agent.builtin.plan_question import plan_question
 from interlock.agent.builtin.situation import Sources, of_objects
-from interlock.agent.builtin.vocabulary import COMPLAINTS, PLATFORMS, PRONOUNS
+from interlock.agent.builtin.vocabulary import AUXILIARIES, COMPLAINTS, PLATFORMS, PRONOUNS, QUESTION_WORDS
 from interlock.agent.context.hosts import served_at
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.words import ASKED, FUNCTION_WORDS, tokens, word_set
@@ -89,7 +89,16 @@ def respond(
 
 def _questions(text: str, read: Reader) -> list[str]:
     """Return the two questions of a text whose second one names its own subject; else the text."""
-    clauses = clauses_of(text)
+    words = text.split()
+    joints = (
+        n
+        for n, word in enumerate(words[:-1])
+        if word == "and" and words[n + 1] in AUXILIARIES | QUESTION_WORDS
+    )
+    joint = next(joints, 0)
+    clauses = clauses_of(
+        f"{' '.join(words[:joint]).rstrip(',')}? {' '.join(words[joint + 1 :])}" if joint else text
+    )
     if len(clauses) == 2 and all(clause.asks and len(clause.words) > 2 for clause in clauses):
         second = clauses[1]
         if PRONOUNS.isdisjoint(second.words) and any(
@@ -145,7 +154,7 @@ def _respond(
     question = replace(
         question, label="code" if of_code and of_code.wanted == "set" else _refined(question, sources)
     )
-    return (
+    reply = (
         _of_platform(question, sources)
         or (None if question.label in ("code", "runbook") else metrics.answer(question, sources))
         or inventory.nodes_ready(question, read)
@@ -153,6 +162,9 @@ def _respond(
         or by_meaning(question, read, meaning)
         or _by_label(question, sources)
     )
+    # A follow-up that found nothing, or only a value elsewhere, leaves the subject of the conversation as it was.
+    stays = question.follows and (not reply.about or INTENTS.get(question.label) is value.answer)
+    return replace(reply, about=question.earlier) if stays else reply
 
 
 def _refined(question: ParsedQuestion, sources: Sources) -> str:

@@ -136,6 +136,8 @@ def _of_object(ref: ObjectRef, read: Reader) -> Situation:
     diagnosis = read.diagnose(ref)
     owner = read.names.owner(ref)
     problems = sorted(diagnosis.ongoing, key=lambda each: not each.involves(owner))
+    if owner.kind == "Node" and not problems:  # a workload's problem may name the node: a drain that hangs
+        problems = [each for each in read.diagnose().ongoing if each.involves(owner)]
     if owner.kind not in _DIAGNOSED:  # the diagnosis then covers the whole namespace
         problems = [each for each in problems if each.involves(owner)]
     return Situation(read.now, diagnosis, tuple(problems), read.get(owner), namespace=ref.namespace)

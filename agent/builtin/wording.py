@@ -10,6 +10,7 @@ from interlock.agent.context.diagnosis import CitedChange, CitedProblem
 from interlock.agent.context.logs import LogLine
 from interlock.agent.context.objects import CitedObject
 from interlock.agent.context.search import Passage
+from interlock.core.clusters.revisions import RESTARTED
 from interlock.core.wording import clock, counted, listed, shortened, when
 from interlock.tools.changes.fields import field_in_words, short_values
 from interlock.tools.changes.model import Change, FieldChange
@@ -150,7 +151,13 @@ def change_in_words(each: Change, *, capital: bool = False) -> str:
     """Return a change as a clause, without its time."""
     name, fields = place(each.subject), each.fields
     if each.kind in ("rollout", "rollback"):
-        what = listed([field_in_words(field) for field in fields], 2) if len(fields) <= 2 else _most(fields)
+        clauses = list(
+            dict.fromkeys(field_in_words(field) for field in fields if not field.path.endswith(RESTARTED))
+        )
+        what = (
+            " and ".join(clauses) if len(clauses) <= 2 else f"{clauses[0]} and {len(clauses) - 1} more fields"
+        )
+        what = "restarted its pods" if is_restart(each) else what
         how = "went back and " if each.kind == "rollback" else ""
         revision = f"{'R' if capital else 'r'}evision {each.revision} of {name}" if each.revision else name
         return f"{revision} {how}{what or 'was rolled out'}"
@@ -166,8 +173,9 @@ def change_in_words(each: Change, *, capital: bool = False) -> str:
     return f"{listed(keys)} in {holder} {'was' if len(keys) == 1 else 'were'} changed{values}"
 
 
-def _most(fields: Sequence[FieldChange]) -> str:
-    return f"{field_in_words(fields[0])} and {len(fields) - 1} more fields"
+def is_restart(each: Change) -> bool:
+    """Return whether a rollout changed nothing but the time of a restart."""
+    return bool(each.fields) and all(field.path.endswith(RESTARTED) for field in each.fields)
 
 
 def _values(field: FieldChange) -> str:

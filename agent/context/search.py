@@ -76,9 +76,14 @@ def holds(word: str, text_stems: frozenset[str]) -> bool:
 
 
 def _holds_stem(stem: str, text_stems: frozenset[str]) -> bool:
+    """An ending may double the last letter of a word: `quizzes`, `stopped`."""
     if stem in text_stems:
         return True
-    return len(stem) >= _PREFIX and stem.isalpha() and any(other.startswith(stem) for other in text_stems)
+    return (
+        len(stem) >= _PREFIX
+        and stem.isalpha()
+        and any(other.startswith(stem) or other == stem[:-1] == stem[:-2] + stem[-1] for other in text_stems)
+    )
 
 
 def passages_of(call: CompletedCall) -> list[Passage]:

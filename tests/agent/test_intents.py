@@ -382,3 +382,19 @@ def test_a_brief_has_three_sentences_and_400_characters_and_cuts_only_the_first(
     assert brief(Reply((long, Statement("other " * 20), short))).endswith(" Short.")
     assert len(brief(Reply((Statement("word " * 200),), "yes"))) <= 400
     assert brief(Reply((short, short, *(Statement(f"{n}.") for n in range(5))))) == "Short. 0. 1."
+
+
+def test_an_amount_needs_a_number_beside_its_word() -> None:
+    lines = [
+        passage("log", "", "submission queued topic=work status=202"),
+        passage("log", "", "lag is high backlog=2010"),
+    ]
+    assert value.stating(ParsedQuestion(label="amount"), ["backlog"], lines) == lines[1:]
+
+
+def test_who_asks_why_it_is_down_hears_first_that_its_pods_are_ready() -> None:
+    logs_errors = problem(
+        "cart-api", symptom=Symptom.LOG_ERROR, summary="logs errors", ready=2, serving=False
+    )
+    reply = cause.explain(situation(logs_errors, subject=API), ask("why is cart-api down?"))
+    assert brief(reply).startswith("cart-api has 2 of 2 pods ready. cart-api (shop) logs errors")

@@ -10,7 +10,7 @@ from interlock.agent.builtin import wording
 from interlock.agent.builtin.intents.knowledge import code_section, runbook_section
 from interlock.agent.builtin.model import ParsedQuestion, Reply, Section, Statement, cannot_tell, present
 from interlock.agent.builtin.situation import Situation, Sources, of_objects, read_situation
-from interlock.agent.builtin.vocabulary import RELEASES
+from interlock.agent.builtin.vocabulary import DOWN, RELEASES
 from interlock.agent.context.calls import Fact
 from interlock.agent.context.diagnosis import CitedChange, CitedProblem, Diagnosis, same_name
 from interlock.agent.context.logs import badness
@@ -18,6 +18,7 @@ from interlock.agent.context.names import ROLLED_OUT
 from interlock.agent.context.objects import CitedObject
 from interlock.agent.context.ranking import best_passages, rank
 from interlock.agent.context.reader import Reader
+from interlock.agent.context.words import content_words, topic_of
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.wording import listed, shortened
 from interlock.tools.diagnose.report.sentences import condition, place
@@ -56,7 +57,7 @@ def explain(
         )
     if situation.problems:
         first, *rest = _of_problems(situation)
-        statements = (first, *rest[:1], *leads, *rest[1:])
+        statements = present(_is_up(situation, question), first, *rest[:1], *leads, *rest[1:])
     elif diagnosis.state == "unknown" and not (situation.subject and situation.subject.paused):
         signs = [
             Statement(f"{shortened(fact.text, 250)}.", (fact,))
@@ -102,7 +103,9 @@ def blame(suspect: ObjectRef, problem: CitedProblem, question: ParsedQuestion) -
     own, found = same_name(suspect, problem.problem.subject), problem.problem.cause
     certain = found is not None and found.certainty != "coincident"
     changed = found.change.subject if found and found.change and certain else None
-    story = present(wording.condition(problem), wording.cause(problem), wording.next_step(problem))
+    story = present(
+        wording.condition(problem), wording.cause(problem) if certain else None, wording.next_step(problem)
+    )
     about = (problem.problem.subject, suspect)
     of_change = not RELEASES.isdisjoint(question.tokens)
     if (
@@ -166,6 +169,15 @@ def background(situation: Situation, read: Reader) -> tuple[Section, ...]:
         runbook_section(read, diagnosis.runbook_query),
         code_section(read, diagnosis.code_query),
     )
+
+
+def _is_up(situation: Situation, question: ParsedQuestion | None) -> Statement | None:
+    """To somebody who asks why a workload is down, say first that its own pods are ready."""
+    item, problem = situation.subject, situation.problems[0].problem
+    asks = question is not None and question.has("why") and question.has(*DOWN, "restart", "restarted")
+    if not (asks and item and item.wanted and item.ready == item.wanted and problem.subject == item.ref):
+        return None
+    return Statement(f"{item.ref.name} has {wording.pods_ready(item)}.", item.readiness)
 
 
 def _of_problems(situation: Situation) -> tuple[Statement, ...]:
@@ -292,6 +304,7 @@ def _relation(question: ParsedQuestion, sources: Sources) -> Reply:
     rest = replace(
         question,
         subjects=named[1:],
+        topic=tuple(word for word in topic_of(content_words(question.text)) if word not in suspect.name),
         guesses=tuple(ref for ref in question.guesses if ref.name != suspect.name),
     )
     if rest.subjects or rest.namespace or (rest.topic and not question.earlier):

@@ -39,7 +39,13 @@ def answer(question: ParsedQuestion, sources: Sources) -> Reply:
     if target is None:
         return _of_scope(question, read)
     target = read.names.owner(target)
-    changes = _matching(question, read.changes(target))
+    refs = question.subjects[:3] if question.follows else (target,)
+    every = sorted(
+        (each for ref in refs for each in read.changes(ref)),
+        key=lambda each: each.change.at or read.now,
+        reverse=True,
+    )
+    changes = _matching(question, every)
     if question.follows or question.complains or not changes:
         changes = [*_causes(question.subjects or [target], read), *changes]
     if not changes:
@@ -59,7 +65,12 @@ def history(
     """Tell the first of some changes, and who made it as far as `item`, the changed object, records that."""
     first = changes[0]
     old = first.change.at and question.minutes and now - first.change.at > timedelta(minutes=question.minutes)
-    lead = wording.change(first, now, "The last change is older than that: " if old else "")
+    stale = first.change.at and now - first.change.at > timedelta(minutes=7 * _A_DAY)
+    lead = wording.change(
+        first,
+        now,
+        "The last change is older than that: " if old else "The last change that I see: " if stale else "",
+    )
     unknown = question.label == "before" and not any(field.known for field in first.change.fields)
     people = _people(question, item)
     asks_who = question.has("who", "whom") and not people
@@ -191,7 +202,10 @@ def _of_release(question: ParsedQuestion, sources: Sources) -> Reply:
     item = read.get(target)
     if not item.display:
         return cannot_tell(item.error)
-    problem = next((each for each in of_objects([target], read).problems if each.involves(target)), None)
+    problem = next(
+        (each for each in of_objects([target], read).problems if same_name(each.problem.subject, target)),
+        None,
+    )
     return release(
         question, item, read.pods(target), next(iter(read.revisions(target)), None), problem, read.now
     )
@@ -248,7 +262,13 @@ def _matching(question: ParsedQuestion, changes: Sequence[CitedChange]) -> list[
     deliberate = [each for each in changes if _is_by_people(each) and each.change.kind != "creation"]
     chosen = _of_kind(question, changes if question.has(*_KINDS["scaling"]) else deliberate or changes)
     words = [word for word in question.words if word not in _NO_FIELDS]
-    return sorted(chosen, key=lambda each: (not _is_by_people(each), -_shared(words, each, fields_only=True)))
+    return sorted(
+        chosen,
+        key=lambda each: (
+            not _is_by_people(each) or wording.is_restart(each.change),
+            -_shared(words, each, fields_only=True),
+        ),
+    )
 
 
 def _shared(words: Sequence[str], cited: CitedChange, *, fields_only: bool = False) -> int:

@@ -85,7 +85,7 @@ def stating(question: ParsedQuestion, words: Sequence[str], passages: Sequence[P
         )
         if question.label == "expiry":
             fits = any(holds(word, each.stems) for word in _EXPIRY) and bool(count or question.subjects)
-        elif question.label == "amount" and not any(char.isdigit() for char in each.value):
+        elif question.label == "amount" and not _has_count(each, words):
             fits = False
         elif question.label in ("setting", "version") and each.kind == "log":
             fits = fits and count == len(words) > 1
@@ -93,6 +93,15 @@ def stating(question: ParsedQuestion, words: Sequence[str], passages: Sequence[P
             scored.append(((-count, kinds.index(each.kind)), each))
     best = min((score for score, _ in scored), default=None)
     return [each for score, each in scored if score == best]
+
+
+def _has_count(each: Passage, words: Sequence[str]) -> bool:
+    """Return whether a number stands next to one of the words, as in `41 pistes open` or `backlog=1065`."""
+    parts = stems(f"{each.key} {each.value}")
+    places = [
+        place for place, part in enumerate(parts) if any(holds(word, frozenset([part])) for word in words)
+    ]
+    return any(part[0].isdigit() for place in places for part in parts[max(place - 2, 0) : place + 3])
 
 
 def stated(passages: Sequence[Passage], now: datetime) -> Reply:
