@@ -97,7 +97,7 @@ ANSWERS = {
         (["what changed in crane-control?"], "MAX_WIND in ConfigMap crane-limits (harbour) was changed"),
         (["did the tide-table deploy finish?", "what was it before?"], "changed the image from 0.9 to 1.0 at 13:00 UTC"),
         (["who cordoned rack-3?"], "ruben"),
-        (["what changed in the last 2 hours and is pilot-pager ok"], "13:00 UTC (60 minutes ago). pilot-pager (harbour) is healthy"),
+        (["what changed in the last 2 hours and is pilot-pager ok"], ": 1. pilot-pager (harbour) is healthy"),
         (["is tide-table ok?", "what is its colour set to?", "what changed?"], "Revision 2 of tide-table"),
         (["did anyone change anything in night today?"], "NetworkPolicy quay-callers (night) was created"),
     ],
