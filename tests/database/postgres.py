@@ -58,7 +58,7 @@ class Postgres:
 
 @contextmanager
 def running(folder: Path) -> Iterator[Postgres]:
-    """A fresh server in `folder`.
+    """A fresh server in `folder`, a temporary folder of its own that the user `postgres` can reach.
 
     Raises:
         NotHere: without the programs.
@@ -67,10 +67,8 @@ def running(folder: Path) -> Iterator[Postgres]:
     data = folder / "pg"
     data.mkdir()
     if os.geteuid() == 0:
-        shutil.chown(data, "postgres")
-        for parent in (folder, *folder.parents):
-            if parent.owner() == "root" and parent.stat().st_mode & 0o001 == 0:
-                parent.chmod(parent.stat().st_mode | 0o011)
+        for path in (folder, data):
+            shutil.chown(path, "postgres")
     _run(
         [
             str(programs / "initdb"),
