@@ -10,12 +10,15 @@ from __future__ import annotations
 import random
 import time
 from collections.abc import Callable, Mapping
+from functools import cache
 from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 from interlock.core.errors import BadInput, Unreachable
 
 if TYPE_CHECKING:
+    import ssl
+
     import httpx  # noqa: TID251 - for the type alone
 
 _RETRIED = frozenset({408, 425, 429, 500, 502, 503, 504})
@@ -82,7 +85,7 @@ class Outbound:
         import httpx  # noqa: TID251 - as below
 
         checked_url(url)
-        with httpx.Client(timeout=self._seconds, trust_env=False, follow_redirects=False) as client:
+        with self._client() as client:
             headers = {**self._headers, "content-type": "application/json"}
             try:
                 request = client.build_request(method, url, content=body or None, headers=headers)
@@ -91,12 +94,17 @@ class Outbound:
             except httpx.HTTPError as error:
                 raise Unreachable(f"{shown_url(url)} did not answer: {type(error).__name__}") from None
 
+    def _client(self) -> httpx.Client:
+        import httpx  # noqa: TID251 - as below
+
+        return httpx.Client(timeout=self._seconds, verify=_tls(), trust_env=False, follow_redirects=False)
+
     def _asked(self, method: str, url: str, body: bytes, headers: Mapping[str, str]) -> bytes:
         import httpx  # noqa: TID251 - the one room beside core/clusters that may
 
         checked_url(url)
         problem, refused = "", None
-        with httpx.Client(timeout=self._seconds, trust_env=False, follow_redirects=False) as client:
+        with self._client() as client:
             for attempt in range(self._attempts):
                 try:
                     request = client.build_request(
@@ -117,6 +125,14 @@ class Outbound:
                     self._wait(wait)
         said = f"{shown_url(url)} did not take it: {problem}"
         raise HttpRefused(said, *refused) if refused else Unreachable(said)
+
+
+@cache
+def _tls() -> ssl.SSLContext:
+    """The default TLS context of httpx, made once: reading the certificates costs 40 ms, more than most requests."""
+    import httpx  # noqa: TID251 - as above
+
+    return httpx.create_ssl_context(trust_env=False)
 
 
 def checked_url(url: str) -> None:
