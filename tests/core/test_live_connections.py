@@ -49,7 +49,7 @@ def server() -> Iterator[http.server.ThreadingHTTPServer]:
     listening = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recording)
     listening.asked = []  # type: ignore[attr-defined]
     listening.script = [(200, {}, {"gitVersion": "v1.30.0"})]  # type: ignore[attr-defined]
-    thread = threading.Thread(target=listening.serve_forever, daemon=True)
+    thread = threading.Thread(target=listening.serve_forever, args=(0.02,), daemon=True)
     thread.start()
     yield listening
     listening.shutdown()

@@ -52,7 +52,7 @@ class _Handler(BaseHTTPRequestHandler):
 def collecting() -> Iterator[Endpoint]:
     """A running endpoint."""
     with Endpoint() as server:
-        thread = threading.Thread(target=server.serve_forever)
+        thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02))
         thread.start()
         try:
             yield server

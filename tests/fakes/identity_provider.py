@@ -14,6 +14,7 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 from urllib.parse import parse_qs, urlencode, urlsplit
@@ -22,13 +23,19 @@ from joserfc import jwt
 from joserfc.jwk import RSAKey
 
 
+@cache
+def _key(name: str) -> RSAKey:
+    """One key for each name and process: making one takes a quarter of a second."""
+    return RSAKey.generate_key(2048, {"kid": name, "use": "sig"})
+
+
 class Provider(ThreadingHTTPServer):
     """Serves a discovery document, a JWKS and SCIM lists."""
 
     def __init__(self, now: int | None = None) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
         self.now = now
-        self.keys = [RSAKey.generate_key(2048, {"kid": "k1", "use": "sig"})]
+        self.keys = [_key("k1")]
         self.other_keys: list[Any] = []
         self.named = True
         self.asked: list[str] = []
@@ -55,7 +62,7 @@ class Provider(ThreadingHTTPServer):
 
     def rotate(self) -> None:
         number = len(self.keys) + 1
-        self.keys = [RSAKey.generate_key(2048, {"kid": f"k{number}", "use": "sig"})]
+        self.keys = [_key(f"k{number}")]
 
     def token(self, *, header: dict[str, Any] | None = None, drop: str = "", **claims: Any) -> str:
         now = self.now or int(time.time())
@@ -144,7 +151,7 @@ class _Handler(BaseHTTPRequestHandler):
 def running_provider(now: int | None = None) -> Iterator[Provider]:
     """A running provider; `now` is the time on its tokens, by default the machine's."""
     with Provider(now) as server:
-        thread = threading.Thread(target=server.serve_forever)
+        thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02))
         thread.start()
         try:
             yield server

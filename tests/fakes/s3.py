@@ -92,7 +92,7 @@ class _Handler(BaseHTTPRequestHandler):
 def serving_bucket() -> Iterator[Bucket]:
     """A running bucket."""
     with Bucket() as server:
-        thread = threading.Thread(target=server.serve_forever)
+        thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02))
         thread.start()
         try:
             yield server

@@ -55,6 +55,7 @@ class Service:
 
     def client(self, **options: Any) -> httpx.Client:
         """A client that speaks HTTP alone."""
+        options.setdefault("verify", self.url.startswith("https:"))  # reading the certificates is slow
         return httpx.Client(base_url=self.url, timeout=60, trust_env=False, **options)
 
     def token(self, principal: str, *scopes: str) -> str:

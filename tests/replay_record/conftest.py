@@ -101,7 +101,7 @@ def flaky_reader(request: pytest.FixtureRequest) -> Iterator[tuple[ClusterReader
     """A reader of such a server, and whether the server dies at the first failure."""
     handler = type("Handler", (Flaky,), {"dies": request.param, "failed": False})
     server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
-    thread = Thread(target=server.serve_forever)
+    thread = Thread(target=server.serve_forever, args=(0.02,))
     thread.start()
     reader = from_url("flaky", f"http://127.0.0.1:{server.server_port}")
     yield reader, request.param

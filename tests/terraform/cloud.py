@@ -79,7 +79,7 @@ def _module() -> bytes:
 def running(folder: Path) -> Iterator[Cloud]:
     """The service, for as long as the context lasts."""
     server = Cloud(folder)
-    thread = threading.Thread(target=server.serve_forever, daemon=True)
+    thread = threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True)
     thread.start()
     try:
         yield server
