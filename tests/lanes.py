@@ -17,6 +17,7 @@ from interlock.core.process import sandbox_problem
 SERVER_FIXTURES = frozenset(
     {"chroma_server", "chromium", "kube_programs", "official_suite", "postgres", "prometheus"}
 )
+SANDBOX_FIXTURES = frozenset({"engine"})
 SYSTEM_MARKERS = ("cluster", "sandbox")
 QUICK_CPU_SECONDS = 2.0
 SHOWN = 20
@@ -40,6 +41,8 @@ def needs_a_server(item: pytest.Item) -> bool:
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
+    if not SANDBOX_FIXTURES.isdisjoint(getattr(item, "fixturenames", ())):
+        item.add_marker(pytest.mark.sandbox)
     if needs_a_server(item):
         item.add_marker(pytest.mark.system)
 

@@ -52,6 +52,7 @@ def test_code_that_changed_after_the_review_is_named(folder: Callable[..., Folde
     assert stale(read, TODAY, changed=lambda _: date(2026, 2, 1)).findings == ()
 
 
+@pytest.mark.sandbox
 def test_the_last_commit_of_a_file_is_read_from_git(tmp_path: Path) -> None:
     (tmp_path / "a.yaml").write_text("a")
     told = {
@@ -64,9 +65,6 @@ def test_the_last_commit_of_a_file_is_read_from_git(tmp_path: Path) -> None:
         assert run(["git", *words.split()], cwd=tmp_path, environment=told).code == 0
     for path in [tmp_path, *tmp_path.parents[:2], *tmp_path.rglob("*")]:
         path.chmod(path.stat().st_mode | (0o055 if path.is_dir() else 0o044))
-    found = last_change(tmp_path / "a.yaml")
-    if found is None:
-        pytest.skip("not run: no sandbox can be had here")
-    assert found == date(2026, 2, 3)
+    assert last_change(tmp_path / "a.yaml") == date(2026, 2, 3)
     assert last_change(tmp_path / "b.yaml") is None
     assert last_change(Path("/etc/hostname")) is None

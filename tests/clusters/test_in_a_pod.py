@@ -19,6 +19,8 @@ from fakes.who_api import WhoApi
 
 from interlock.core.process.run import sandbox_problem
 
+pytestmark = pytest.mark.sandbox
+
 PLACE = "/run/secrets/kubernetes.io/serviceaccount"
 OURS = """
 import os
@@ -32,8 +34,6 @@ print(reader.version())
 
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Path, WhoApi, WhoApi]]:
-    if problem := sandbox_problem():
-        pytest.skip(f"not run: {problem}")
     folder = tmp_path_factory.mktemp("pod")
     authority = Authority(folder)
     tls = authority.server("server", ["127.0.0.1"])

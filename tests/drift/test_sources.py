@@ -40,6 +40,7 @@ def test_what_lies_outside_or_is_not_there_is_not_found(path: str, tmp_path: Pat
 
 
 @with_kubectl
+@pytest.mark.sandbox
 def test_an_overlay_is_rendered_once_and_its_objects_lead_to_the_file_they_come_from(tmp_path: Path) -> None:
     root = write(
         tmp_path / "code",
@@ -55,6 +56,7 @@ def test_an_overlay_is_rendered_once_and_its_objects_lead_to_the_file_they_come_
 
 
 @with_kubectl
+@pytest.mark.sandbox
 def test_a_remote_base_is_not_fetched_and_that_is_said(tmp_path: Path) -> None:
     root = write(tmp_path / "code", kustomization_yaml="resources:\n- https://example.invalid/base?ref=v1\n")
     found = declared(KnowledgeSource(root), "", "")
@@ -64,6 +66,7 @@ def test_a_remote_base_is_not_fetched_and_that_is_said(tmp_path: Path) -> None:
 
 
 @with_kubectl
+@pytest.mark.sandbox
 def test_a_kustomization_cannot_read_beside_the_folder_nor_run_anything(tmp_path: Path) -> None:
     (tmp_path / "secret.txt").write_text("canary-5512")
     root = write(
@@ -113,6 +116,7 @@ def stand_in_helm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return folder
 
 
+@pytest.mark.sandbox
 def test_a_chart_is_rendered_with_its_own_values(tmp_path: Path, stand_in_helm: Path) -> None:
     root = write(
         tmp_path / "code", **{"app__Chart.yaml": "name: app\n", "app__charts__sub__Chart.yaml": "name: s\n"}
@@ -144,6 +148,7 @@ def test_what_a_source_leaves_out_is_not_read_under_any_path(tmp_path: Path) -> 
 
 
 @with_kubectl
+@pytest.mark.sandbox
 def test_a_kustomization_cannot_show_what_its_source_leaves_out(tmp_path: Path) -> None:
     root = write(
         tmp_path / "code",

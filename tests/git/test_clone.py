@@ -10,6 +10,8 @@ from fakes.repositories import Repo
 from interlock.core.errors import BadInput, Unreachable
 from interlock.index.git import Remote, history, opened, repository_of
 
+pytestmark = pytest.mark.sandbox
+
 
 def test_a_source_is_laid_out_at_its_commit(repo: Repo, tmp_path: Path) -> None:
     sha = repo.commit("One", runbooks__page_yaml="a: 1\n")

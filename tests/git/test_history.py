@@ -10,6 +10,8 @@ from fakes.repositories import Repo
 from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.index.git import history, repository_of
 
+pytestmark = pytest.mark.sandbox
+
 ONE = "name: api\nreplicas: 2\nimage: shop/api:1\n"
 
 

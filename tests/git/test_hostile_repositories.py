@@ -10,6 +10,8 @@ from fakes.repositories import Repo
 from interlock.core.errors import InterlockError, NotServed
 from interlock.index.git import Remote, history, opened, repository_of
 
+pytestmark = pytest.mark.sandbox
+
 # name: (configuration, .gitattributes, the plain command that falls for it)
 ATTEMPTS = {
     "fsmonitor": ("[core]\n fsmonitor = {run}", "", ["status"]),

@@ -12,6 +12,8 @@ import pytest
 
 from interlock.core.process import Connection, ConnectProxy, Destinations, Sandbox, run
 
+pytestmark = pytest.mark.sandbox
+
 PYTHON = str(Path(sys.executable).resolve())
 SPEAK = """
 import socket, sys

@@ -15,6 +15,8 @@ import pytest
 from interlock.core.errors import Forbidden, InterlockError, NotFound, PolicyDenied, Unreachable
 from interlock.core.process import Finished, Sandbox, run
 
+pytestmark = pytest.mark.sandbox
+
 Shell = Callable[..., Finished]
 CANARY = "canary-7391"
 

@@ -65,12 +65,12 @@ def cache(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def served_at(
     workspace: Slack, state: Path, cache: Path, **more: Any
 ) -> Iterator[tuple[SlackService, Runtime]]:
-    """The service on the demo replay; `model` makes the chat model that answers, `folders` are searched too."""
-    model, folders = more.pop("model", None), more.pop("folders", ())
+    """The service on a `replay` (the demo); `model` makes the chat model that answers, `folders` are searched too."""
+    model, folders, replay = more.pop("model", None), more.pop("folders", ()), more.pop("replay", DEMO)
     with open_runtime(
         Settings(settings_for(workspace, **more)),
         principal=Principal("local:tester"),
-        replay=DEMO,
+        replay=replay,
         state_dir=migrated(state),
         cache_dir=cache,
         environment={},

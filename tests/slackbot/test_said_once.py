@@ -6,6 +6,7 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
+from fakes.small_cluster import SmallCluster
 from fakes.slack_rules import shown
 from fakes.slack_server import Slack
 from langchain_core.messages import BaseMessage
@@ -64,9 +65,11 @@ def echoes(messages: Sequence[BaseMessage], tools: frozenset[str]) -> Says:
     return Says(f"Heard {', '.join(dict.fromkeys(asked))}.")
 
 
-def test_forty_threads_at_once_are_answered_each_in_its_own(slack: Slack, serving: Serving) -> None:
+@pytest.mark.system
+def test_forty_threads_at_once_are_answered_each_in_its_own(slack: Slack, serving: Serving, tmp_path: Path) -> None:
     channels = [slack.add_channel(f"CMANY{n}", "UANA", "UBO", "U0BOT") for n in range(4)]
-    with serving(model=lambda: ScriptedModel(script=echoes)) as (service, _):
+    small = SmallCluster().workload("web", "shop").write(tmp_path / "cluster")  # each question looks at it first
+    with serving(model=lambda: ScriptedModel(script=echoes), replay=small) as (service, _):
         threads = []
         for n in range(40):
             channel = channels[n % 4]

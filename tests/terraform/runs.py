@@ -11,7 +11,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from lanes import missing
 
+from interlock.core.process import sandbox_problem
 from interlock.core.errors import InterlockError
 from interlock.tools.terraform.run.runner import Planned
 from interlock.tools.terraform.settings import TerraformSettings
@@ -30,6 +32,8 @@ def program(name: str) -> str:
 
     A test without it is named as not run, and fails in CI where it could have been installed.
     """
+    if problem := sandbox_problem():
+        missing(f"no sandbox for {name}: {problem}")
     if path := shutil.which(name) or shutil.which(name, path=str(CONDA)):
         return path
     said = f"not run: there is no {name} here (conda-forge)"

@@ -13,6 +13,8 @@ from pathlib import Path
 import pytest
 from terraform.runs import configuration
 
+pytestmark = pytest.mark.sandbox
+
 # Waits in `plan` for longer than any test: told by its argument among this machine's processes.
 PROGRAM = '#!/bin/sh\nif [ "$2" = plan ]; then touch /tmp/plan; exec sleep {mark}; fi\n'
 ASK = """

@@ -12,6 +12,8 @@ from terraform.runs import bare_command, configuration, outcome, workspaces
 from interlock.tools.terraform.code.needs import missing, needed_providers
 from interlock.tools.terraform.code.tree import module_tree
 
+pytestmark = pytest.mark.sandbox
+
 REGISTRY = 'module "label" {\n  source  = "cloudposse/label/null"\n  version = "0.25.0"\n}\n'
 
 

@@ -30,6 +30,8 @@ from interlock.core.store import Store
 from interlock.tools.terraform.run.network import open_network
 from interlock.tools.terraform.settings import NetworkSettings, WorkspaceSettings
 
+pytestmark = pytest.mark.sandbox
+
 ECHO = 'variable "token" {}\noutput "copy" {\n  value = "token=${var.token} ${base64encode(var.token)}"\n}\n'
 
 

@@ -9,6 +9,8 @@ import pytest
 from terraform.conftest import MakeRunner
 from terraform.runs import configuration, outcome, planned, program, state_of, workspaces
 
+pytestmark = pytest.mark.sandbox
+
 PLAIN = 'resource "terraform_data" "a" {\n  input = "a"\n}\n'
 ENCRYPTED = """
 terraform {

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 import io
 import json
 from pathlib import Path
@@ -13,6 +15,8 @@ from interlock.tools.terraform.plan.document import read_plan
 from interlock.tools.terraform.report.markdown import markdown_of
 from interlock.tools.terraform.report.text import text_of
 from interlock.tools.terraform.review.assemble import review
+
+pytestmark = pytest.mark.sandbox
 
 SERVICES = 995
 CODE = """

@@ -12,6 +12,8 @@ from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.core.redaction import Redactor
 from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
 
+pytestmark = pytest.mark.sandbox
+
 ONE = "name: api\nreplicas: 2\nimage: shop/api:1\n"
 
 
