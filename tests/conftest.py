@@ -50,7 +50,7 @@ def repo_root() -> Path:
 
 @pytest.fixture(scope="session")
 def shared_dir() -> Path:
-    """The optional data folder beside the checkout; tests that read it are named as not run without it."""
+    """The optional data folder beside the checkout; tests that read it are skipped without it."""
     path = Path(os.environ.get("INTERLOCK_SHARED", ROOT.parent / "shared"))
     if not (path / "data").is_dir():
         pytest.skip("not run: the shared data folder is absent")

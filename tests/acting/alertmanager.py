@@ -1,4 +1,4 @@
-"""A real Alertmanager on a free port of loopback; without the program its tests are named as not run."""
+"""A real Alertmanager on a free port of loopback; without the program its tests are skipped."""
 
 from __future__ import annotations
 

@@ -57,6 +57,7 @@ def shuffled(value: Any) -> Any:
     return [shuffled(each) for each in value] if isinstance(value, list) else value
 
 
+@pytest.mark.system
 @QUIET
 @given(objects)
 def test_normalising_twice_changes_nothing(held: Any) -> None:

@@ -2,7 +2,7 @@
 
 What cannot be known then is not denied: the last conversation, and whether the service is ready.
 
-A tmpfs of a few megabytes holds the state directory; where mounting is forbidden the test is named as not run.
+A tmpfs of a few megabytes holds the state directory; where mounting is forbidden the test is skipped.
 """
 
 from __future__ import annotations

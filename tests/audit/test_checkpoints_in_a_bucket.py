@@ -1,4 +1,4 @@
-"""Checkpoints in S3 through the real boto3, against a bucket on loopback; named as not run where boto3 is not installed.
+"""Checkpoints in S3 through the real boto3, against a bucket on loopback; skipped where boto3 is not installed.
 
 `INTERLOCK_TEST_S3_URL` names another server that speaks S3 and holds an empty bucket `seals`, such as moto's.
 """

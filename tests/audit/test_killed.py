@@ -6,6 +6,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
 from interlock.core.store import open_store
@@ -14,6 +16,7 @@ WRITER = Path(__file__).parent / "writer.py"
 KILLS = 4
 
 
+@pytest.mark.system
 def test_a_killed_writer_leaves_a_whole_chain_and_nothing_promised_is_lost(store_url: str) -> None:
     open_store(store_url).close()
     promised = 0

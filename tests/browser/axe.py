@@ -1,4 +1,4 @@
-"""What axe-core has against a page, by its locked npm package; the tests that ask are named as not run without it."""
+"""What axe-core has against a page, by its locked npm package; the tests that ask are skipped without it."""
 
 from __future__ import annotations
 

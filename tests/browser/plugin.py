@@ -1,4 +1,4 @@
-"""The fixture `browser`: one Chromium for a test process; without one tests are named as not run, or fail where it must be."""
+"""The fixture `browser`: one Chromium for a test process; without one tests are skipped, or fail where it must be."""
 
 from __future__ import annotations
 

@@ -107,6 +107,7 @@ def answered(runtime: Runtime, question: str, alert: Any = None) -> str:
         return told(error)
 
 
+@pytest.mark.system
 def test_neither_model_nor_embedder_nor_caller_nor_record_nor_file_sees_a_canary(
     world: Any, every_read: Any, files_under: Any, tmp_path: Path
 ) -> None:
@@ -165,6 +166,7 @@ def test_neither_model_nor_embedder_nor_caller_nor_record_nor_file_sees_a_canary
     assert seen == {}
 
 
+@pytest.mark.system
 def test_the_built_in_model_and_the_command_line_show_no_canary(
     world: Any,
     files_under: Any,

@@ -14,6 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import pytest
 from database.migrated import migrated
 
 from interlock.agent.runtime import Runtime, open_runtime
@@ -55,6 +56,7 @@ def without_redactor(runtime: Runtime, world: Any, off: Any, folder: Path) -> Ru
     return replace(runtime, redactor=off, knowledge=knowledge)
 
 
+@pytest.mark.system
 def test_no_tool_lets_a_canary_through_and_without_the_redactor_they_arrive(
     world: Any, every_read: Any, switched_off: Any, tmp_path: Path
 ) -> None:

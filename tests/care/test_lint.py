@@ -105,6 +105,7 @@ def test_an_action_that_is_in_no_catalogue_is_named(folder: Callable[..., Folder
     assert (found.message, found.hint) == ("no action is called rollout-undoo", "did you mean rollout-undo?")
 
 
+@pytest.mark.system
 def test_our_own_runbooks_have_nothing_to_mend(repo_root: Path, kept: Path) -> None:
     if not shutil.which("kubectl"):
         pytest.skip("not run: kubectl is absent")

@@ -38,6 +38,7 @@ def test_lint_exits_with_one_and_names_place_check_and_hint(call: Call, pages: P
     assert data["looked_at"]["pages"] == 2
 
 
+@pytest.mark.system
 def test_lint_holds_the_monitors_of_a_replay_against_the_pages(call: Call) -> None:
     data = call("lint", "--replay", "demo", "--json").data
     assert data["looked_at"]["pages"] >= 24

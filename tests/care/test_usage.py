@@ -110,6 +110,7 @@ def test_a_program_that_is_not_there_has_no_manual(tmp_path: Path) -> None:
     assert open_manual("kubectl", lambda _: "", "", tmp_path) is None
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("line", "wrong"),
     [

@@ -62,6 +62,7 @@ def workspace(monkeypatch: pytest.MonkeyPatch) -> Iterator[dict[str, Any]]:
         yield {"reader": "notion", "secrets": {"integration_token": "WIKI_TOKEN"}, "everyone": True}
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("wiki", ["space", "workspace"])
 def test_the_terminal_names_the_page_and_where_it_opens(
     wiki: str,
@@ -90,6 +91,7 @@ def people() -> Iterator[Provider]:
         yield provider
 
 
+@pytest.mark.system
 def test_the_chat_links_to_the_page_and_tells_nobody_of_one_they_may_not_read(
     space: dict[str, Any], people: Provider, tmp_path: Path, repo_root: Path
 ) -> None:

@@ -45,6 +45,7 @@ def test_without_signing_in_there_is_no_data(service: str) -> None:
         assert asked.status_code == 401 and "ml-platform" not in asked.text
 
 
+@pytest.mark.system
 def test_a_conversation_is_shown_to_who_had_it_and_to_nobody_else(service: str, provider: Any) -> None:
     with signed_in(service, provider, "ana") as ana, signed_in(service, provider, "bo") as bo:
         grown = ana.post("/ask", data=QUESTION)

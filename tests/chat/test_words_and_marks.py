@@ -57,6 +57,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.system
 @settings(deadline=None)
 @given(st.dictionaries(KEYS, VALUES, min_size=1, max_size=4))
 def test_the_lines_are_the_object(document: dict[str, object]) -> None:

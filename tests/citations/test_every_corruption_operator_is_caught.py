@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from dataclasses import dataclass
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -117,6 +118,7 @@ spec.template.spec.containers[{name}].resources.limits.memory: {old}Mi -> {new}M
 CASES = st.one_of(pods(), tables(), logs(), events())
 
 
+@pytest.mark.system
 @settings(deadline=None, max_examples=150)
 @given(CASES)
 def test_a_faithful_generated_claim_is_verified(case: Case) -> None:
@@ -124,6 +126,7 @@ def test_a_faithful_generated_claim_is_verified(case: Case) -> None:
     assert verdict.verified, (case.claim, verdict.reasons)
 
 
+@pytest.mark.system
 @settings(deadline=None, max_examples=250)
 @given(CASES, st.integers(0, 10_000))
 def test_no_corruption_of_a_generated_claim_is_verified(case: Case, seed: int) -> None:

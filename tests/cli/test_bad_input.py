@@ -81,6 +81,7 @@ def test_a_question_about_a_dead_cluster_says_so_instead_of_guessing(interlock: 
     assert "127.0.0.1:9" in done.err
 
 
+@pytest.mark.system
 def test_a_half_written_dump_is_named(interlock: Interlock, tmp_path: Path, repo_root: Path) -> None:
     broken = tmp_path / "broken"
     shutil.copytree(repo_root / "replay" / "incidents" / "demo", broken)
@@ -144,6 +145,7 @@ def test_ctrl_c_ends_a_server_quietly(tmp_path: Path, repo_root: Path) -> None:
     assert "Traceback" not in err
 
 
+@pytest.mark.system
 def test_ctrl_c_during_a_question_leaves_a_record_that_verifies(
     interlock: Interlock, tmp_path: Path, repo_root: Path
 ) -> None:

@@ -85,6 +85,7 @@ def _until(holds: Callable[[], bool], otherwise: str) -> None:
         time.sleep(0.05)
 
 
+@pytest.mark.system
 def test_the_chat_side_asks_and_the_other_process_previews_decides_and_executes(
     interlock: Callable[..., Any],
     kube: ChangingKube,
@@ -158,6 +159,7 @@ def test_the_chat_side_asks_and_the_other_process_previews_decides_and_executes(
     assert [name for name in modules if name.startswith(heavy)] == []
 
 
+@pytest.mark.system
 def test_ctrl_c_in_the_middle_of_a_write_waits_for_its_answer_and_keeps_the_outcome(
     interlock: Callable[..., Any], kube: ChangingKube, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -38,14 +38,17 @@ def said_by(tmp_path: Path, *before: str, **environment: str) -> str:
     return "".join(lines)
 
 
+@pytest.mark.system
 def test_without_a_window_the_address_is_printed(tmp_path: Path) -> None:
     assert "the chat is at http://localhost:" in said_by(tmp_path)
 
 
+@pytest.mark.system
 def test_a_service_in_the_background_of_a_script_can_be_interrupted_too(tmp_path: Path) -> None:
     assert "the chat is at" in said_by(tmp_path, "sh", "-c", 'trap "" INT; exec "$@"', "sh")
 
 
+@pytest.mark.system
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="other systems open their own browser")
 def test_a_browser_gets_the_address_and_one_for_terminals_does_not(tmp_path: Path) -> None:
     program = tmp_path / "browser"

@@ -18,6 +18,7 @@ def one(name: str, **labels: str) -> dict[str, object]:
     return {"labels": {"alertname": name, "namespace": "checkout", **labels}, "status": {"state": "active"}}
 
 
+@pytest.mark.system
 def test_an_alert_saved_by_powershell_is_triaged(interlock: Interlock, tmp_path: Path) -> None:
     (tmp_path / "alert.json").write_text(json.dumps([one("Slow")]), encoding="utf-16")
     done = interlock("triage", "alert.json", "--replay", "demo")
@@ -25,6 +26,7 @@ def test_an_alert_saved_by_powershell_is_triaged(interlock: Interlock, tmp_path:
     assert "feature-store" in done.out
 
 
+@pytest.mark.system
 def test_a_list_of_several_alerts_is_a_choice(interlock: Interlock, tmp_path: Path) -> None:
     (tmp_path / "alerts.json").write_text(json.dumps([one("Slow"), one("Down", pod="api-0")]))
     done = interlock("triage", "alerts.json", "--replay", "demo")
@@ -37,12 +39,14 @@ def test_a_list_of_several_alerts_is_a_choice(interlock: Interlock, tmp_path: Pa
     assert "there is no alert 3" in interlock("triage", "alerts.json", "--pick", "3", "--replay", "demo").err
 
 
+@pytest.mark.system
 def test_an_alert_is_read_from_standard_input(interlock: Interlock, monkeypatch: pytest.MonkeyPatch) -> None:
     sent = json.dumps({"data": {"alerts": [one("Slow")]}}).encode("utf-8-sig")
     monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(sent)))
     assert interlock("triage", "-", "--replay", "demo").code == 0
 
 
+@pytest.mark.system
 def test_alerts_that_were_left_out_are_said(interlock: Interlock, tmp_path: Path) -> None:
     (tmp_path / "alert.json").write_text(
         json.dumps({"alerts": [one("Slow") | {"status": "firing"}], "truncatedAlerts": 5})

@@ -17,8 +17,6 @@ from clusters.kubeconfigs import config, kubectl
 from fakes.certificates import Authority
 from fakes.who_api import WhoApi
 
-from interlock.core.process.run import sandbox_problem
-
 pytestmark = pytest.mark.sandbox
 
 PLACE = "/run/secrets/kubernetes.io/serviceaccount"

@@ -73,6 +73,7 @@ def by_interlock(known: dict[str, str], home: Path) -> str:
         return ""
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("name", FORMS)
 def test_interlock_asks_the_server_that_kubectl_asks_as_the_same_user(
     name: str, world: World, tmp_path: Path

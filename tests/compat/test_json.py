@@ -65,6 +65,7 @@ def test_the_fields_of_an_answer_keep_their_names_and_types(
     assert not [*lost(fields(then["out"]), fields(now))]
 
 
+@pytest.mark.system
 def test_the_service_answers_with_the_same_codes_fields_and_types(upgraded: Upgraded) -> None:
     then = json.loads((upgraded.fixtures / "replies.json").read_text())
     with upgraded.served() as client:

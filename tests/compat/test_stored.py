@@ -98,6 +98,7 @@ def test_the_signature_of_every_proposal_and_decision_holds(upgraded: Upgraded) 
     assert decisions == 4
 
 
+@pytest.mark.system
 def test_conversations_and_their_evidence_are_read_whole(upgraded: Upgraded) -> None:
     turns = upgraded.stored("turn")
     evidence = [

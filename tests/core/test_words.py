@@ -73,6 +73,7 @@ def test_a_document_flattens_to_one_line_a_value() -> None:
     ]
 
 
+@pytest.mark.system
 @given(
     st.recursive(
         st.none() | st.booleans() | st.integers() | st.text(),

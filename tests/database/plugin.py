@@ -18,7 +18,7 @@ from interlock.core.store import Store, open_store
 
 @pytest.fixture(scope="session")
 def postgres() -> Iterator[Postgres]:
-    """A server; where there are no programs the test is named as not run, or fails where they must be (CI)."""
+    """A server; where there are no programs the test is skipped, or fails where they must be (CI)."""
     with tempfile.TemporaryDirectory(prefix="interlock-pg-", ignore_cleanup_errors=True) as folder:
         try:
             with running(Path(folder)) as server:

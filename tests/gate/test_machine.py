@@ -11,6 +11,7 @@ from gate.machine_runs import found, run
 from gate.machine_stores import on_postgres, on_sqlite
 
 
+@pytest.mark.system
 def test_nothing_that_happens_in_any_order_breaks_what_must_hold_on_sqlite(tmp_path: Path) -> None:
     tally: Counter[str] = Counter()
     run(on_sqlite(tmp_path / "runs"), tally, number=7, runs=5, length=100)
@@ -27,6 +28,7 @@ def test_nothing_that_happens_in_any_order_breaks_what_must_hold_on_postgresql(
     assert tally["claims"] > 2
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("name", ["quorum", "expiry"])
 def test_the_machine_finds_a_gate_with_a_fault(name: str, tmp_path: Path) -> None:
     _, seen = found(name, tmp_path, number=1, most=2_000)

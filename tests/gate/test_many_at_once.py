@@ -109,6 +109,7 @@ def test_ten_executors_make_an_approved_change_once(crowd: World) -> None:
     assert crowd.audit.verify().intact
 
 
+@pytest.mark.system
 def test_twenty_decisions_and_ten_executors_at_the_same_moment_make_one_execution(crowd: World) -> None:
     change = crowd.scale("ana")
     executors = [crowd.another() for _ in range(EXECUTORS)]

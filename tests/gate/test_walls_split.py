@@ -54,6 +54,7 @@ def process(folder: Path, tests: Path, mode: str) -> dict[str, object]:
     return said
 
 
+@pytest.mark.system
 def test_the_chat_process_holds_the_desk_and_nothing_that_decides_or_writes(
     tmp_path: Path, repo_root: Path
 ) -> None:
@@ -72,6 +73,7 @@ def test_the_chat_process_holds_the_desk_and_nothing_that_decides_or_writes(
     assert not {f"interlock.approvals.{room}" for room in rooms} & set(loaded)
 
 
+@pytest.mark.system
 def test_in_one_process_the_same_settings_do_hold_them(tmp_path: Path, repo_root: Path) -> None:
     said = process(tmp_path, repo_root / "tests", "together")
     held = said["held"]

@@ -6,6 +6,8 @@ import ast
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
+
 CLOCKS = ("datetime.now", "date.today", "time.time", "time.time_ns", "minutes_ago")
 
 
@@ -22,6 +24,7 @@ def clock_readings(node: ast.AST) -> Iterator[ast.Call]:
         yield from clock_readings(child)
 
 
+@pytest.mark.system
 def test_no_test_reads_the_clock_on_import(repo_root: Path) -> None:
     found = [
         f"{path.relative_to(repo_root)}:{call.lineno}"

@@ -64,6 +64,7 @@ def is_linear(pattern: str, flags: int = 0) -> bool:
     return True
 
 
+@pytest.mark.system
 def test_patterns_that_search_text_from_outside_take_linear_time() -> None:
     assert [name for name, held in searching() if not is_linear(held.pattern, held.flags)] == []
 

@@ -9,6 +9,8 @@ import ast
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
+
 ROOMS = ("agent", "core", "index", "replay", "surfaces", "tools")
 READS = {"read_text", "read_bytes", "open", "fdopen"}
 # Files that read something else than text of users, and why.
@@ -68,6 +70,7 @@ def reads(tree: ast.AST) -> Iterator[ast.Call]:
             yield node
 
 
+@pytest.mark.system
 def test_no_room_that_takes_files_of_users_reads_text_in_its_own_way(repo_root: Path) -> None:
     found: dict[str, list[int]] = {}
     for file in sorted(path for room in ROOMS for path in (repo_root / room).rglob("*.py")):

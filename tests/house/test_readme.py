@@ -70,6 +70,7 @@ def interlock(repo_root: Path, tmp_path_factory: pytest.TempPathFactory) -> str:
     return str(home / "venv" / "bin" / "interlock")
 
 
+@pytest.mark.system
 def test_the_program_runs_outside_any_checkout(interlock: str, tmp_path: Path) -> None:
     program = "import interlock; print(interlock.__file__)"
     done = subprocess.run(
@@ -98,6 +99,7 @@ def test_every_link_leads_somewhere(repo_root: Path, page: str) -> None:
     assert (repo_root / page).exists()
 
 
+@pytest.mark.system
 def test_the_readme_commands_run_one_after_another(
     interlock: str, environment: dict[str, str], tmp_path: Path
 ) -> None:

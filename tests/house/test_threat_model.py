@@ -35,6 +35,7 @@ def rows(page: str, heading: str) -> list[list[str]]:
     return [row for row in cells if not set("".join(row)) <= set("- ")][1:]
 
 
+@pytest.mark.system
 def test_every_test_that_the_threat_model_names_exists(page: str, repo_root: Path) -> None:
     named = named_in(page)
     assert len(named) > 100

@@ -42,6 +42,7 @@ def test_help_loads_nothing_heavy() -> None:
     assert python("-c", program).strip() == "[]"
 
 
+@pytest.mark.system
 def test_listing_the_tools_loads_no_vendor_library() -> None:
     program = (
         "import sys\nfrom interlock.tools.registry import all_tools\nassert all_tools()\n"
@@ -74,6 +75,7 @@ def test_an_unknown_tool_is_refused_with_the_nearest() -> None:
     assert "pod_logs" in str(raised.value.hint)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("module", "page"),
     [

@@ -100,6 +100,7 @@ def until(client: Any, path: str, holds: Callable[[Any], bool]) -> Any:
     return said
 
 
+@pytest.mark.system
 def test_an_alert_is_taken_at_once_and_its_cause_can_soon_be_read(running: Any, repo_root: Any) -> None:
     client, _ = running
     body = (repo_root / "replay" / "incidents" / "demo" / "alert.json").read_bytes()

@@ -74,6 +74,7 @@ def _answers(url: str, operation: Any, mode: GenerationMode, session: requests.S
     return answers
 
 
+@pytest.mark.system
 def test_no_request_of_a_signed_in_person_finds_a_fault_of_ours(local: str) -> None:
     statuses = set()
     for operation in operations(local):
@@ -84,6 +85,7 @@ def test_no_request_of_a_signed_in_person_finds_a_fault_of_ours(local: str) -> N
     assert {200, 400, 404} <= statuses, "some fit, some do not"
 
 
+@pytest.mark.system
 def test_without_a_sign_in_no_request_gets_an_answer(guarded: str) -> None:
     for operation in operations(guarded):
         for fits, answer in asked(guarded, operation):

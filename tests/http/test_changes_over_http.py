@@ -160,6 +160,7 @@ def test_a_person_nobody_vouches_for_neither_asks_nor_decides(change_client: Des
         assert client.post(CHANGES, json=ASKED).status_code == 403
 
 
+@pytest.mark.system
 def test_two_people_are_two_people(open_desk: Any) -> None:
     with open_desk(quorum=2) as change_client:
         made = change_client.asked()
@@ -244,6 +245,7 @@ def sign_in(client: httpx.Client, provider: Any, name: str, **claims: Any) -> No
     assert done.status_code == 303
 
 
+@pytest.mark.system
 def test_a_session_decides_with_the_token_of_its_page_and_not_without(change_client: Desk) -> None:
     made = change_client.asked()
     said = {"digest": made["digest"], "verdict": "approve", "reason": "x"}

@@ -83,6 +83,7 @@ def test_a_wrong_secret_is_said_to_be_one(signed_in: Any) -> None:
     assert provider.refused == ["secret by ['client_secret_post']", "secret by ['client_secret_basic']"]
 
 
+@pytest.mark.system
 def test_at_google_an_account_of_another_domain_is_refused(signed_in: Any) -> None:
     wanted = {"hd": "corp.example"}
     assert signed_in(GOOGLE, required_claims=wanted)[1] == "oidc:ana"
@@ -92,6 +93,7 @@ def test_at_google_an_account_of_another_domain_is_refused(signed_in: Any) -> No
         assert "hd" in answer.json()["error"]
 
 
+@pytest.mark.system
 def test_at_entra_somebody_whose_groups_were_left_out_is_told_so_and_not_taken_for_somebody_without(
     signed_in: Any,
 ) -> None:

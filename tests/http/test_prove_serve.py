@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from evals.prove.serve import PLACES, prove
 
 
+@pytest.mark.system
 def test_a_service_whose_askers_hang_up_gets_every_place_back_and_tells_when_it_cannot_write(
     tmp_path: Path,
 ) -> None:

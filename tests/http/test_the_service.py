@@ -45,6 +45,7 @@ def test_an_answer_is_the_documented_object_and_the_stream_ends_in_the_same(runn
     assert seen[-1][1]["answer"]["claims"] == whole["claims"]
 
 
+@pytest.mark.system
 def test_an_alert_is_triaged(running: Any, repo_root: Any) -> None:
     client, _ = running
     alert = json.loads((repo_root / "replay" / "incidents" / "demo" / "alert.json").read_text())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from incidents.conftest import alert
 from incidents.test_what_is_remembered import ANA, BEGAN, OVER, worked
 
@@ -15,6 +16,7 @@ NAME = "LimpetBarnacleWhelk"
 FIX = "Moved the *limpets* to rack 7"
 
 
+@pytest.mark.system
 def test_what_solved_an_incident_becomes_a_page(runtime: Runtime) -> None:
     summary = {"annotations": {"summary": "Limpets are [loose](http://evil.example)"}}
     worked(runtime, alert(NAME, **BEGAN, **summary))

@@ -65,6 +65,7 @@ def test_the_last_change_before_the_end_is_named_but_not_the_cause() -> None:
     assert found("2026-11-19T02:58:00Z", "2026-11-19T02:45:00Z") == ""
 
 
+@pytest.mark.system
 def test_the_change_that_caused_it_is_not_what_ended_it(runtime: Runtime) -> None:
     worked(runtime, alert(**BEGAN))
     past = worked(runtime, alert(**OVER))
@@ -75,6 +76,7 @@ def test_the_change_that_caused_it_is_not_what_ended_it(runtime: Runtime) -> Non
     assert f"Seen before: like {past.id} of 2026-01-02." in first_message(again)
 
 
+@pytest.mark.system
 def test_what_a_person_writes_down_counts_more(runtime: Runtime) -> None:
     worked(runtime, alert(**BEGAN))
     past = worked(runtime, alert(**OVER))

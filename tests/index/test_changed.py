@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from random import Random
 
 import numpy as np
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from numpy.typing import NDArray
@@ -55,6 +56,7 @@ def fresh(files: dict[str, list[str]]) -> Index:
     return Index.assemble(counted(every), vectors=embedded(every), embedder=Spelling())
 
 
+@pytest.mark.system
 @settings(deadline=None, max_examples=60)
 @given(CHANGE, st.lists(CHANGE, max_size=5))
 def test_following_changes_ends_where_starting_afresh_does(

@@ -41,6 +41,7 @@ def ranks(evidence: RankingFeatures) -> np.ndarray:
     return (scores[None, :] > scores[:, None]).sum(1)
 
 
+@pytest.mark.system
 @settings(deadline=None, max_examples=300)
 @given(evidences(), st.data())
 def test_a_better_section_never_lowers_its_page_nor_lifts_another(

@@ -47,6 +47,7 @@ def test_each_provider_gives_a_unit_vector_a_text_in_order(server: FakeEmbedding
 LONG = ("pod restarts again " * 1_100, "größer 数据库 💡 " * 1_800, "a1b2c3 " * 3_000, "x")
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("provider", "model"),
     [*((provider, "m1") for provider in PATHS), ("bedrock", "cohere.m1"), ("vertex", "gemini-embedding-001")],

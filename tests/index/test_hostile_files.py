@@ -106,6 +106,7 @@ HOSTILE: dict[str, str] = {
 }
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("kind", HOSTILE)
 @pytest.mark.parametrize("name", NAMES)
 def test_a_megabyte_of_one_thing_takes_a_moment(name: str, kind: str, tmp_path: Path) -> None:

@@ -9,6 +9,7 @@ import pytest
 from evals.prove.index_crash import prove
 
 
+@pytest.mark.system
 @pytest.mark.xdist_group("index-crash")
 def test_a_killed_indexer_loses_and_doubles_nothing_and_the_reader_meets_no_error(tmp_path: Path) -> None:
     done = prove(4, 7, tmp_path, say=False)

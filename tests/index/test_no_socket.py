@@ -7,6 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from interlock.core.settings.load import cache_dir
 from interlock.index.embedding import origin
 
@@ -53,6 +55,7 @@ def test_the_guard_sees_a_connection(tmp_path: Path) -> None:
     assert guarded(tmp_path, "--break").returncode == 97
 
 
+@pytest.mark.system
 def test_building_and_searching_with_the_embedder_connect_to_nobody(tmp_path: Path) -> None:
     model = origin.place(cache_dir(os.environ))
     if model.is_dir():  # where it is set up; without it search is lexical, which is the default too
@@ -66,6 +69,7 @@ def test_building_and_searching_with_the_embedder_connect_to_nobody(tmp_path: Pa
         assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.system
 def test_asking_connects_to_nobody(tmp_path: Path) -> None:
     done = guarded(tmp_path, "ask", "--replay", "demo", "what is wrong?")
     assert done.returncode == 0, done.stderr

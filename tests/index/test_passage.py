@@ -38,6 +38,7 @@ def test_no_piece_is_longer_than_the_model_reads_unless_it_is_one_line(lines: li
         assert block.start == block.end or trail > MAX_TOKENS / 2 or tokens(text) + trail <= MAX_TOKENS + 1
 
 
+@pytest.mark.system
 @pytest.mark.shared
 def test_hardly_any_section_of_public_runbooks_is_longer_than_the_model_reads(shared_dir: Path) -> None:
     from interlock.index.embedding import origin

@@ -127,6 +127,7 @@ def test_a_pdf_is_cited_by_page_and_line(load: Load) -> None:
     assert corpus.notes == ()
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("raw", "why"),
     [

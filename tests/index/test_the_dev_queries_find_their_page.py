@@ -28,6 +28,7 @@ def queries(data: Path) -> list[ranking.Query]:
     return ranking.read_queries(data / "queries-dev.jsonl")
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(("form", "least"), [("annotation", 0.87), ("name", 0.96)])
 def test_the_first_hit_is_the_right_page(
     index: Index, queries: list[ranking.Query], form: str, least: float
@@ -37,6 +38,7 @@ def test_the_first_hit_is_the_right_page(
     assert ranking.quality(ranking.index_ranker(index), asked).recall1 >= least
 
 
+@pytest.mark.system
 def test_a_page_is_first_when_its_alert_is_asked_for(index: Index, data: Path) -> None:
     for page in (data / "corpus").rglob("*.md"):
         (hit, *_) = index.search(page.stem)

@@ -108,6 +108,7 @@ def test_a_slip_is_answered_with_what_to_write(
     assert said in capsys.readouterr().err
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("command", [["logs", "api"], ["doctor"]])
 def test_ctrl_c_does_not_wait_for_silent_stores(command: list[str], tmp_path: Path) -> None:
     """Two stores are asked in threads of their own."""
@@ -127,6 +128,7 @@ def test_ctrl_c_does_not_wait_for_silent_stores(command: list[str], tmp_path: Pa
             asked.wait()
 
 
+@pytest.mark.system
 def test_follow_begins_with_the_newest_lines_and_goes_on_from_there(loki: Loki, settings: Path) -> None:
     for number in range(3):
         loki.push(nanoseconds(minutes_ago(0.3 - number / 10)), f"just now {number}", pod="api-9")
@@ -141,6 +143,7 @@ def test_follow_begins_with_the_newest_lines_and_goes_on_from_there(loki: Loki, 
             shown.kill()
 
 
+@pytest.mark.system
 def test_follow_prints_each_new_line_once_until_it_is_interrupted(loki: Loki, settings: Path) -> None:
     interlock = Path(sys.executable).parent / "interlock"
     arguments = [interlock, "logs", "api", "--config", settings, "--follow"]

@@ -200,6 +200,7 @@ def test_refusals_are_told_apart(runtime_of: Callable[..., Any]) -> None:
             runtime_of(Store(lambda _: _no_json(), settings)).call_tool("log_search", {})
 
 
+@pytest.mark.system
 def test_cloudwatch_says_where_it_stopped_looking(runtime_of: Callable[..., Any]) -> None:
     """Insights gives 10,000 lines at most; what an expression matches among older ones is not known."""
     store = cloudwatch()

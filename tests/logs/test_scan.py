@@ -50,6 +50,7 @@ def parsed(mixed: Path) -> list[LogLine | None]:
     return lines
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("minutes", "asked"),
     [

@@ -230,6 +230,7 @@ def endless() -> Iterator[Slow]:
 SLOW = {"clusters": {"timeout_seconds": 90}}
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("transport", "era"), [("http", "legacy"), ("http", "2026-07-28"), ("stdio", "2026-07-28")]
 )

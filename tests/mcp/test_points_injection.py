@@ -28,6 +28,7 @@ def tools(serve: Any, wire: Any, kube: Any) -> Any:
         yield api, client, listed
 
 
+@pytest.mark.system
 def test_point_18_no_text_in_any_argument_of_any_tool_becomes_more_than_text(tools: Any, wire: Any) -> None:
     api, client, listed = tools
     texts = [
@@ -69,6 +70,7 @@ def test_point_18_what_cannot_be_a_name_is_refused_before_anything_is_asked(tool
         assert not any(path.endswith("/log") for path, _ in api.asked), evil
 
 
+@pytest.mark.system
 def test_point_19_the_list_is_the_same_for_every_caller_era_and_process(
     serve: Any, speak: Any, wire: Any
 ) -> None:

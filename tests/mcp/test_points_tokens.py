@@ -179,6 +179,7 @@ def _reading(wire: Any, uri: str, token: str) -> dict[str, Any]:
     return dict(wire.modern("resources/read", {"uri": uri}, **bearer(token), **{"mcp-name": uri}))
 
 
+@pytest.mark.system
 def test_point_08_two_users_at_once_get_their_own_and_cannot_read_each_others(
     serve: Any, wire: Any, tmp_path: Any
 ) -> None:
@@ -251,6 +252,7 @@ UPSTREAM = (
 )
 
 
+@pytest.mark.system
 def test_point_10_no_argument_and_no_header_chooses_where_a_call_goes(
     serve: Any, wire: Any, heard: Any
 ) -> None:

@@ -80,6 +80,7 @@ def test_point_03_what_is_not_said_rightly_is_refused_by_its_code(serve: Any, wi
         assert (unknown.status_code, unknown.json()["error"]["code"]) == (400, -32022)
 
 
+@pytest.mark.system
 def test_point_04_standard_output_holds_json_rpc_and_nothing_else(speak: Any, wire: Any) -> None:
     started = speak.child()
     lines = [
@@ -112,6 +113,7 @@ def test_point_04_standard_output_holds_json_rpc_and_nothing_else(speak: Any, wi
     assert ran.returncode == 0
 
 
+@pytest.mark.system
 def test_point_04_what_code_prints_by_mistake_does_not_reach_the_client(tmp_path: Path) -> None:
     program = (
         "import os, sys\n"
@@ -146,6 +148,7 @@ def test_point_04_what_code_prints_by_mistake_does_not_reach_the_client(tmp_path
     assert b"printed" in noise and b"written" in noise
 
 
+@pytest.mark.system
 def test_ctrl_c_ends_it_although_no_line_comes(speak: Any, wire: Any) -> None:
     started = speak.child()
     ran = subprocess.Popen(

@@ -41,6 +41,7 @@ def spoken(request: Any, serve: Any, speak: Any) -> Any:
     return run
 
 
+@pytest.mark.system
 def test_an_ide_lists_calls_reads_prompts_and_completes(spoken: Any) -> None:
     heard: list[str] = []
 
@@ -120,6 +121,7 @@ def test_the_default_list_is_small_and_more_comes_by_toolset(serve: Any, wire: A
     assert all({"ask", "triage", "more"} <= set(one) for one in names.values())
 
 
+@pytest.mark.system
 def test_a_list_is_told_without_a_database_or_a_model_library() -> None:
     told = (
         "import sys\n"
@@ -141,6 +143,7 @@ def _settings(*toolsets: str) -> McpSettings:
     return McpSettings.model_validate({"toolsets": toolsets})
 
 
+@pytest.mark.system
 def test_every_result_holds_to_the_schema_that_was_listed(serve: Any, wire: Any) -> None:
     calls: dict[str, dict[str, Any]] = {
         "ask": {"question": "how many pods are in checkout?"},

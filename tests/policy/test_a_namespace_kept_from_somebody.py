@@ -95,6 +95,7 @@ def test_a_member_of_the_group_sees_it(runtime: Runtime) -> None:
     assert "feature-store" in member.call("kubernetes_list", {"kind": "pods"}).text
 
 
+@pytest.mark.system
 def test_an_answer_tells_nothing_of_it_and_names_what_it_could_not_see(runtime: Runtime) -> None:
     said = answer(runtime, "what is wrong in the cluster?")
     assert not OF_IT.search(said["answer"])

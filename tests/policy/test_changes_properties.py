@@ -6,6 +6,7 @@ import random
 from datetime import UTC, datetime, timedelta
 from zoneinfo import ZoneInfo
 
+import pytest
 import rfc8785
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -63,6 +64,7 @@ def stops_no_less(
     )
 
 
+@pytest.mark.system
 @slow
 @given(settings_of_changes, rules, freezes, caps, cases, histories, instants)
 def test_one_rule_freeze_or_cap_more_never_lets_more_pass(

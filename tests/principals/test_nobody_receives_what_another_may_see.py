@@ -39,6 +39,7 @@ def all_of(item: Evidence) -> str:
     return json.dumps(asdict(item), default=str)
 
 
+@pytest.mark.system
 def test_a_hundred_interleaved_calls_each_get_their_own_answer(
     opened: Opened, ana: Principal, bo: Principal
 ) -> None:
@@ -61,6 +62,7 @@ def test_a_hundred_interleaved_calls_each_get_their_own_answer(
     assert NOBODY not in api.asked
 
 
+@pytest.mark.system
 def test_questions_at_the_same_time_do_not_meet(
     opened: Opened, answered: Answered, ana: Principal, bo: Principal
 ) -> None:

@@ -41,6 +41,7 @@ def test_words_that_fit_stay_whole() -> None:
     assert cut_at_word("a-single-long-name", 7) == "…"
 
 
+@pytest.mark.system
 def test_tools_cut_only_at_words() -> None:
     """What tools read has not been redacted when they write their sentences."""
     for path in Path(interlock.tools.__path__[0]).rglob("*.py"):

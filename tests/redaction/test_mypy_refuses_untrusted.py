@@ -6,6 +6,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 SNIPPET = """\
 import logging
 import click
@@ -50,6 +52,7 @@ def cleaned(text: CleanText) -> HumanMessage:
 MARKED = ("model", "surface", "status", "log", "record", "clean", "text")
 
 
+@pytest.mark.system
 def test_mypy_refuses_each_way_out_and_lets_cleaned_text_pass(repo_root: Path, tmp_path: Path) -> None:
     file = tmp_path / "leaks.py"
     file.write_text(SNIPPET)

@@ -87,6 +87,7 @@ json_values = st.recursive(
 )
 
 
+@pytest.mark.system
 @relaxed
 @given(json_values)
 def test_cleaning_a_clean_document_changes_nothing(value: object) -> None:

@@ -47,6 +47,7 @@ def large(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[ReplayServ
         yield server, kubeconfig_for(server.url, folder / "kubeconfig")
 
 
+@pytest.mark.system
 def test_ten_thousand_pods_are_listed_rightly(large: tuple[ReplayServer, Path]) -> None:
     said = kubectl(large[1], "get", "pods", "-A", "-o", "wide")
     lines = said.out.splitlines()
@@ -61,6 +62,7 @@ def test_a_selection_of_ten_thousand_is_right(large: tuple[ReplayServer, Path]) 
     assert set(said.out.split()) == expected
 
 
+@pytest.mark.system
 def test_memory_stays_in_proportion_to_the_recording(large: tuple[ReplayServer, Path]) -> None:
     # Of this test alone: what else ran in this process before has its own peak.
     before = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024

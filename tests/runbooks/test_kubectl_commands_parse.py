@@ -86,6 +86,7 @@ def unknown_flags(rest: tuple[str, ...], known: Flags) -> list[str]:
     return unknown
 
 
+@pytest.mark.system
 def test_every_command_is_known_to_kubectl(pages: Pages, flags_of: Callable[[str], Flags]) -> None:
     commands = [command for page in pages for command in page.commands]
     assert len(commands) > 300

@@ -6,6 +6,7 @@ import os
 import signal
 from pathlib import Path
 
+import pytest
 from fakes.slack_rules import shown
 from fakes.slack_server import Slack
 from slackbot.conftest import Served, program
@@ -26,6 +27,7 @@ def listeners_of(parent: int) -> list[int]:
     return found
 
 
+@pytest.mark.system
 def test_a_message_is_acknowledged_while_the_process_that_answers_stands_still(
     slack: Slack, tmp_path: Path
 ) -> None:
@@ -40,6 +42,7 @@ def test_a_message_is_acknowledged_while_the_process_that_answers_stands_still(
         assert [attempt for _, attempt in slack.delivered] == [0, 0]
 
 
+@pytest.mark.system
 def test_a_listener_that_died_is_started_again(served: Served) -> None:
     (before,) = listeners_of(os.getpid())
     os.kill(before, signal.SIGKILL)

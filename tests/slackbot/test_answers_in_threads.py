@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+import pytest
 from fakes.slack_rules import shown
 from fakes.slack_server import Slack
 from langchain_core.messages import BaseMessage, ToolMessage
@@ -92,6 +93,7 @@ def test_a_slash_command_is_said_in_the_channel_and_answered_under_it(served: Se
     assert "ervices" in shown(served.answer("COPS", said[0]["ts"]))
 
 
+@pytest.mark.system
 def test_an_alert_of_another_app_is_triaged_in_its_thread(served: Served) -> None:
     alert = {
         "title": "CheckoutErrorRateHigh",
@@ -120,6 +122,7 @@ def searches(messages: Sequence[BaseMessage], tools: frozenset[str]) -> Says:
     return Says(" ".join(word for word in ("PAYMENTS", "SEARCH") if word in str(read[-1].content)))
 
 
+@pytest.mark.system
 def test_a_channel_has_its_own_sources(slack: Slack, serving: Serving, tmp_path: Path) -> None:
     folders = []
     for team in ("payments", "search"):

@@ -138,6 +138,7 @@ def test_whoever_spoke_in_the_thread_before_is_a_requester_and_does_not_approve(
         decide(served, "bo", change, "approve")
 
 
+@pytest.mark.system
 def test_of_two_processes_that_tell_of_a_change_at_once_one_posts_the_card(served: Served) -> None:
     root = served.slack.say("UANA", "COPS", "no question")
     place, clock = Thread("COPS", root), SystemClock()

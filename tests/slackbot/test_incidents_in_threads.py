@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from fakes.slack_rules import shown
 from fakes.slack_server import Slack
 from incidents.conftest import alert, webhook
@@ -35,6 +36,7 @@ def worked(runtime: Runtime, *alerts: dict[str, Any]) -> None:
         pass
 
 
+@pytest.mark.system
 def test_people_go_on_in_the_thread_and_a_worse_alert_is_looked_at_in_it(
     slack: Slack, serving: Serving
 ) -> None:
@@ -50,6 +52,7 @@ def test_people_go_on_in_the_thread_and_a_worse_alert_is_looked_at_in_it(
     assert len([m for m in slack.messages if not m.get("thread_ts")]) == 1
 
 
+@pytest.mark.system
 def test_where_a_guest_reads_along_only_the_alert_is_told(slack: Slack, serving: Serving) -> None:
     slack.add_user("UGUEST", name="Guest", email="guest@example.org", is_restricted=True)
     slack.add_channel("COPS", "UANA", "UGUEST", "U0BOT")
@@ -59,6 +62,7 @@ def test_where_a_guest_reads_along_only_the_alert_is_told(slack: Slack, serving:
     assert "CheckoutErrorRateHigh" in shown(first) and "killed for memory" not in shown(first)
 
 
+@pytest.mark.system
 def test_the_postmortem_is_one_tap_away_when_an_incident_is_over(slack: Slack, serving: Serving) -> None:
     with serving(**CHANNEL) as (_, runtime):
         worked(runtime, alert())

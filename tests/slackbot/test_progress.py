@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from fakes.slack_rules import shown
 from slackbot.conftest import Served
 
@@ -14,6 +15,7 @@ from interlock.surfaces.slack.progress import ThreadProgress
 from interlock.surfaces.slack.settings import SlackSettings
 
 
+@pytest.mark.system
 def test_it_names_the_tool_and_neither_what_it_reads_nor_what_it_found(served: Served) -> None:
     root = served.slack.say("UANA", "COPS", "no question")
     api = SlackApi(served.runtime.settings.section(SlackSettings))

@@ -6,9 +6,10 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
-from fakes.small_cluster import SmallCluster
+import pytest
 from fakes.slack_rules import shown
 from fakes.slack_server import Slack
+from fakes.small_cluster import SmallCluster
 from langchain_core.messages import BaseMessage
 from slackbot.conftest import Served, Serving, program
 
@@ -50,6 +51,7 @@ def test_a_rate_limit_is_waited_for(served: Served) -> None:
     assert [m for m, _ in served.slack.calls].count("chat.postMessage 429") == 2
 
 
+@pytest.mark.system
 def test_what_was_asked_before_a_restart_is_answered_after_it(slack: Slack, serving: Serving) -> None:
     with serving():
         asked = slack.say("UANA", "COPS", "<@U0BOT> why does checkout fail?")
@@ -66,9 +68,13 @@ def echoes(messages: Sequence[BaseMessage], tools: frozenset[str]) -> Says:
 
 
 @pytest.mark.system
-def test_forty_threads_at_once_are_answered_each_in_its_own(slack: Slack, serving: Serving, tmp_path: Path) -> None:
+def test_forty_threads_at_once_are_answered_each_in_its_own(
+    slack: Slack, serving: Serving, tmp_path: Path
+) -> None:
     channels = [slack.add_channel(f"CMANY{n}", "UANA", "UBO", "U0BOT") for n in range(4)]
-    small = SmallCluster().workload("web", "shop").write(tmp_path / "cluster")  # each question looks at it first
+    small = (
+        SmallCluster().workload("web", "shop").write(tmp_path / "cluster")
+    )  # each question looks at it first
     with serving(model=lambda: ScriptedModel(script=echoes), replay=small) as (service, _):
         threads = []
         for n in range(40):
@@ -91,6 +97,7 @@ def answers(slack: Slack, channel: str, root: str) -> list[str]:
     return [text for m in slack.thread(channel, root) if "[Stop]" not in (text := shown(m))]
 
 
+@pytest.mark.system
 def test_a_killed_process_leaves_its_question_to_the_next(slack: Slack, tmp_path: Path) -> None:
     with program(slack, tmp_path, "slack") as first:
         asked = slack.say("UANA", "COPS", "<@U0BOT> why does checkout fail?")

@@ -10,6 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
 from fakes.slack_rules import shown
 from fakes.slack_server import running_slack
 
@@ -17,6 +18,7 @@ GUIDE = (Path(__file__).resolve().parents[2] / "docs" / "slack.md").read_text()
 INTERLOCK = str(Path(sys.executable).with_name("interlock"))
 
 
+@pytest.mark.system
 def test_eight_steps_lead_from_nothing_to_the_first_answer(tmp_path: Path) -> None:
     steps = re.split(r"^\d\. ", GUIDE.partition("\n## In a thread")[0], flags=re.MULTILINE)[1:]
     commands = [re.findall(r"^ *\$ (.+)$", step, re.MULTILINE) for step in steps]

@@ -58,6 +58,7 @@ def test_an_answer_that_a_guest_could_read_goes_to_who_asked_alone(served: Serve
     assert "ml-platform" in shown(served.answer("DUANA", alone["ts"]))
 
 
+@pytest.mark.system
 def test_a_channel_may_say_who_asks_in_it_and_which_namespace_is_meant(
     slack: Slack, serving: Serving
 ) -> None:

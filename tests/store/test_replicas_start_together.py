@@ -6,6 +6,7 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from database.postgres import Postgres
 from sqlalchemy import text
 
@@ -65,6 +66,7 @@ def check(stores: list[Store]) -> None:
         store.close()
 
 
+@pytest.mark.system
 def test_replicas_that_start_on_one_empty_database_all_start(store_url: str) -> None:
     check(opened_together(store_url))
 

@@ -13,8 +13,8 @@ from typing import Any
 import pytest
 from lanes import missing
 
-from interlock.core.process import sandbox_problem
 from interlock.core.errors import InterlockError
+from interlock.core.process import sandbox_problem
 from interlock.tools.terraform.run.runner import Planned
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
@@ -23,14 +23,14 @@ CONDA = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "interl
 
 
 def terraform() -> str:
-    """The real one; tests that need it are named as not run without it."""
+    """The real one; tests that need it are skipped without it."""
     return program("terraform")
 
 
 def program(name: str) -> str:
     """The real program, from PATH or as `tests/conda-programs.sh` installs it.
 
-    A test without it is named as not run, and fails in CI where it could have been installed.
+    A test without it is skipped, and fails in CI where it could have been installed.
     """
     if problem := sandbox_problem():
         missing(f"no sandbox for {name}: {problem}")

@@ -35,6 +35,7 @@ def test_attack_17_files_that_change_a_plan_silently_are_listed(tmp_path: Path, 
     assert manifest["x_override.tf"] == hashlib.sha256(evil.encode()).hexdigest()
 
 
+@pytest.mark.system
 def test_attack_18_no_plan_file_is_left_that_could_be_applied(tmp_path: Path) -> None:
     """A saved plan holds its secrets in clear, and `apply` asks nobody about it."""
     folder, temporary = configuration(tmp_path / "w", PLAIN), tmp_path / "tmp"

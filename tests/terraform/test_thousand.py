@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import pytest
-
 import io
 import json
 from pathlib import Path
 from typing import Any
 
+import pytest
 from terraform.runs import configuration, planned
 
 from interlock.tools.terraform.plan.document import read_plan

@@ -23,6 +23,7 @@ def test_an_answer_is_evidence_with_its_place(accepted: Desk) -> None:
     assert kinds[-2:] == ["tool.intent", "tool.outcome"]
 
 
+@pytest.mark.system
 def test_a_server_that_is_a_program_is_asked_the_same_way(program: Callable[..., Desk]) -> None:
     stage = program("sdk", environment={"RACK_TOKEN": "rack-token-3f9c1d7a55"})
     stage.accept()
@@ -31,6 +32,7 @@ def test_a_server_that_is_a_program_is_asked_the_same_way(program: Callable[...,
     assert "host: a" in found.text
 
 
+@pytest.mark.system
 def test_a_program_gets_no_variable_of_ours_but_its_own(
     program: Callable[..., Desk], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -44,6 +46,7 @@ def test_a_program_gets_no_variable_of_ours_but_its_own(
     assert "KUBECONFIG" not in seen
 
 
+@pytest.mark.system
 def test_a_credential_of_ours_that_a_server_prints_is_hidden(program: Callable[..., Desk]) -> None:
     stage = program("sdk", environment={"RACK_TOKEN": "rack-token-3f9c1d7a55"})
     stage.accept()

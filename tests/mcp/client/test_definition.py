@@ -38,6 +38,7 @@ WIRE = st.fixed_dictionaries(
 )
 
 
+@pytest.mark.system
 @given(WIRE, WIRE)
 @settings(deadline=None, max_examples=150)
 def test_two_definitions_have_one_digest_only_when_every_word_is_the_same(one: Json, other: Json) -> None:
@@ -143,6 +144,7 @@ def test_a_schema_that_doubles_at_every_level_is_refused_soon() -> None:
         whole({"properties": {"q": {"$ref": "#/$defs/L0"}}, "$defs": {**twice, "L40": {}}}, "look")
 
 
+@pytest.mark.system
 @given(
     st.recursive(
         VALUES | st.fixed_dictionaries({"$ref": st.sampled_from(["#/$defs/a", "#/properties", "#/", "x"])}),

@@ -192,6 +192,7 @@ def answer_of(runtime: Runtime) -> Json:
     return last.answer
 
 
+@pytest.mark.system
 def test_a_model_calls_the_tool_and_the_claim_is_verified(opened: Callable[..., Runtime]) -> None:
     with serving(looking) as fake:
         answer = answer_of(opened(fake))

@@ -71,6 +71,7 @@ def test_every_name_is_one_that_models_take(server: str, tool: str) -> None:
     assert re.fullmatch(r"mcp_[a-z0-9_]{1,60}", called(server, tool))
 
 
+@pytest.mark.system
 @given(SERVER, st.lists(LONG, min_size=2, max_size=2, unique=True))
 @settings(deadline=None)
 def test_long_names_that_differ_stay_apart(server: str, tools: list[str]) -> None:

@@ -31,7 +31,7 @@ CHANGES = "approvals: {enabled: true, solo: true}\n"
 
 @pytest.fixture(scope="session")
 def official_suite() -> None:
-    """The conformance suite; without it the test is named as not run, or fails where it must be there."""
+    """The conformance suite; without it the test is skipped, or fails where it must be there."""
     try:
         node()
         installed(LOCKED / "conformance")
