@@ -67,6 +67,7 @@ def test_what_a_channel_does_not_search_is_not_called_hidden(library: KnowledgeB
     assert library.seen_by(POLICY, BEN).find("limpet")[1] != ()
 
 
+@pytest.mark.sandbox
 def test_what_was_cited_from_a_source_stays_closed_when_its_commit_or_the_settings_change(
     tmp_path: Path,
 ) -> None:

@@ -52,6 +52,7 @@ def committed(repo: Repo, text: str) -> str:
     return repo.git("rev-parse", "HEAD")
 
 
+@pytest.mark.sandbox
 def test_a_reviewed_page_of_a_pinned_commit_backs_the_action_it_names(repo: Repo, library: Any) -> None:
     commit = committed(repo, page())
     held = library(git(repo, commit))
@@ -87,6 +88,7 @@ def test_a_page_of_a_plain_folder_backs_nothing(tmp_path: Path, library: Any) ->
         ("owner: ana\nlast_reviewed: soon\naction: rollout-undo\n", "reviewed"),
     ],
 )
+@pytest.mark.sandbox
 def test_a_page_nobody_reviewed_backs_nothing(repo: Repo, library: Any, front: str, said: str) -> None:
     commit = committed(repo, page(front))
     with pytest.raises(BadInput, match=said):
@@ -111,6 +113,7 @@ def test_front_matter_names_actions_in_two_ways_and_nothing_else(front: str, nam
     assert names_in(front_of(["no front matter", "action: scale"])) == ()
 
 
+@pytest.mark.sandbox
 def test_reading_a_page_says_what_it_names_and_whether_that_counts(
     repo: Repo, library: Any, calls: MakeCalls, tmp_path: Path
 ) -> None:
