@@ -5,6 +5,7 @@ from __future__ import annotations
 from interlock.core.errors import BadInput
 
 EXTRAS = {
+    "azure.identity": "azure",
     "boto3": "aws",
     "databricks": "databricks",
     "google.auth": "vertex",
