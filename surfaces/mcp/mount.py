@@ -25,7 +25,7 @@ from interlock.surfaces.http.auth.signins import SignIns
 from interlock.surfaces.http.rate_limits import RateLimiter
 from interlock.surfaces.http.settings import ServeSettings
 from interlock.surfaces.mcp.auth import METADATA, PATH, McpAuthMiddleware, Resource, identified
-from interlock.surfaces.mcp.server import Register, Server, build_server
+from interlock.surfaces.mcp.server import Register, Server, build_server, configured_tools
 from interlock.surfaces.mcp.settings import McpSettings
 
 IDLE_SECONDS = 900.0
@@ -67,6 +67,7 @@ def mount(
         room=questions.question,
         change_client=(lambda: approvals.change_client) if approvals else None,
         register=register,
+        configured=() if runtime.replay else configured_tools(runtime.settings),
     )
     # Host and Origin are the door's and the entry's; the SDK's own check knows only fixed lists.
     server.streamable_http_app(

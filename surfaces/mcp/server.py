@@ -1,14 +1,15 @@
 """Puts the MCP server together: tools, resources, prompts, completion, and who calls.
 
 Guarantee: what is listed is the same for every caller and each time; whoever calls is known before anything is read. The
-default set of tools is what an engineer at an IDE needs first; the others add a whole room each.
+default set of tools is what an engineer at an IDE needs first, with Terraform review, log search and metrics where they
+are configured; the other sets add a whole room each.
 """
 
 from __future__ import annotations
 
 import logging
 import sys
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 import anyio
@@ -28,11 +29,16 @@ from interlock.surfaces.mcp.settings import Toolset
 from interlock.surfaces.mcp.tool import McpTool, offered
 from interlock.surfaces.mcp.watching import Watch
 from interlock.surfaces.mcp.work import Workers
+from interlock.tools.logs.settings import LogsSettings
+from interlock.tools.metrics.settings import MetricsSettings
 from interlock.tools.registry import all_tools
+from interlock.tools.terraform.settings import TerraformSettings
+from interlock.tools.terraform.workspaces import Workspaces
 
 if TYPE_CHECKING:
     from mcp.server.context import CallNext, HandlerResult, ServerRequestContext
 
+    from interlock.core.settings import Settings
     from interlock.surfaces.mcp.settings import McpSettings
     from interlock.tools.tool import Tool
 
@@ -74,6 +80,7 @@ def build_server(
     room: Room = unlimited,
     change_client: ChangeClientSource | None = None,
     register: Register | None = None,
+    configured: Collection[str] = (),
 ) -> Server:
     """The server; transports are put around it.
 
@@ -85,6 +92,7 @@ def build_server(
         room: how many questions may be answered at once.
         change_client: where changes are asked for; None: changes are off, and nothing of them is listed.
         register: adds tools, resources and prompts of a test's own.
+        configured: tools that join the default set; see `configured_tools`.
     """
     # The SDK would otherwise give the whole process a log with coloured tracebacks.
     logging.basicConfig(stream=sys.stderr, level=logging.WARNING, format="%(name)s: %(message)s")
@@ -96,7 +104,7 @@ def build_server(
         More(opened),
         *([RequestChangeTool(change_client, watch.add)] if change_client and watch else []),
     ]
-    reads = [RegistryRead(tool, opened) for tool in chosen(settings.toolsets, all_tools())]
+    reads = [RegistryRead(tool, opened) for tool in chosen(settings.toolsets, all_tools(), configured)]
     server: Server = MCPServer(
         "interlock",
         title="Interlock",
@@ -127,11 +135,29 @@ def _binding(identify: Identify) -> Any:  # noqa: ANN401 - the SDK's middleware 
     return bound
 
 
-def chosen(toolsets: Iterable[Toolset], tools: Mapping[str, Tool[Any]]) -> list[Tool[Any]]:
+def configured_tools(settings: Settings) -> list[str]:
+    """Return the tools that join the default set because the settings name something for them to read."""
+    metrics = settings.section(MetricsSettings)
+    backends = {
+        "log_search": settings.section(LogsSettings).sources,
+        "metrics_measure": metrics.sources,
+        "metrics_query": metrics.sources,
+        "alerts_list": metrics.alertmanagers,
+    }
+    reviews = Workspaces(settings.section(TerraformSettings), {}).tools().values()
+    return sorted({*reviews, *(name for name, backend in backends.items() if backend)})
+
+
+def chosen(
+    toolsets: Iterable[Toolset], tools: Mapping[str, Tool[Any]], configured: Collection[str] = ()
+) -> list[Tool[Any]]:
     """The registry's tools of these sets: the default ones first, the others by name."""
     wanted = set(toolsets)
     first = [tools[name] for name in DEFAULT if "default" in wanted or _in(name, wanted)]
-    rest = [tool for name, tool in tools.items() if name not in DEFAULT and _in(name, wanted)]
+    added = configured if "default" in wanted else ()
+    rest = [
+        tool for name, tool in tools.items() if name not in DEFAULT and (name in added or _in(name, wanted))
+    ]
     return [*first, *rest]
 
 

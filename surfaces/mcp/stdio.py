@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import signal
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from typing import TYPE_CHECKING
@@ -52,6 +52,7 @@ def serve(
     *,
     read_seconds: float,
     changes: bool,
+    configured: Collection[str] = (),
 ) -> None:
     """Serve until standard input ends; `changes` may be asked for when approvals are on."""
     from interlock.surfaces.mcp.server import build_server
@@ -71,6 +72,7 @@ def serve(
         identify=lambda _: caller,
         read_seconds=read_seconds,
         change_client=change_client if changes else None,
+        configured=configured,
     )
     try:
         server.run("stdio")

@@ -36,6 +36,7 @@ def mcp(context: click.Context, toolsets: tuple[str, ...], source: RuntimeOption
     from interlock.agent.settings import AgentSettings
     from interlock.approvals.settings import ApprovalsSettings
     from interlock.core.settings import load_settings
+    from interlock.surfaces.mcp.server import configured_tools
     from interlock.surfaces.mcp.settings import McpSettings
     from interlock.surfaces.mcp.stdio import serve
 
@@ -52,6 +53,7 @@ def mcp(context: click.Context, toolsets: tuple[str, ...], source: RuntimeOption
         settings,
         read_seconds=settings.read_seconds(known.section(AgentSettings).max_seconds),
         changes=known.section(ApprovalsSettings).enabled,
+        configured=() if source.replay else configured_tools(known),
     )
 
 
