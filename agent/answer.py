@@ -98,6 +98,10 @@ class Answer(StrictModel):
     usage: Usage
     about: list[str] = Field(default_factory=list)
     parts: list[Part] = Field(default_factory=list)
+    notices: list[str] = Field(
+        default_factory=list,
+        description="a model failed, or its answer is cut or partial; shown with the brief",
+    )
 
 
 def shown(display: str, item: Evidence) -> Shown:

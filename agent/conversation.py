@@ -25,6 +25,7 @@ from interlock.agent.feed import follow
 from interlock.agent.llm.claims import brief_of
 from interlock.agent.llm.models import BUILT_IN, check_usable, open_model
 from interlock.agent.measured import measuring, stores, unmeasured
+from interlock.agent.offered_tools import without_backend
 from interlock.agent.origins import OriginTracker
 from interlock.agent.question import Question, opening, taken_in
 from interlock.agent.spend import Spend
@@ -82,6 +83,7 @@ class _Turn:
         self.runtime, self.question, self.before, self.conversation = runtime, question, before, conversation
         self.rungs = rungs(runtime)
         self.left: list[str] = []
+        self.notices: list[str] = []
         self.mode = self.rungs[0].name if self.rungs else BUILT_IN
         self.spend, self.evidence = Spend(runtime.limits), EvidenceList()
         self.place = placed(runtime.clusters, question, before, able=bool(self.rungs))
@@ -149,6 +151,7 @@ class _Turn:
             usage=self.spend.spent(),
             about=list(said.about),
             parts=list(said.parts),
+            notices=self.notices,
         )
         if answer.usage.tool_calls and all(item.tool == DIAGNOSIS for item in answer.evidence):
             # Nothing was read: when that is because the cluster is not there, this is the answer.
@@ -179,11 +182,11 @@ class _Turn:
         from interlock.agent.llm import second_reading
         from interlock.agent.llm.ask import ModelRun, Words, ask_models, asked_again
         from interlock.agent.llm.claims import checked_claims
-        from interlock.agent.llm.model_calls import ModelCallContext, ModelFallbacks
+        from interlock.agent.llm.model_calls import ModelCallContext, ModelCalls, ModelFallbacks
 
         runtime, clean = self.runtime, self.runtime.redactor.clean_text
         first = yield from follow(self._first_look)
-        ladder = ModelFallbacks(self.rungs, left=self.left)
+        ladder = ModelFallbacks(self.rungs, left=self.left, notices=self.notices)
         call_context = ModelCallContext(
             runtime.audit,
             runtime.policy,
@@ -193,20 +196,17 @@ class _Turn:
             clean,
             self.carried.now,
             runtime.budgets,
+            runtime.limits,
         )
         asking = ModelRun(
-            ladder,
-            call_context,
+            ModelCalls(ladder, call_context),
             self.evidence,
-            self.spend,
-            runtime.limits,
             self.carried.watching(self.calls.call),
             self.calls.clusters,
             {**runtime.remote, **self.more},
-            unmeasured(self.calls),
+            without_backend(self.calls),
             bool(self.asking),
             first,
-            clean,
         )
         words = Words("", failed=True)
         for event in ask_models(asking, self.before, self.words, _since(happened) + self._hint()):
@@ -222,12 +222,13 @@ class _Turn:
         if not text:
             yield self._partial()
             return
+        self.notices += [f"stopped early: {self.spend.stopped}"] if self.spend.stopped else []
         asked = self.text or "what is behind an alert"
         now = f"It is {format_time(self.calls.clock.now())}. The question was: {asked}\n\n"
         claims, marked = checked_claims(
             text,
             self.evidence,
-            lambda sentences: asked_again(asking, second_reading.SYSTEM, now + sentences),
+            lambda sentences: asked_again(asking.calls, second_reading.SYSTEM, now + sentences),
             self.text,
         )
         yield CheckedReply(marked, claims, brief_of(marked), take_apart(text).notes)
@@ -342,7 +343,7 @@ def rungs(runtime: Services) -> list[FallbackModel]:
     for name in names[:1]:
         check_usable(name, limits, environment)
     return [
-        FallbackModel(name, lambda name=name: open_model(name, limits, environment), limits.prices.get(name))  # type: ignore[misc]
+        FallbackModel(name, lambda name=name: open_model(name, limits, environment), limits.price_of(name))  # type: ignore[misc]
         for name in names
     ]
 

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from functools import partial
 from typing import TYPE_CHECKING
 
 from interlock.agent.health_finding import Health
+from interlock.agent.llm.access import EXAMPLE
 from interlock.agent.llm.models import check_usable
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit.reading import verified
@@ -31,15 +33,18 @@ MEND = "mend or remove it under `knowledge` in the settings; the others are sear
 NO_FOLDER = "name folders of runbooks and code under `knowledge` or with --knowledge"
 
 
-def examine(runtime: Services, *, unruled: InterlockError | None = None) -> list[Health]:
+def examine(
+    runtime: Services, *, unruled: InterlockError | None = None, ask_models: bool = False
+) -> list[Health]:
     """Every finding, in the order a question would need them.
 
-    `unruled` is why no policy is in force. What the policy governs is then not looked at.
+    `unruled` is why no policy is in force. What the policy governs is then not looked at. `ask_models` makes two
+    small calls of each language model, which cost money.
     """
     looks: dict[str, Callable[[Services], Iterator[Health]]] = {
         "settings": _settings,
         "store": _store,
-        "model": _model,
+        "model": partial(_model, ask=ask_models),
         "identity provider": _identity,
         "cluster": _clusters,
         "logs": _logs,
@@ -92,15 +97,28 @@ def _store(runtime: Services) -> Iterator[Health]:
         yield Health("record", "warn", problem, "see audit.checkpoints in the settings")
 
 
-def _model(runtime: Services) -> Iterator[Health]:
+def _model(runtime: Services, *, ask: bool) -> Iterator[Health]:
     limits = runtime.limits
     if not limits.model:
-        hint = "set INTERLOCK_MODEL, for example anthropic:claude-sonnet-4-5, or go on without"
+        hint = f"set INTERLOCK_MODEL, for example {EXAMPLE}, or go on without"
         yield Health("model", "ok", "built-in; no language model is configured", hint)
         return
-    for name in (limits.model, *limits.fallbacks):
-        check_usable(name, limits, runtime.environment)
+    names = (limits.model, *limits.fallbacks)
+    for name in names:
+        yield from _looked("model", partial(_one_model, name=name, ask=ask), runtime)
+    for name in sorted(limits.models.keys() - {*names}):
+        hint = "an entry is named like agent.model or one of agent.fallbacks"
+        yield Health("model", "warn", f"the entry {name} of agent.models is not used", hint)
+
+
+def _one_model(runtime: Services, *, name: str, ask: bool) -> Iterator[Health]:
+    check_usable(name, runtime.limits, runtime.environment)
+    if not ask:
         yield Health("model", "ok", f"{name} can be asked (it was not)")
+        return
+    from interlock.agent.llm.probe import probe
+
+    yield probe(runtime, name)
 
 
 def _mcp_servers(runtime: Services) -> Iterator[Health]:

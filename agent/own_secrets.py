@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from interlock.agent.llm.access import model_secrets
+from interlock.agent.settings import AgentSettings
 from interlock.core.service_access import service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.knowledge.settings import KnowledgeSettings
@@ -25,6 +27,7 @@ def own_secrets(settings: Settings, environment: Mapping[str, str]) -> list[str]
     )
     return [
         *keys,
+        *model_secrets(settings.section(AgentSettings), environment),
         *secrets_of(settings.section(McpServersSettings)),
         *knowledge_secrets(settings.section(KnowledgeSettings), environment),
         *service_secrets(services, environment),

@@ -123,9 +123,9 @@ class Runtime(Services):
         """Call one tool as the runtime's principal; `tell` hears what a long one is at."""
         return self.calls(self.principal, "", tell=tell).call(name, args)
 
-    def doctor(self) -> list[Health]:
-        """What works and what does not. Sends nothing to a language model."""
-        return examine(self)
+    def doctor(self, *, ask_models: bool = False) -> list[Health]:
+        """What works and what does not. Only with `ask_models` is anything sent to a language model."""
+        return examine(self, ask_models=ask_models)
 
     def continue_last(self, principal: Principal | None = None) -> list[Turn]:
         """The turns of the principal's last conversation, oldest first; empty when there is none."""

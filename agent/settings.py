@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from pydantic import BaseModel, ConfigDict, Field
+from typing import Literal
+
+from pydantic import BaseModel, ConfigDict, Field, SecretStr, model_validator
 
 
 class Price(BaseModel):
@@ -15,12 +17,55 @@ class Price(BaseModel):
 
     input: float = Field(ge=0)
     output: float = Field(ge=0)
+    cached_input: float | None = Field(default=None, ge=0, description="read from the cache; unset: as input")
+    cache_write: float | None = Field(default=None, ge=0, description="written to the cache; unset: as input")
+
+
+class ModelSettings(BaseModel):
+    """How one model is reached, by `provider:name`. A model with a `url` gets only the key that is named here."""
+
+    model_config = ConfigDict(extra="forbid", frozen=True, hide_input_in_errors=True)
+
+    name: str = Field(
+        default="", description="what the provider calls it, where that is not `name` of the key"
+    )
+    url: str = Field(default="", pattern=r"^(https?://\S+)?$")
+    key_variable: str = Field(default="", description="the environment variable that holds its key")
+    key_file: str = Field(default="", description="the file that holds its key; read at each question")
+    login: Literal["key", "entra"] = "key"
+    ca_file: str = Field(default="", description="the authority of the server's certificate")
+    client_certificate: str = Field(default="", description="a PEM file")
+    client_key: str = Field(default="", description="a PEM file, where the certificate's file lacks the key")
+    headers: dict[str, SecretStr] = Field(default_factory=dict)
+    header_variables: dict[str, str] = Field(
+        default_factory=dict, description="headers whose values are in these environment variables"
+    )
+    api: Literal["auto", "chat", "responses"] = Field(default="auto", description="which of OpenAI's APIs")
+    api_version: str = Field(default="", description="of Azure OpenAI; unset: its v1 API")
+    region: str = Field(default="", description="of Bedrock or Vertex AI")
+    profile: str = Field(default="", description="of AWS")
+    project: str = Field(default="", description="of Google Cloud")
+    base_model: str = Field(default="", description="the model behind a Bedrock ARN")
+    effort: str = Field(default="", description="of reasoning, in the provider's words, such as low or high")
+    max_output_tokens: int | None = Field(default=None, ge=1)
+    stream: bool = True
+    cache: bool = Field(default=True, description="mark the prompt for the provider's cache")
+    price: Price | None = None
+
+    @model_validator(mode="after")
+    def _is_consistent(self) -> ModelSettings:
+        if sum(map(bool, (self.key_variable, self.key_file, self.login == "entra"))) > 1:
+            raise ValueError("set only one of key_variable, key_file and login: entra")
+        if self.client_key and not self.client_certificate:
+            raise ValueError("client_key needs client_certificate")
+        return self
 
 
 class AgentSettings(BaseModel):
     """`model` and `fallbacks` are `provider:name`; an empty `model` means the built-in one.
 
-    `base_url` is for OpenAI-compatible servers. Each `max_` ends a question in the best partial answer. `context_tokens` is
+    `models` holds each model's own address and login. `base_url` is the address of `model`, and of the fallbacks of the same
+    provider that have no entry there. Each `max_` ends a question in the best partial answer. `context_tokens` is
     the context that Ollama is asked for (`num_ctx`); a larger one takes more memory.
     """
 
@@ -29,6 +74,8 @@ class AgentSettings(BaseModel):
     model: str = ""
     base_url: str = ""
     fallbacks: list[str] = Field(default_factory=list)
+    models: dict[str, ModelSettings] = Field(default_factory=dict)
+    retries: int = Field(default=2, ge=0, le=10, description="of a call that a busy provider turned away")
     max_model_calls: int = Field(default=12, ge=1, le=100)
     max_tool_calls: int = Field(default=60, ge=1, le=200)
     max_tokens: int = Field(default=200_000, ge=1_000)
@@ -47,3 +94,11 @@ class AgentSettings(BaseModel):
     def call_timeout(self) -> float:
         """Seconds for one call of a model. The default leaves time for a fallback when the model does not answer."""
         return self.call_seconds if "call_seconds" in self.model_fields_set else self.max_seconds / 2
+
+    def of_model(self, name: str) -> ModelSettings:
+        """Return the settings of a model; the defaults where it has no entry."""
+        return self.models.get(name) or ModelSettings()
+
+    def price_of(self, name: str) -> Price | None:
+        """Return the price of a model; None where it is not known."""
+        return self.of_model(name).price or self.prices.get(name)

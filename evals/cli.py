@@ -34,7 +34,7 @@ def main() -> None:
     Examples:
       python -m evals list
       python -m evals run questions
-      python -m evals run everyday --set cn --model anthropic:claude-sonnet-4-5
+      python -m evals run everyday --set cn --model anthropic:claude-sonnet-5-6
       python -m evals run bench-startup --write
     """
 

@@ -36,9 +36,14 @@ def short(answer: Answer, more: str = "") -> list[str]:
         if line
     ]
     last = " · ".join(part for part in (more, _unasked(answer)) if part)
-    room = MOST_LINES - len(lines[:4]) - len(requests) - 3
+    room = MOST_LINES - len(lines[:4]) - len(requests) - len(notices(answer)) - 3
     body = [*lines[:4], *requests, *part_lines(answer), "", *evidence[: max(1, min(_EVIDENCE, room))]]
-    return [*body, "", last] if last else body
+    return [*body, "", *notices(answer), last]
+
+
+def notices(answer: Answer) -> list[str]:
+    """Return the lines that say that a model failed, or that its answer is cut or partial."""
+    return [visible(str(notice), lines=False) for notice in _listed(answer, "notices")]
 
 
 def part_lines(answer: Answer) -> list[str]:
@@ -75,7 +80,7 @@ def whole(answer: Answer) -> list[str]:
         *_section("Evidence", [reference(item) for item in mappings(answer, "evidence")]),
         *_section("Limits", [str(limit) for limit in _listed(answer, "limits")]),
         "",
-        f"mode: {_mode(str(answer.get('mode') or ''))}",
+        f"mode: {_mode(answer)}",
     ]
 
 
@@ -126,9 +131,9 @@ def _first_cited(answer: Answer) -> Iterator[Mapping[str, JsonValue]]:
 
 
 def _unasked(answer: Answer) -> str:
-    return (
-        "no language model is configured" if answer.get("mode") == "built-in" else f"by {answer.get('mode')}"
-    )
+    if answer.get("mode") != "built-in":
+        return f"by {answer.get('mode')}"
+    return "by the built-in model" if notices(answer) else "no language model is configured"
 
 
 def _section(title: str, rows: Sequence[str]) -> list[str]:
@@ -151,8 +156,11 @@ def _place(locator: Mapping[str, JsonValue]) -> str:
     return f"{locator.get('system')}: {locator.get('query')}"
 
 
-def _mode(mode: str) -> str:
-    return "built-in (no language model is configured)" if mode == "built-in" else mode
+def _mode(answer: Answer) -> str:
+    mode = str(answer.get("mode") or "")
+    return (
+        "built-in (no language model is configured)" if mode == "built-in" and not notices(answer) else mode
+    )
 
 
 def _listed(answer: Mapping[str, JsonValue], key: str) -> list[JsonValue]:

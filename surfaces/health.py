@@ -9,11 +9,11 @@ if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
 
 
-def findings(runtime: Runtime) -> list[Health]:
+def findings(runtime: Runtime, *, ask_models: bool = False) -> list[Health]:
     """What works and what does not; Slack's libraries are loaded only where it is configured."""
     from interlock.surfaces.slack.settings import SlackSettings
 
-    shown = runtime.doctor()
+    shown = runtime.doctor(ask_models=ask_models)
     if runtime.settings.section(SlackSettings).bot_token:
         from interlock.surfaces.slack.health import examine_slack
 

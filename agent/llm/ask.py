@@ -1,6 +1,6 @@
 """Asks the configured language models: LangChain's agent over our tools, run as one stream of our events.
 
-Guarantees: a recursion limit, budgets that end in `Ended.stopped`, and tools that only read. Nothing is kept between
+Guarantees: a recursion limit, budgets that end in a closing call, and tools that only read. Nothing is kept between
 questions: what came before is handed in as messages. The run ends when one model answered, or none of them did.
 """
 
@@ -11,10 +11,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from langchain.agents import create_agent
-from langchain.agents.middleware.types import InputAgentState
+from langchain.agents.middleware import AgentMiddleware
+from langchain.agents.middleware.types import InputAgentState, ModelRequest, ModelResponse
 from langchain_core.callbacks import CallbackManagerForLLMRun
 from langchain_core.language_models import BaseChatModel
-from langchain_core.messages import AIMessage, AIMessageChunk, AnyMessage, BaseMessage, HumanMessage
+from langchain_core.messages import AIMessage, AnyMessage, BaseMessage, HumanMessage, SystemMessage
 from langchain_core.outputs import ChatResult
 from langchain_core.runnables import RunnableConfig
 from langchain_core.tools import BaseTool, StructuredTool
@@ -23,19 +24,16 @@ from pydantic import JsonValue
 
 from interlock.agent.citations.sentences import without_citations
 from interlock.agent.evidence_list import EvidenceList
+from interlock.agent.llm.failures import is_cut
 from interlock.agent.llm.guard import Guard, for_model
-from interlock.agent.llm.model_calls import (
-    ModelCallContext,
-    ModelCallMiddleware,
-    ModelFallbacks,
-    NoModelAnswered,
-)
-from interlock.agent.llm.prompts import CHANGES, SYSTEM
+from interlock.agent.llm.model_calls import ModelCalls, NoModelAnswered, Prompt, answer_text
+from interlock.agent.llm.models import keep_tracing_off
+from interlock.agent.llm.prompts import CHANGES, CLOSING, SYSTEM
+from interlock.agent.llm.schemas import portable
 from interlock.agent.llm.tools import ToolArtifact
-from interlock.agent.settings import AgentSettings
-from interlock.agent.spend import Spend
-from interlock.core.events import Event, TextEvent, ToolFinished, ToolStarted
+from interlock.core.events import Event, StatusEvent, TextEvent, ToolFinished, ToolStarted
 from interlock.core.evidence import Evidence
+from interlock.core.stopping import Stopped
 from interlock.tools.registry import all_tools, schema
 from interlock.tools.tool import Tool
 
@@ -52,7 +50,7 @@ Call = Callable[[str, Mapping[str, JsonValue]], Evidence]
 
 
 class _Unasked(BaseChatModel):
-    """Stands for a model while the graph is built; `ModelCallMiddleware` puts the configured one in its place."""
+    """Stands for a model while the graph is built; `_Asking` asks the configured ones in its place."""
 
     @property
     def _llm_type(self) -> str:
@@ -68,13 +66,6 @@ class _Unasked(BaseChatModel):
         raise NotImplementedError
 
 
-@dataclass(frozen=True)
-class Ended:
-    """How the run ended: the model's last message, or None when a budget or a loop stopped it."""
-
-    message: AIMessage | None
-
-
 def bound_tools(
     call: Call,
     evidence_list: EvidenceList,
@@ -87,48 +78,43 @@ def bound_tools(
     Arguments are checked by the registry alone. `remote` are tools of other MCP servers, whose `cluster` is their own.
     """
     own = [
-        _bound(name, tool.description, schema(tool, clusters), call, evidence_list)
+        _bound(name, tool.description, portable(schema(tool, clusters)), call, evidence_list)
         for name, tool in all_tools().items()
         if name not in useless
     ]
     others = [
-        _bound(name, tool.description, schema(tool), call, evidence_list)
+        _bound(name, tool.description, portable(schema(tool)), call, evidence_list)
         for name, tool in (remote or {}).items()
     ]
     return [*own, *others]
 
 
-def run(
-    messages: Sequence[AnyMessage],
-    *,
-    tools: Sequence[BaseTool],
-    guard: Guard,
-    recorded: ModelCallMiddleware,
-    spend: Spend,
-    limits: AgentSettings,
-    system: str = SYSTEM,
-) -> Iterator[Event | Ended]:
-    """Run to the end. The last thing yielded is `Ended`."""
-    graph = create_agent(_Unasked(), list(tools), system_prompt=system, middleware=[guard, recorded])
-    config: RunnableConfig = {
-        "recursion_limit": limits.max_model_calls * STEPS_A_CALL + 4,
-        "max_concurrency": WORKERS,
-    }
-    last: AIMessage | None = None
-    try:
-        for part in graph.stream(
-            InputAgentState(messages=[*messages]),
-            config,
-            stream_mode=["updates", "messages", "custom"],
-            version="v2",
-        ):
-            if part["type"] == "updates":
-                last = _last(part["data"], last)
-            elif event := _event(part["type"], part["data"]):
-                yield event
-    except GraphRecursionError:
-        spend.stop("the model took too many steps")
-    yield Ended(None if spend.stopped or last is None or last.tool_calls else last)
+class _Asking(AgentMiddleware):
+    """Makes the graph's model calls. The last call that fits asks for the best answer from what was read."""
+
+    def __init__(self, calls: ModelCalls, tools: Sequence[BaseTool], system: str) -> None:
+        super().__init__()
+        self._calls, self._offered, self._system = calls, tools, system
+
+    def wrap_model_call(
+        self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], ModelResponse[Any]]
+    ) -> ModelResponse[Any]:
+        """Ask the configured models in place of the graph's own."""
+        spend = self._calls.context.spend
+        reason = spend.closing_reason(self._calls.slowest)
+        message = self._calls.ask(
+            Prompt(
+                [SystemMessage(self._system), *request.messages],
+                # A closing call lists them too: the cache holds them, and Bedrock rejects earlier calls without.
+                self._offered,
+                CLOSING.format(reason=reason) if reason else "",
+                request.runtime.stream_writer,
+            )
+        )
+        if reason:
+            spend.stop(spend.exhausted() or reason)
+            message = AIMessage("") if message.tool_calls or message.invalid_tool_calls else message
+        return ModelResponse([message])
 
 
 def _bound(
@@ -156,25 +142,12 @@ def _last(update: Mapping[str, Any], before: AIMessage | None) -> AIMessage | No
     return before
 
 
-def _event(kind: str, data: Any) -> Event | None:  # noqa: ANN401 - LangGraph's own stream
-    if kind == "custom":
-        return data if isinstance(data, ToolStarted | ToolFinished) else None
-    chunk = data[0]
-    # Whole messages are not progress; they come as the answer.
-    if isinstance(chunk, AIMessageChunk) and isinstance(chunk.content, str) and chunk.content:
-        return TextEvent(text=chunk.content)
-    return None
-
-
 @dataclass(frozen=True)
 class ModelRun:
     """What one run of the models needs."""
 
-    ladder: ModelFallbacks
-    context: ModelCallContext
+    calls: ModelCalls
     evidence: EvidenceList
-    spend: Spend
-    limits: AgentSettings
     call: Call
     clusters: Sequence[str]
     more: Mapping[str, Tool[Any]]
@@ -183,7 +156,6 @@ class ModelRun:
     may_request: bool
     first: str
     """What was read before the models are asked, as they read evidence."""
-    clean: Callable[[str], str]
 
 
 @dataclass(frozen=True)
@@ -196,46 +168,53 @@ class Words:
 
 def ask_models(asking: ModelRun, before: Sequence[Turn], words: str, since: str) -> Iterator[Event | Words]:
     """Run the graph; the last thing yielded are the `Words`."""
-    ended = Ended(None)
+    keep_tracing_off()
+    context, ladder = asking.calls.context, asking.calls.ladder
+    tools = bound_tools(asking.call, asking.evidence, asking.clusters, asking.more, asking.useless)
+    system = SYSTEM + CHANGES if asking.may_request else SYSTEM
+    middleware = [Guard(context.spend, context.clean), _Asking(asking.calls, tools, system)]
+    config: RunnableConfig = {
+        "recursion_limit": context.limits.max_model_calls * STEPS_A_CALL + 4,
+        "max_concurrency": WORKERS,
+    }
+    last: AIMessage | None = None
     try:
-        for event in run(
-            _messages(before, words, since, asking.first),
-            tools=bound_tools(asking.call, asking.evidence, asking.clusters, asking.more, asking.useless),
-            guard=Guard(asking.spend, asking.clean),
-            recorded=ModelCallMiddleware(asking.ladder, asking.context),
-            spend=asking.spend,
-            limits=asking.limits,
-            system=SYSTEM + CHANGES if asking.may_request else SYSTEM,
+        for part in create_agent(_Unasked(), tools, middleware=middleware).stream(
+            InputAgentState(messages=[*_messages(before, words, since, asking.first)]),
+            config,
+            stream_mode=["updates", "custom"],
+            version="v2",
         ):
-            if isinstance(event, Ended):
-                ended = event
-            else:
+            if part["type"] == "updates":
+                last = _last(part["data"], last)
+            elif isinstance(event := part["data"], ToolStarted | ToolFinished | TextEvent | StatusEvent):
                 yield event
+    except GraphRecursionError:
+        context.spend.stop("the model took too many steps")
     except NoModelAnswered:
         yield Words("", failed=True)
         return
-    yield Words(str(ended.message.text) if ended.message else "")
+    if last is None or last.tool_calls or last.invalid_tool_calls:
+        yield Words("")
+        return
+    if is_cut(last):
+        ladder.notices.append(f"the answer is cut: {ladder.name} reached its limit of output")
+        ladder.left.append(ladder.notices[-1])
+    yield Words(answer_text(last))
 
 
-def asked_again(asking: ModelRun, system: str, text: str) -> str:
-    """One more call without tools and without what was said before; '' where it does not fit, or nobody answers."""
-    if not asking.spend.has_room():
+def asked_again(calls: ModelCalls, system: str, text: str) -> str:
+    """Make one more call of the model in use, without tools or history; '' where it does not fit or fails."""
+    if calls.context.spend.exhausted():
+        calls.ladder.left.append("sentences in free words were not checked: no budget was left for it")
         return ""
-    ended = Ended(None)
     try:
-        for event in run(
-            [HumanMessage(text)],
-            tools=[],
-            guard=Guard(asking.spend, asking.clean),
-            recorded=ModelCallMiddleware(asking.ladder, asking.context),
-            spend=asking.spend,
-            limits=asking.limits,
-            system=system,
-        ):
-            ended = event if isinstance(event, Ended) else ended
-    except NoModelAnswered:
+        return answer_text(calls.ask_current(Prompt([SystemMessage(system), HumanMessage(text)])))
+    except Stopped:
+        raise
+    except Exception as error:  # providers raise their own kinds, without a common base
+        calls.ladder.left.append(f"sentences in free words were not checked: {calls.explain(error)[0]}")
         return ""
-    return str(ended.message.text) if ended.message else ""
 
 
 def _messages(before: Sequence[Turn], words: str, since: str, first: str) -> list[AnyMessage]:

@@ -47,8 +47,11 @@ class Guard(AgentMiddleware):
 
     @hook_config(can_jump_to=["end"])
     def before_model(self, state: AgentState[Any], runtime: Runtime[Any]) -> dict[str, Any] | None:
-        """End the run when a budget is used up."""
-        return None if self._spend.may_ask_model() else {"jump_to": "end"}
+        """End the run when not even a closing call fits."""
+        if reason := self._spend.exhausted():
+            self._spend.stop(reason)
+            return {"jump_to": "end"}
+        return None
 
     @hook_config(can_jump_to=["model"])
     def after_model(self, state: AgentState[Any], runtime: Runtime[Any]) -> dict[str, Any] | None:

@@ -77,9 +77,8 @@ def test_tools_are_called_and_the_answer_holds_verified_claims(ask: Ask) -> None
 def test_every_tool_that_something_is_behind_and_nothing_else_is_offered(ask: Ask) -> None:
     _, fake = ask(well_behaved)
     offered = [tool["function"]["name"] for tool in fake.requests[0]["tools"]]
-    unmeasured = {name for name, tool in all_tools().items() if tool.systems == ("metrics",)}
-    assert "metrics_measure" in unmeasured
-    assert sorted(offered) == sorted(set(all_tools()) - unmeasured)
+    absent = ("metrics_", "alerts_", "monitors_", "terra")
+    assert sorted(offered) == sorted(name for name in all_tools() if not name.startswith(absent))
 
 
 def test_words_stream_and_tools_show_as_they_run(opened: Open) -> None:
@@ -286,7 +285,7 @@ def test_a_secret_in_the_question_does_not_leave(ask: Ask) -> None:
         ("openai:test", {}, "needs a key"),
         ("nonsense", {}, "is not a model name"),
         ("opnai:test", {}, "unknown model provider"),
-        ("anthropic:claude", {"ANTHROPIC_API_KEY": "k"}, "not installed"),
+        ("google_genai:gemini", {"GOOGLE_API_KEY": "k"}, "not installed"),
     ],
 )
 def test_a_model_that_cannot_be_used_is_named_with_what_is_missing(

@@ -45,7 +45,7 @@ def _findings(source: RuntimeOptions) -> list[Health]:
 
     try:
         with source.opened() as runtime:
-            return findings(runtime)
+            return findings(runtime, ask_models=True)
     except InterlockError as error:
         from interlock.agent.health import examine
 

@@ -99,7 +99,7 @@ def state_of(answer: JsonView) -> Html:
     kind = _CATEGORIES.get(category, category.replace("_", " "))
     sure = f"{verdict.text('confidence')} confidence" if told and verdict.text("confidence") else ""
     by = "" if mode == BUILT_IN else f"by {mode}"
-    words = [el("span", each) for each in (kind, sure, by) if each]
+    words = [el("span", each) for each in (kind, sure, by, *answer.names("notices")) if each]
     return el("p", *told, *words, class_="state") if told or words else NOTHING
 
 

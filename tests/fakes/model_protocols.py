@@ -1,0 +1,348 @@
+"""The wire formats of the model providers: what each one's documents refuse, and how it streams an answer and an error."""
+
+from __future__ import annotations
+
+import json
+import re
+import struct
+import zlib
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from fakes import openai_server
+
+Json = dict[str, Any]
+INPUT, CACHED, OUTPUT = 1_000, 800, 10
+"""The usage of every answer; the cached tokens are part of the input."""
+
+
+@dataclass(frozen=True)
+class Answer:
+    """What the model does. `ending` is stop, cut or filter; `fault` is a status, overflow, hang, drip or broken."""
+
+    text: str = ""
+    call: tuple[str, Json] | None = None
+    ending: str = "stop"
+    fault: int | str = ""
+    retry_after: str = "0"
+
+    @property
+    def pieces(self) -> list[str]:
+        return [self.text[n : n + 5] for n in range(0, len(self.text), 5)]
+
+
+def nodes(value: Any) -> Iterator[Json]:
+    """Every object inside a JSON value."""
+    if isinstance(value, dict):
+        yield value
+    for child in value.values() if isinstance(value, dict) else value if isinstance(value, list) else ():
+        yield from nodes(child)
+
+
+def _sse(data: Json, *, named: bool = False) -> bytes:
+    return ((f"event: {data['type']}\n" if named else "") + f"data: {json.dumps(data)}\n\n").encode()
+
+
+class ChatCompletions:
+    """OpenAI's Chat Completions, which Azure, Databricks and gateways speak too."""
+
+    content_type = "text/event-stream"
+    overflow = (
+        "This model's maximum context length is 8192 tokens. However, your messages resulted in 9000 tokens."
+    )
+    last_frames = 3
+    """The frames that end a stream; a broken one lacks them."""
+
+    def problem(self, body: Json) -> str:
+        return openai_server.checked("/v1/chat/completions", "Bearer x", json.dumps(body).encode())[0]
+
+    def results(self, body: Json) -> list[str]:
+        return [str(message["content"]) for message in body["messages"] if message["role"] == "tool"]
+
+    def error(self, status: int, message: str) -> tuple[Json, dict[str, str]]:
+        return openai_server.error(message), {}
+
+    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+        def chunk(delta: Json, finish: str | None = None) -> bytes:
+            return _sse({**frame, "choices": [{"index": 0, "delta": delta, "finish_reason": finish}]})
+
+        frame = {"id": f"chatcmpl-{number}", "object": "chat.completion.chunk", "created": 1, "model": "m"}
+        yield chunk({"role": "assistant", "content": ""})
+        yield from (chunk({"content": piece}) for piece in answer.pieces)
+        if answer.call:
+            function = {"name": answer.call[0], "arguments": json.dumps(answer.call[1])}
+            yield chunk(
+                {
+                    "tool_calls": [
+                        {"index": 0, "id": f"call_{number}", "type": "function", "function": function}
+                    ]
+                }
+            )
+        endings = {"cut": "length", "filter": "content_filter"}
+        yield chunk({}, endings.get(answer.ending, "tool_calls" if answer.call else "stop"))
+        usage = {"prompt_tokens": INPUT, "completion_tokens": OUTPUT, "total_tokens": INPUT + OUTPUT}
+        yield _sse(
+            {**frame, "choices": [], "usage": {**usage, "prompt_tokens_details": {"cached_tokens": CACHED}}}
+        )
+        yield b"data: [DONE]\n\n"
+
+
+class DatabricksChat(ChatCompletions):
+    """Databricks takes at most 32 functions, and a part of JSON Schema."""
+
+    def problem(self, body: Json) -> str:
+        if len(body.get("tools", ())) > 32 or "max_completion_tokens" in body:
+            return "more than 32 functions, or an unknown field"
+        keywords = {key for node in nodes(body.get("tools")) for key in node} & {
+            "$ref",
+            "oneOf",
+            "allOf",
+            "prefixItems",
+        }
+        return f"Invalid JSON schema: {keywords}" if keywords else super().problem(body)
+
+
+class Responses(ChatCompletions):
+    """OpenAI's Responses API."""
+
+    overflow = "Your input exceeds the context window of this model."
+    last_frames = 1
+
+    def problem(self, body: Json) -> str:
+        if unknown := body.keys() & {"messages", "reasoning_effort", "max_tokens", "max_completion_tokens"}:
+            return f"Unsupported parameter: {unknown}"
+        calls, outputs = (
+            {item["call_id"] for item in body["input"] if item.get("type") == kind}
+            for kind in ("function_call", "function_call_output")
+        )
+        return "No tool output found for function call" if calls != outputs else ""
+
+    def results(self, body: Json) -> list[str]:
+        return [item["output"] for item in body["input"] if item.get("type") == "function_call_output"]
+
+    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+        def event(kind: str, **fields: Any) -> bytes:
+            return _sse({"type": f"response.{kind}", "sequence_number": 0, **fields}, named=True)
+
+        response = {"id": f"resp_{number}", "object": "response", "created_at": 1, "model": "m", "output": []}
+        response |= {"parallel_tool_calls": True, "tool_choice": "auto", "tools": []}
+        yield event("created", response={**response, "status": "in_progress"})
+        place = {"item_id": f"item_{number}", "output_index": 0}
+        item: Json = {"id": place["item_id"], "status": "completed"}
+        if answer.call:
+            item |= {
+                "type": "function_call",
+                "call_id": f"call_{number}",
+                "name": answer.call[0],
+                "arguments": "",
+            }
+            yield event("output_item.added", output_index=0, item=item)
+            item["arguments"] = json.dumps(answer.call[1])
+            yield event("function_call_arguments.delta", **place, delta=item["arguments"])
+        else:
+            item |= {"type": "message", "role": "assistant", "content": []}
+            yield event("output_item.added", output_index=0, item=item)
+            for piece in answer.pieces:
+                yield event("output_text.delta", **place, content_index=0, delta=piece, logprobs=[])
+            item["content"] = [{"type": "output_text", "text": answer.text, "annotations": []}]
+        usage = {"input_tokens": INPUT, "output_tokens": OUTPUT, "total_tokens": INPUT + OUTPUT}
+        details = {
+            "input_tokens_details": {"cached_tokens": CACHED},
+            "output_tokens_details": {"reasoning_tokens": 0},
+        }
+        reason = {"cut": "max_output_tokens", "filter": "content_filter"}.get(answer.ending)
+        status = "incomplete" if reason else "completed"
+        response |= {"output": [item], "usage": usage | details, "status": status}
+        yield event(
+            status, response={**response, "incomplete_details": {"reason": reason} if reason else None}
+        )
+
+
+class Messages(ChatCompletions):
+    """Anthropic's Messages API."""
+
+    overflow = "prompt is too long: 210000 tokens > 200000 maximum"
+    last_frames = 3
+
+    def problem(self, body: Json) -> str:
+        blocks = list(nodes([body["messages"], body.get("system")]))
+        if not body.get("max_tokens") or body["messages"][-1]["role"] != "user":
+            return "max_tokens is required, and the conversation must end with a user message"
+        if sum("cache_control" in node for node in nodes(body)) > 4:
+            return "A maximum of 4 blocks with cache_control may be provided"
+        if any(block.get("type") == "text" and not block["text"] for block in blocks):
+            return "text content blocks must be non-empty"
+        results = [block for block in blocks if block.get("type") == "tool_result"]
+        if any("cache_control" in inner for block in results for inner in nodes(block["content"])):
+            return "cache_control may not be specified within `tool_result.content`"
+        calls = {block["id"] for block in blocks if block.get("type") == "tool_use"}
+        return "" if calls == {block["tool_use_id"] for block in results} else "tool_use without tool_result"
+
+    def results(self, body: Json) -> list[str]:
+        contents = [
+            block["content"] for block in nodes(body["messages"]) if block.get("type") == "tool_result"
+        ]
+        return [content if isinstance(content, str) else content[0]["text"] for content in contents]
+
+    def error(self, status: int, message: str) -> tuple[Json, dict[str, str]]:
+        kinds = {401: "authentication_error", 429: "rate_limit_error", 529: "overloaded_error"}
+        return {
+            "type": "error",
+            "error": {"type": kinds.get(status, "invalid_request_error"), "message": message},
+        }, {}
+
+    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+        def event(kind: str, **fields: Any) -> bytes:
+            return _sse({"type": kind, **fields}, named=True)
+
+        usage = {"input_tokens": INPUT - CACHED, "cache_read_input_tokens": CACHED, "output_tokens": OUTPUT}
+        message = {"id": f"msg_{number}", "type": "message", "role": "assistant", "model": "m", "content": []}
+        yield event("message_start", message={**message, "usage": usage})
+        if answer.call:
+            block = {"type": "tool_use", "id": f"toolu_{number}", "name": answer.call[0], "input": {}}
+            deltas = [{"type": "input_json_delta", "partial_json": json.dumps(answer.call[1])}]
+        else:
+            block, deltas = (
+                {"type": "text", "text": ""},
+                [{"type": "text_delta", "text": one} for one in answer.pieces],
+            )
+        yield event("content_block_start", index=0, content_block=block)
+        yield from (event("content_block_delta", index=0, delta=delta) for delta in deltas)
+        yield event("content_block_stop", index=0)
+        reason = {"cut": "max_tokens", "filter": "refusal"}.get(
+            answer.ending, "tool_use" if answer.call else "end_turn"
+        )
+        yield event("message_delta", delta={"stop_reason": reason, "stop_sequence": None}, usage=usage)
+        yield event("message_stop")
+
+
+class Converse(ChatCompletions):
+    """Bedrock's ConverseStream, in AWS's binary event stream."""
+
+    content_type = "application/vnd.amazon.eventstream"
+    overflow = "Input is too long for requested model."
+    last_frames = 3
+
+    def problem(self, body: Json) -> str:
+        roles = "".join(message["role"][0] for message in body["messages"])
+        if not re.fullmatch("(ua)*u", roles):
+            return "A conversation must alternate between user and assistant roles"
+        if self.results(body) and "toolConfig" not in body:
+            return "The toolConfig field must be defined when using toolUse and toolResult content blocks"
+        if any(node.get("text") == "" for node in nodes(body["messages"])):
+            return "The text field in the ContentBlock object is blank"
+        return "too many cache points" if sum("cachePoint" in node for node in nodes(body)) > 4 else ""
+
+    def results(self, body: Json) -> list[str]:
+        return [
+            node["toolResult"]["content"][0]["text"]
+            for node in nodes(body["messages"])
+            if "toolResult" in node
+        ]
+
+    def error(self, status: int, message: str) -> tuple[Json, dict[str, str]]:
+        kinds = {400: "Validation", 401: "UnrecognizedClient", 429: "Throttling"}
+        return {"message": message}, {
+            "x-amzn-ErrorType": f"{kinds.get(status, 'ServiceUnavailable')}Exception"
+        }
+
+    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+        def event(kind: str, **fields: Any) -> bytes:
+            names = {":event-type": kind, ":content-type": "application/json", ":message-type": "event"}
+            headers = b"".join(
+                bytes([len(name)]) + name.encode() + struct.pack(">BH", 7, len(value)) + value.encode()
+                for name, value in names.items()
+            )
+            payload = json.dumps(fields).encode()
+            prelude = struct.pack(">II", 16 + len(headers) + len(payload), len(headers))
+            message = prelude + struct.pack(">I", zlib.crc32(prelude)) + headers + payload
+            return message + struct.pack(">I", zlib.crc32(message))
+
+        yield event("messageStart", role="assistant")
+        yield from (
+            event("contentBlockDelta", contentBlockIndex=0, delta={"text": one}) for one in answer.pieces
+        )
+        if answer.call:
+            start = {"toolUse": {"toolUseId": f"tooluse_{number}", "name": answer.call[0]}}
+            yield event("contentBlockStart", contentBlockIndex=0, start=start)
+            yield event(
+                "contentBlockDelta",
+                contentBlockIndex=0,
+                delta={"toolUse": {"input": json.dumps(answer.call[1])}},
+            )
+        yield event("contentBlockStop", contentBlockIndex=0)
+        endings = {"cut": "max_tokens", "filter": "guardrail_intervened"}
+        yield event(
+            "messageStop", stopReason=endings.get(answer.ending, "tool_use" if answer.call else "end_turn")
+        )
+        usage = {"inputTokens": INPUT - CACHED, "cacheReadInputTokens": CACHED, "outputTokens": OUTPUT}
+        yield event("metadata", usage={**usage, "totalTokens": INPUT + OUTPUT}, metrics={"latencyMs": 1})
+
+
+class Gemini(ChatCompletions):
+    """Google's streamGenerateContent, of the Gemini API and of Vertex AI."""
+
+    overflow = "The input token count (1200000) exceeds the maximum number of tokens allowed (1048576)."
+    last_frames = 1
+
+    def problem(self, body: Json) -> str:
+        if any("" in node["enum"] for node in nodes(body.get("tools")) if isinstance(node.get("enum"), list)):
+            return "enum[0]: cannot be empty"
+        calls = [node for node in nodes(body["contents"]) if "functionCall" in node]
+        return "" if all(call.get("thoughtSignature") for call in calls) else "missing a thought_signature"
+
+    def results(self, body: Json) -> list[str]:
+        responses = [
+            node["functionResponse"] for node in nodes(body["contents"]) if "functionResponse" in node
+        ]
+        return [str(next(iter(response["response"].values()))) for response in responses]
+
+    def error(self, status: int, message: str) -> tuple[Json, dict[str, str]]:
+        kinds = {400: "INVALID_ARGUMENT", 401: "UNAUTHENTICATED", 429: "RESOURCE_EXHAUSTED"}
+        return {"error": {"code": status, "message": message, "status": kinds.get(status, "UNAVAILABLE")}}, {}
+
+    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+        def chunk(part: Json, **fields: Any) -> Json:
+            return {"candidates": [{"content": {"role": "model", "parts": [part]}, "index": 0, **fields}]}
+
+        yield from (_sse(chunk({"text": piece})) for piece in answer.pieces)
+        if answer.call:
+            call = {"name": answer.call[0], "args": answer.call[1]}
+            yield _sse(chunk({"functionCall": call, "thoughtSignature": "c2lnbmVk"}))
+        usage = {"promptTokenCount": INPUT, "cachedContentTokenCount": CACHED, "candidatesTokenCount": OUTPUT}
+        reason = {"cut": "MAX_TOKENS", "filter": "SAFETY"}.get(answer.ending, "STOP")
+        yield _sse(
+            chunk({"text": ""}, finishReason=reason)
+            | {"usageMetadata": {**usage, "totalTokenCount": INPUT + OUTPUT}}
+        )
+
+
+class OllamaChat(ChatCompletions):
+    """Ollama's /api/chat, one JSON object a line. It has no filter and reports no cache."""
+
+    content_type = "application/x-ndjson"
+    overflow = "the input length exceeds the context length"
+    last_frames = 1
+
+    def problem(self, body: Json) -> str:
+        return "" if body.get("model") else "model is required"
+
+    def error(self, status: int, message: str) -> tuple[Json, dict[str, str]]:
+        return {"error": message}, {}
+
+    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+        def line(message: Json, **fields: Any) -> bytes:
+            whole = {
+                "model": "m",
+                "message": {"role": "assistant", "content": "", **message},
+                "done": False,
+                **fields,
+            }
+            return json.dumps(whole).encode() + b"\n"
+
+        yield from (line({"content": piece}) for piece in answer.pieces)
+        if answer.call:
+            yield line({"tool_calls": [{"function": {"name": answer.call[0], "arguments": answer.call[1]}}]})
+        reason = "length" if answer.ending == "cut" else "stop"
+        yield line({}, done=True, done_reason=reason, prompt_eval_count=INPUT, eval_count=OUTPUT)
