@@ -19,6 +19,8 @@ from interlock.core.strict_model import StrictModel
 from interlock.tools.diagnose.model import Category
 
 UNVERIFIED = "unverified: "
+NOT_CHECKED = "not checked: "
+ClaimKind = Literal["observation", "conclusion", "advice", "general", "code"]
 
 
 class ClaimOut(StrictModel):
@@ -27,6 +29,10 @@ class ClaimOut(StrictModel):
     text: str
     evidence: list[str]
     verified: bool
+    # Left out at their defaults: a client may check answers against a released schema, which allows no other fields.
+    kind: ClaimKind = Field(default="observation", exclude_if=lambda kind: kind == "observation")
+    checked: bool = Field(default=True, exclude_if=lambda checked: checked)
+    rests_on: list[int] = Field(default_factory=list, exclude_if=lambda places: not places)
 
 
 @dataclass(frozen=True)

@@ -49,7 +49,32 @@ def doubt_of(
     return lines_behind(text, sources) if facts_stand(text, sources, english=english, asked=asked) else []
 
 
-_LINES_A_CLAIM = 3
+def has_facts(text: str, *, english: bool = True) -> bool:
+    """Return whether a sentence has a number, time, name or quotation."""
+    from interlock.agent.citations.stated_facts import names_facts
+
+    return names_facts(text, english=english)
+
+
+def lines_to_read(text: str, cited: Sequence[tuple[str, Evidence]]) -> list[str]:
+    """Return, for each cited evidence, the call that made it and its lines: all of a short one, else the nearest."""
+    from interlock.agent.citations.stated_facts import lines_behind
+
+    lines: list[str] = []
+    for source, (name, item) in zip(_all(cited), cited, strict=True):
+        own = [line for line in item.whole.split("\n") if line.strip()]
+        if len(own) > _LINES_READ:
+            nearest = lines_behind(text, [replace(source, text=item.whole, subject=None)], _LINES_READ)
+            # The first line of a table names its columns, and that of a search says what it covered.
+            own = list(dict.fromkeys([own[0], *(nearest or own[:_LINES_READ])]))
+        arguments = ", ".join(
+            f"{key}={value}" for key, value in item.args.items() if not isinstance(value, dict)
+        )
+        lines += [f"{name} is {item.tool}({arguments}), about {source.subject or item.kind}:", *own]
+    return lines
+
+
+_LINES_A_CLAIM, _LINES_READ = 3, 20
 
 
 def with_cited_lines(item: Evidence, claims: Sequence[str]) -> Evidence:

@@ -19,10 +19,8 @@ from interlock.agent.answer import (
 )
 from interlock.agent.asked_cluster import placed, unasked
 from interlock.agent.change_request import NAME, asking_of, change_tool, news
-from interlock.agent.citations.sentences import take_apart
 from interlock.agent.evidence_list import EvidenceList
 from interlock.agent.feed import follow
-from interlock.agent.llm.claims import brief_of
 from interlock.agent.llm.models import BUILT_IN, check_usable, open_model
 from interlock.agent.measured import measuring, stores, unmeasured
 from interlock.agent.offered_tools import without_backend
@@ -181,7 +179,7 @@ class _Turn:
         """Ask the configured models. Nothing is said at the end when none of them answered."""
         from interlock.agent.llm import second_reading
         from interlock.agent.llm.ask import ModelRun, Words, ask_models, asked_again
-        from interlock.agent.llm.claims import checked_claims
+        from interlock.agent.llm.claims import checked_reply
         from interlock.agent.llm.model_calls import ModelCallContext, ModelCalls, ModelFallbacks
 
         runtime, clean = self.runtime, self.runtime.redactor.clean_text
@@ -225,13 +223,12 @@ class _Turn:
         self.notices += [f"stopped early: {self.spend.stopped}"] if self.spend.stopped else []
         asked = self.text or "what is behind an alert"
         now = f"It is {format_time(self.calls.clock.now())}. The question was: {asked}\n\n"
-        claims, marked = checked_claims(
+        yield checked_reply(
             text,
             self.evidence,
             lambda sentences: asked_again(asking.calls, second_reading.SYSTEM, now + sentences),
             self.text,
         )
-        yield CheckedReply(marked, claims, brief_of(marked), take_apart(text).notes)
 
     @property
     def _usual_namespace(self) -> str:

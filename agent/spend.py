@@ -6,6 +6,8 @@ import threading
 import time
 from collections.abc import Callable
 
+from pydantic import Field
+
 from interlock.agent.settings import AgentSettings, Price
 from interlock.core.strict_model import StrictModel
 
@@ -23,7 +25,7 @@ class Usage(StrictModel):
     tokens_estimated: bool
     cost_usd: float | None
     seconds: float
-    cached_input_tokens: int = 0
+    cached_input_tokens: int = Field(default=0, exclude_if=lambda tokens: not tokens)
 
 
 class Spend:

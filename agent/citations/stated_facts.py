@@ -81,6 +81,11 @@ def facts_stand(text: str, cited: Sequence[CitedText], *, english: bool = True, 
     return claim.moves_like(lines)
 
 
+def names_facts(text: str, *, english: bool = True) -> bool:
+    """Whether `text` has a number, time, name or quotation."""
+    return bool(_Claim(text, english=english).facts)
+
+
 def lines_behind(text: str, cited: Sequence[CitedText], most: int = 30) -> list[str]:
     """The cited lines that have most to do with `text`, in their order."""
     claim = _Claim(text, english=True)

@@ -3,7 +3,7 @@
 Threat: a sentence whose numbers and names all stand in its evidence and that still says something else: a cause that nobody
 gave, two facts exchanged, the opposite. Mechanism: the model is asked again, in a call of its own that knows the question
 and not what led to the answer, whether the lines hold each sentence. Guarantee: it can only take away. Numbers, times, names and
-quotations were looked for in the evidence before, without a model; no answer, or another one, counts as `no`.
+quotations were looked for in the evidence before, without a model; only a plain `holds` passes a sentence.
 """
 
 from __future__ import annotations
@@ -21,12 +21,12 @@ Answer with one line for each sentence: its number, then `holds` or `no`.
 stand under the other sentences count as well, and so does how Kubernetes works.
 - `no`: the lines say the opposite or something else; a thing, time, number or person is mixed up with another one; what went \
 up went down; or the sentence gives a cause, a reason or a consequence that the lines do not give.
-- A sentence with `probably` holds when it is a fair conclusion from the lines.
+- A sentence with `probably` or `Likely:` holds when it is a fair conclusion from the lines.
 - A sentence that begins with `Next:` is advice; it holds when it fits what the lines say and states nothing else.
 - What the question names need not stand in the lines. `(after: ...)` is the sentence before, only to tell what `it` means.
 - When in doubt, `no`.
 """
-_VERDICT = re.compile(r"^\W*(\d{1,3})\W+(holds|no)\b", re.IGNORECASE | re.MULTILINE)
+_VERDICT = re.compile(r"^[^\w\n]*(?:sentence )?(\d{1,3})\W+(holds|no)\b", re.IGNORECASE | re.MULTILINE)
 MOST_SENTENCES = 40
 
 
@@ -49,11 +49,17 @@ Reader = Callable[[str], str]
 
 def held(doubts: Sequence[Doubt], read: Reader) -> frozenset[int]:
     """Which of the sentences, counted from 0, their lines hold."""
-    if not doubts:
-        return frozenset()
+    return frozenset(place for place, holds in enumerate(verdicts(doubts, read)) if holds)
+
+
+def verdicts(doubts: Sequence[Doubt], read: Reader) -> list[bool | None]:
+    """Return whether each sentence holds; None for one that was not read."""
     asked = doubts[:MOST_SENTENCES]
-    text = "\n\n".join(f"{number}. {doubt}" for number, doubt in enumerate(asked, 1))
-    said: dict[int, set[str]] = {}
-    for number, verdict in _VERDICT.findall(read(text)):
-        said.setdefault(int(number), set()).add(verdict.lower())
-    return frozenset(place for place in range(len(asked)) if said.get(place + 1) == {"holds"})
+    reply = read("\n\n".join(f"{number}. {doubt}" for number, doubt in enumerate(asked, 1))) if asked else ""
+    words: dict[int, set[str]] = {}
+    for number, verdict in _VERDICT.findall(reply):
+        words.setdefault(int(number), set()).add(verdict.lower())
+    return [
+        words.get(place + 1) == {"holds"} if reply and place < len(asked) else None
+        for place in range(len(doubts))
+    ]
