@@ -8,7 +8,8 @@ from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.store.evidence import EvidenceStore
-from interlock.tools.diagnose.report.trouble import Trouble, place
+from interlock.tools.diagnose.report.sentences import place
+from interlock.tools.diagnose.report.trouble import Trouble
 
 MOST_STEPS = 2
 NO_CLUSTER = "Next: name a cluster, for none is configured; `interlock doctor` says how."

@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeAlias
 
+from database.migrated import migrated
+
 from evals.questions.traffic import CountedReads, SentRequest
 from interlock.agent.alert import Alert, parse_alert
 from interlock.agent.citations import CitedText, check_claim
@@ -108,7 +110,7 @@ def diagnosing(
 ) -> Iterator[Diagnose]:
     """Diagnoses a recorded incident, whose cluster `served` serves: by its alert, or by the arguments given."""
     with ExitStack() as stack:
-        store = stack.enter_context(closing(open_default(scratch / "state")))
+        store = stack.enter_context(closing(open_default(migrated(scratch / "state"))))
 
         def run(folder: Path, *more: object, **args: Any) -> Told:
             replay = Replay.load(folder)

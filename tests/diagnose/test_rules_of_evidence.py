@@ -171,3 +171,11 @@ def test_a_waiting_pod_is_told_by_the_newest_reason(problems: Problems) -> None:
         "Pod", POD, NS, "FailedScheduling", "0/2 nodes are available: 2 had untolerated taint.", 1, first=5
     )
     assert [problem.check for problem in problems(d)] == ["pending_placement"]
+
+
+def test_errors_of_the_installation_are_reported_only_for_their_namespace(problems: Problems) -> None:
+    d = app(Dump(), age=26).log(
+        NS, POD, *((minute, "ERROR dial tcp: connection refused") for minute in (19, 17, 14))
+    )
+    d.add("Node", "nodes", "node-a", "", {}, creationTimestamp=ago(28))
+    assert (len(problems(d, "")), len(problems(d))) == (0, 1)

@@ -434,7 +434,7 @@ RULES: tuple[CausalRule, ...] = (
     CausalRule(frozenset({"certificate_not_renewed"}), frozenset({"certificate_expired", "custom_resource"}), certificate_not_renewed.left_to_expire, own_order=True),
     CausalRule(frozenset({"address_wrong"}), frozenset({"connection_failure"}), address_wrong.explains_call, own_order=True),
     CausalRule(frozenset({"node_routing"}), frozenset({"connection_failure"}), node_routing.from_the_node),
-    CausalRule(frozenset({"node_link"}), frozenset({"slow_service", "monitors_firing", "connection_failure"}), node_link.carries),
+    CausalRule(frozenset({"node_link"}), frozenset({"slow_service", "monitors_firing", "connection_failure"}), node_link.carries, likely=True),
     CausalRule(frozenset({"slow_service", "usage_at_limit", "near_limit"}), frozenset({"slow_service"}), slow_service.waits_for),
     CausalRule(frozenset({"usage_at_limit", "near_limit"}), frozenset({"slow_service"}), _same_workload),
     CausalRule(frozenset({"probe_failing"}), frozenset({"application_errors", "connection_failure"}), _answers_the_probe),

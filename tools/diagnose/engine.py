@@ -25,6 +25,7 @@ _TOLD = 8
 """Troubles that one diagnosis tells."""
 _AGAIN = 5
 """So many error lines that nothing explains are a trouble of their own."""
+_BURST = timedelta(seconds=5)
 _LATELY = timedelta(hours=24)
 _CLOCKS = timedelta(minutes=2)
 """Clocks of two machines differ by some seconds, and a log is read by the minute."""
@@ -361,7 +362,9 @@ def _in_one_log(chain: Chain, chains: Sequence[Chain]) -> bool:
 
 def _goes_wrong(root: Finding) -> bool:
     """Whether a workload logs errors again and again, though nothing explains them."""
-    return root.part == "effect" and root.check in LOGGED and int(root.facts.get("lines", "0")) >= _AGAIN
+    times = [line.at for line in root.lines if line.at]
+    burst = bool(times) and max(times) - min(times) <= _BURST
+    return root.part == "effect" and root.check in LOGGED and len(root.lines) >= _AGAIN and not burst
 
 
 def _apart(chain: Chain, chains: Sequence[Chain]) -> bool:

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.wording import listed
-from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.check import Check, shared
 from interlock.tools.diagnose.checks import connection_failure
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -25,6 +25,7 @@ from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
+@shared
 def find(scene: DiagnosisContext) -> Iterator[Finding]:
     """Wrong addresses by the workload that is set to them."""
     failures = [
@@ -35,15 +36,22 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
         host, _, port = failure.facts["peer"].partition(":")
         if not (why := _misses(scene, host, port, namespace)):
             continue
+        space, name = service_names(host, namespace)
+        unexposed = ObjectRef("Service", space, name) not in scene.services and any(
+            (ref.namespace, ref.name) == (space, name) for ref in scene.workloads
+        )
+        why = f"workload {name} has no Service" if unexposed else why
         neighbours = (ref for ref in scene.workloads if ref.namespace == namespace)
         for ref in (failure.workload, *neighbours):
             if setting := _holding(scene, ref, host, port):
                 what = f"is set to reach {failure.facts['peer']} by {setting.place}, and {why}"
                 finding = wrong(
-                    "address_wrong", ref, what, f"correct {setting.place}", since=failure.since,
+                    "address_wrong", ref, what, f"create Service {name}" if unexposed else f"correct {setting.place}", since=failure.since,
                     why=failure.details[:1], key=failure.facts["peer"],
                 )  # fmt: skip
-                yield finding.with_facts(line=failure.facts["line"])
+                yield finding.with_facts(
+                    line=failure.facts["line"], absent=f"{space}/{name}", unexposed="yes" if unexposed else ""
+                )
                 break
 
 

@@ -56,6 +56,7 @@ _VAGUE = linear(
 )
 _TIMED_OUT = linear(r"timed? ?-?out|TIMEDOUT|timeout|deadline exceeded", ignore_case=True)
 _REFUSED = linear(r"connection refused|ECONNREFUSED", ignore_case=True)
+_DIAL = linear(r"dial tcp [\d.]+:\d+: i/o timeout")
 _NEWEST = 20
 _LIMITED = linear(r"\b429\b|rate|throttl|exhausted", ignore_case=True)
 _CLIENTS = linear(r"\bfor (?:client|user|tenant|ip)\b|\bof (?:the )?client\b", ignore_case=True)
@@ -130,7 +131,15 @@ def _finding(scene: DiagnosisContext, group: Group) -> Finding:
     }
     text = _headline(group, peer)
     finding = logged(scene, "connection_failure", "dependency_failure", group, text, PATTERN, facts=facts)
+    if peer and peer.service and _is_lost_on_the_way(scene, group, peer.service):
+        finding = finding.with_facts(lost="yes")
     return finding if host else _with_engine(scene, group, finding)
+
+
+def _is_lost_on_the_way(scene: DiagnosisContext, group: Group, service: ObjectRef) -> bool:
+    """Whether connecting to a cluster IP times out, though every pod behind it passes its probes."""
+    pods = scene.selected(service)
+    return bool(_DIAL.search(group.sample.text)) and bool(pods) and all(pod.well for pod in pods)
 
 
 def _with_engine(scene: DiagnosisContext, group: Group, finding: Finding) -> Finding:
@@ -197,6 +206,11 @@ def brief(finding: Finding) -> Brief:
         peer = f"{finding.facts['service'].rpartition('/')[2]} ({peer})"
     if _LIMITED.search(how):
         return Brief(f"is rate limited by {peer}: {how}", f"call {peer} less often or raise the limit")
+    if finding.facts.get("lost") and (node := finding.facts["node"]):
+        step = f"look at kube-proxy and the network of {node}, from where it calls, and at NetworkPolicies"
+        return Brief(
+            f"cannot reach {peer}: {how}, though its pods are Ready", step, remedy=RemedyKind.INVESTIGATE
+        )
     return Brief(
         f"cannot reach {peer}: {how}" if how else f"cannot reach {peer}", f"check whether {peer} answers"
     )

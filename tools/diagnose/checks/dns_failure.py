@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from difflib import get_close_matches
 
 from interlock.core.clusters.objects import ObjectRef
@@ -45,6 +45,7 @@ _NAMED = linear(
 _WORDS = frozenset(
     [
         "failed",
+        "srv",
         "failure",
         "error",
         "host",
@@ -66,6 +67,7 @@ _WORDS = frozenset(
 )
 
 
+_REMEMBERED = timedelta(seconds=90)
 _CACHED = timedelta(seconds=10)
 """A name that exists now, and that a busy caller has not missed for so long, was only cached as absent."""
 
@@ -111,7 +113,13 @@ def _finding(scene: DiagnosisContext, group: Group) -> Finding:
             failure = failure.with_facts(
                 target=target, service=target_peer.service.name if target_peer.service else ""
             )
-        elif raw and not sick and has_stopped(scene, group.workload, group.lines, _CACHED):
+        elif (
+            raw
+            and not sick
+            and (
+                _is_just_made(raw.created, group) or has_stopped(scene, group.workload, group.lines, _CACHED)
+            )
+        ):
             failure = replace(failure, state="recovered", until=group.last)
         elif raw and raw.text("spec", "clusterIP") != "None":
             failure = failure.with_facts(exists="yes")
@@ -129,6 +137,11 @@ def _finding(scene: DiagnosisContext, group: Group) -> Finding:
     if outside and (forwarder := failing_forwarder(scene, group)):
         failure = _with_forwarder(failure, forwarder)
     return failure.with_details(*extra)
+
+
+def _is_just_made(created: datetime | None, group: Group) -> bool:
+    """Whether the name was missed only before its Service was made, and while resolvers remember that."""
+    return created is not None and group.last is not None and group.last - created <= _REMEMBERED
 
 
 def _with_forwarder(failure: Finding, forwarder: Forwarder) -> Finding:

@@ -18,7 +18,7 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.quantities import quantity
 from interlock.core.patterns import linear
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.checks import dns_failure, missing_reference
+from interlock.tools.diagnose.checks import address_wrong, dns_failure, missing_reference
 from interlock.tools.diagnose.findings.activity import complete
 from interlock.tools.diagnose.findings.object_findings import told, wrong
 from interlock.tools.diagnose.findings.overcome import is_overcome
@@ -52,7 +52,7 @@ def find(scene: DiagnosisContext) -> Iterator[Finding]:
 
 def _missed(scene: DiagnosisContext) -> Iterator[tuple[ObjectRef, ObjectRef]]:
     """Each object that is wanted and absent, and who wants it."""
-    for failure in dns_failure.find(scene):
+    for failure in (*dns_failure.find(scene), *address_wrong.find(scene)):
         if failure.state == "active" and failure.facts.get("unexposed"):
             yield ObjectRef("Service", *failure.facts["absent"].split("/")), failure.workload
     for failure in missing_reference.find(scene):
@@ -80,6 +80,6 @@ def clear(scene: DiagnosisContext) -> str:
 
 
 CHECK = Check(
-    find, clear, told, explains=frozenset({"dns_failure", "missing_reference", "pending_volume", "wrong_namespace"}),
+    find, clear, told, explains=frozenset({"address_wrong", "dns_failure", "missing_reference", "pending_volume", "wrong_namespace"}),
     symptom=Symptom.NOT_CREATED, remedy=RemedyKind.ADD_CAPACITY,
 )  # fmt: skip

@@ -28,6 +28,7 @@ _SERVED, _BASELINE, _SURGE = 3, 10, 3
 _TOGETHER, _ONE_MOMENT = timedelta(seconds=2), timedelta(seconds=5)
 _STARTING, _SINCE_THE_START = timedelta(minutes=3), timedelta(minutes=2)
 _INSTALLING, _ESTABLISHED = timedelta(minutes=15), timedelta(minutes=30)
+_SILENT = timedelta(minutes=10)
 _AFTER_A_RELEASE = timedelta(minutes=30)
 
 
@@ -35,8 +36,8 @@ def weigh(scene: DiagnosisContext, finding: Finding) -> Finding:
     """The finding, as context with the reason where its lines are noise."""
     if not finding.lines or LASTING.search(finding.lines[-1].text) or not _is_well(scene, finding):
         return finding
-    if _is_as_old_as_the_cluster(scene, finding):
-        return _as_noise(finding, "it has done so ever since the cluster was set up, and its pods are Ready")
+    if why := _of_the_installation(scene, finding):
+        return _as_noise(finding, why)
     if not _may_be_noise(finding):
         return finding
     why = _why_harmless(scene, finding)
@@ -54,21 +55,26 @@ def _may_be_noise(finding: Finding) -> bool:
     return finding.check in UNSPECIFIC or nameless
 
 
-def _is_as_old_as_the_cluster(scene: DiagnosisContext, finding: Finding) -> bool:
-    """Whether a part of the installation has logged this from its first minutes on. Who asks for it by name is told."""
-    raw, first = scene.workloads.get(finding.workload), finding.since
-    if scene.scope.namespaces or scene.targets or scene.is_felt(finding.workload) or raw is None:
-        return False
+def _of_the_installation(scene: DiagnosisContext, finding: Finding) -> str:
+    """Errors of a cluster's first half hour that stopped, or never did. Who asks for the namespace is told of them."""
+    times = sorted(line.at for line in finding.lines if line.at)
+    if scene.scope.namespaces or scene.targets or scene.is_felt(finding.workload) or not times:
+        return ""
     founded = min((at for node in scene.all("nodes") if (at := node.created)), default=None)
-    if (
-        first is None
-        or founded is None
-        or raw.created is None
-        or len(scene.replicasets_of(finding.workload)) > 1
-    ):
-        return False
-    installed = abs(raw.created - founded) <= _INSTALLING and first - raw.created <= _INSTALLING
-    return installed and scene.now - first >= _ESTABLISHED
+    if founded is None or times[0] - founded > _ESTABLISHED:
+        return ""
+    if times[-1] - founded <= _ESTABLISHED and scene.now - times[-1] >= _SILENT:
+        return "it did so only while the cluster was set up"
+    static = scene.pod_by_ref.get(finding.workload)
+    raw = static.raw if static and static.raw.controller else scene.workloads.get(finding.workload)
+    if raw is None or raw.created is None or len(scene.replicasets_of(finding.workload)) > 1:
+        return ""
+    if static:  # only the installer puts a static pod on a node
+        lasting = times[0] - raw.created <= _STARTING and scene.now - times[0] >= _SILENT
+    else:
+        installed = abs(raw.created - founded) <= _INSTALLING and times[0] - raw.created <= _INSTALLING
+        lasting = installed and scene.now - times[0] >= _ESTABLISHED
+    return "it has done so ever since the cluster was set up, and its pods are Ready" if lasting else ""
 
 
 def _is_well(scene: DiagnosisContext, finding: Finding) -> bool:
@@ -99,7 +105,8 @@ def _only_at_the_start(scene: DiagnosisContext, finding: Finding, times: Sequenc
     starts = [c.running_since for c in pod.containers if c.name == finding.lines[-1].container] if pod else []
     if not starts or starts[0] is None or not timedelta() <= times[0] - starts[0] <= _STARTING:
         return False
-    went_on = any(at >= times[-1] for at in scene.work_of(finding.workload).ordinary)
+    ready = pod.condition("Ready").time("lastTransitionTime") if pod else None
+    went_on = any(at and at >= times[-1] for at in (ready, *scene.work_of(finding.workload).ordinary))
     return went_on and times[-1] - starts[0] <= _STARTING and scene.now - times[-1] >= _SINCE_THE_START
 
 

@@ -8,26 +8,19 @@ from datetime import datetime, timedelta
 
 from interlock.core.clusters.objects import JsonView, ObjectRef
 from interlock.core.wording import counted, cut_at_word, listed, moment, when
+from interlock.tools.diagnose.report.sentences import place
 
 _CHANGE = re.compile(r"^(.*?) (\(not set\)|\S+) -> (.*)$")
 _CHECKSUM = "checksum of "
-_ELSEWHERE = re.compile(r"^(?P<who>\S+) \((?P<what>.+?) (?P<old>\S+) -> (?P<new>\S+)\)$")
-_CROWDED = re.compile(r"too many (?:clients|connections)|connection slots|limited resource", re.IGNORECASE)
-_OPENS = re.compile(r"pool|conn|worker|thread|parallel|concurr", re.IGNORECASE)
-"""A setting by which a client takes more of what many share."""
-_TOLD_APART = 3
-"""Characters of a value below which two texts may hold it by chance."""
 _WHO = 70
 _AT_ONCE = timedelta(minutes=5)
 _BY_EVENTS = ("cannot create pods",)
 _KEPT = (timedelta(minutes=45), timedelta(minutes=75))
-_OF_SCHEDULING = ("pending_resources", "pending_placement", "node_label", "device_not_offered", "volume_zone")
 _BY_NAME = frozenset({
     "", "Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "CronJob", "Pod", "Service", "Node",
     "PersistentVolumeClaim", "HorizontalPodAutoscaler",
 })  # fmt: skip
 """Kinds that are told by their name alone; of others the kind is said too."""
-MOST_SENTENCES, MOST_CHARACTERS = 3, 400
 
 
 @dataclass(frozen=True)
@@ -86,11 +79,6 @@ class Trouble:
         return self.state == "active"
 
     @property
-    def waits_for_a_node(self) -> bool:
-        """Whether its pods are Pending because the scheduler finds no place for them."""
-        return self.check in _OF_SCHEDULING
-
-    @property
     def start(self) -> datetime | None:
         """When it began: when it was first seen, or with the change right before that."""
         if self.since and self.changed_at and self.since - self.changed_at > _AT_ONCE:
@@ -137,14 +125,6 @@ class Trouble:
         """The change that brought it about, or what else changed then; '' without either."""
         if self.why is not None:
             return self.why
-        if named := self._named_change:
-            who, what, old, new = named.groups()
-            if who in self.what and f"from {old} to {new}" in self.what:
-                return ""
-            value = "" if _CROWDED.search(self.what) else " to that value"
-            return f"{who} was changed{value} then: {what} from {old} to {new}."
-        if self.peer:
-            return f"Changed before, and named by the error: {self.changed_peer}."
         if not self.change:
             return f"Changed at the same time: {listed(self.changed_then)}." if self.changed_then else ""
         who = f" (“{cut_at_word(self.who, _WHO)}”)" if self.who else ""
@@ -160,64 +140,17 @@ class Trouble:
 
     def advice(self) -> str:
         """The next step; '' without one."""
-        if self.why is not None:
-            return f"Next: {self.next.rstrip('.')}." if self.next else ""
-        if named := self._named_change:
-            return f"Next: set {named['what']} of {named['who']} back to {named['old']}."
-        back = f"take back the change of {self.peer} or " if self.peer else ""
-        return f"Next: {back}{self.next.rstrip('.')}." if self.next else ""
-
-    @property
-    def peer(self) -> str:
-        """The workload that the error names and that was changed before; '' without one."""
-        return "" if self.change else self.changed_peer.partition(" ")[0]
-
-    @property
-    def culprit(self) -> str:
-        """The workload whose change at the beginning the error itself names; '' without one."""
-        return self._named_change["who"] if self._named_change else ""
-
-    @property
-    def _named_change(self) -> re.Match[str] | None:
-        """What changed elsewhere at the beginning to a value that the error itself names: no coincidence."""
-        for change in () if self.change else self.changed_then:
-            match = _ELSEWHERE.match(change)
-            new = match["new"] if match else ""
-            if (
-                match
-                and _CROWDED.search(self.what)
-                and _OPENS.search(match["what"])
-                and _grew(match["old"], new)
-            ):
-                return match
-            if match and re.search(rf"(?<![\w.-]){re.escape(match['who'])}(?![\w-])", self.what):
-                return match
-            if len(new) >= _TOLD_APART and re.search(
-                rf"(?<![\w.-]){re.escape(new)}(?![\w-]|\.\d)", self.what
-            ):
-                return match
-        return None
+        return f"Next: {self.next.rstrip('.')}." if self.next else ""
 
     @property
     def _revision(self) -> str:
         return f"revision {self.revision}" if self.revision else "a rollout"
 
 
-def _grew(old: str, new: str) -> bool:
-    return old.isdecimal() and new.isdecimal() and int(new) > int(old)
-
-
 def _or_longer(what: str, start: datetime, now: datetime) -> str:
-    """What events alone tell may have cut_at_word before: they are kept for an hour."""
+    """What events alone tell may have begun before: they are kept for an hour."""
     gone = what.startswith(_BY_EVENTS) and _KEPT[0] <= now - start <= _KEPT[1]
     return " or longer" if gone else ""
-
-
-def place(ref: ObjectRef, *, near: str = "") -> str:
-    """A name with its namespace, unless that says nothing new."""
-    return (
-        f"{ref.name} ({ref.namespace})" if ref.namespace not in ("", near, "default", ref.name) else ref.name
-    )
 
 
 def change_in_words(change: str) -> str:
