@@ -21,7 +21,7 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import whose
-from interlock.tools.diagnose.report.trouble import place
+from interlock.tools.diagnose.report.sentences import place
 
 PATTERN = whole_words(
     r"too many (connections|clients|open files)|remaining connection slots|pool (is )?exhausted|EMFILE"
