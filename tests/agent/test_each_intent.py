@@ -82,6 +82,7 @@ def runtime(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Runtime]:
 ANSWERS = {
     "status": [
         (["is tide-table ok?"], "Yes: tide-table (harbour) is healthy: 4 of 4 pods ready."),
+        (["is any node down?"], "No: nodes that are not ready: 0."),
         (["are all nodes healthy?"], "Yes: nodes that are not ready: 0."),
         (["is https://port.example/seats/7 ok?"], "No: seat-finder (ferry) is killed for memory"),
         (["did someone restart tide-table today?"], "shows no restart"),
@@ -89,6 +90,7 @@ ANSWERS = {
     "cause": [
         (["people cannot find seats, why?"], "seat-finder (ferry) is killed for memory"),
         (["why does seat-finder fail?", "since when?"], "Since 13:10 UTC"),
+        (["why does seat-finder fail?", "is that cause of the dead node?"], "seat-finder (ferry) is killed for memory"),
         (["why is rack-3 cordoned?"], "Its fan is replaced"),
         (["why is berth-planner down?"], "Off until the new quay opens"),
         (["what is wrong in lab?"], "Nothing is wrong in lab now."),

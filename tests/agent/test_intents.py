@@ -133,6 +133,12 @@ def test_two_problems_are_called_separate() -> None:
     assert "separate problems in cart-store and mailer" in brief(cause.compare([KILLED, ELSEWHERE], ()))
 
 
+def test_a_problem_is_not_called_separate_from_one_that_it_affects() -> None:
+    root = problem("cart-store", affects=(ELSEWHERE.problem.subject,))
+    told = brief(cause.compare([ELSEWHERE, root], ()))
+    assert "separate" not in told and "because of it" in told
+
+
 @pytest.mark.parametrize(
     ("question", "healthy", "killed"),
     [

@@ -36,6 +36,7 @@ BEGINNINGS = {
 
 
 @pytest.mark.parametrize("recording", BEGINNINGS)
+@pytest.mark.system
 def test_the_answer_begins_with_what_was_asked(recording: str, repo_root: Path, tmp_path: Path) -> None:
     with opened(tmp_path, repo_root / "replay" / "incidents" / recording) as runtime:
         for asked, beginning in BEGINNINGS[recording]:

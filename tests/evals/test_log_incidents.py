@@ -13,6 +13,7 @@ CASES = cases()
 
 
 @pytest.mark.parametrize("name", CASES)
+@pytest.mark.system
 def test_the_cause_is_named_and_what_only_looks_worrying_is_called_well(name: str, tmp_path: Path) -> None:
     score = asked(name, CASES[name], tmp_path, cache=tmp_path / "cache")
     assert score.outcome == "right", str(score)

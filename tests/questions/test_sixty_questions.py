@@ -24,12 +24,14 @@ def replay(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return cluster.build(tmp_path_factory.mktemp("questions"))
 
 
+@pytest.mark.system
 def test_all_sixty_are_answered_right(tmp_path: Path) -> None:
     scored = list(run(tmp_path))
     assert len(scored) == 60
     assert [(item.id, item.why) for item in scored if item.outcome != "right"] == []
 
 
+@pytest.mark.system
 def test_other_words_are_understood(tmp_path: Path) -> None:
     scored = run(tmp_path, questions(HERE / "paraphrases.yaml"))
     outcomes = {item.id: item.outcome for item in scored}

@@ -50,6 +50,7 @@ _COUNTED = re.compile(
 _PREPOSITIONS = frozenset({"in", "of", "from", "inside", "within", "for", "across", "under", "to"})
 _ARTICLES = frozenset({"the", "a", "an", "my", "our", "this", "that", "your"})
 _DENIALS = words.NEGATIONS | {
+    "down",
     "none",
     "cannot",
     "neither",

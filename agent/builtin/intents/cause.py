@@ -124,13 +124,15 @@ def blame(suspect: ObjectRef, problem: CitedProblem, question: ParsedQuestion) -
 def compare(problems: Sequence[CitedProblem], healthy: Sequence[CitedObject]) -> Reply:
     """Say whether the problems of several things are one."""
     about = tuple(each.problem.subject for each in problems)
+    victims = [ref for each in problems for ref in each.problem.affects if ref != each.problem.subject]
+    problems = [each for each in problems if each.problem.subject not in victims] or problems
     first = problems[0]
     if len(problems) == 1:
         well = (health(item) for item in healthy[:1])
         return Reply(
             present(wording.condition(first), wording.impact(first), *well, wording.cause(first)), about=about
         )
-    names = listed([ref.name for ref in about], 4)
+    names = listed([each.problem.subject.name for each in problems], 4)
     lead = Statement(
         f"The diagnosis finds separate problems in {names}, and no link between them.",
         tuple(each.facts[0] for each in problems if each.facts),
@@ -296,6 +298,9 @@ def _relation(question: ParsedQuestion, sources: Sources) -> Reply:
     suspect = next(iter((*named, *guessed)), None)
     refs = list(dict.fromkeys((*question.subjects, *guessed[:2], *question.earlier)))
     refs = [ref for ref in refs if ref.kind != "Namespace"]
+    if refs and question.has("node", "nodes"):
+        subjects = (each.problem.subject for each in read.diagnose().ongoing)
+        refs += [ref for ref in subjects if ref.kind == "Node" and ref not in refs]
     situation = of_objects(refs, read) if refs else read_situation(question, sources)
     problems = list(situation.problems)
     if question.has("same", "related", "connected", "both", "linked", "together") or suspect is None:

@@ -86,6 +86,7 @@ def nodes_ready(question: ParsedQuestion, read: Reader) -> Reply | None:
     if (
         not words & {"node", "nodes"}
         or lost == fine
+        or question.label in ("same", "cause", "affected", "safe")
         or question.topic
         or (question.subjects and not question.follows)
     ):
