@@ -340,7 +340,7 @@ def rungs(runtime: Services) -> list[FallbackModel]:
     for name in names[:1]:
         check_usable(name, limits, environment)
     return [
-        FallbackModel(name, lambda name=name: open_model(name, limits, environment), limits.price_of(name))  # type: ignore[misc]
+        FallbackModel(name, lambda name=name: open_model(name, limits, environment), limits.prices.get(name))  # type: ignore[misc]
         for name in names
     ]
 

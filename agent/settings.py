@@ -50,7 +50,6 @@ class ModelSettings(BaseModel):
     max_output_tokens: int | None = Field(default=None, ge=1)
     stream: bool = True
     cache: bool = Field(default=True, description="mark the prompt for the provider's cache")
-    price: Price | None = None
 
     @model_validator(mode="after")
     def _is_consistent(self) -> ModelSettings:
@@ -98,7 +97,3 @@ class AgentSettings(BaseModel):
     def of_model(self, name: str) -> ModelSettings:
         """Return the settings of a model; the defaults where it has no entry."""
         return self.models.get(name) or ModelSettings()
-
-    def price_of(self, name: str) -> Price | None:
-        """Return the price of a model; None where it is not known."""
-        return self.of_model(name).price or self.prices.get(name)

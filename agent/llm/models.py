@@ -60,7 +60,7 @@ def check_usable(name: str, settings: AgentSettings, environment: Mapping[str, s
         own = f"set `key_variable`, `key_file` or `login` in {entry}"
         hint = own if access.settings.url else f"set {provider.key} in the environment"
         raise BadInput(f"the model {name} needs a key", hint=hint)
-    if settings.max_cost_usd is not None and settings.price_of(name) is None:
+    if settings.max_cost_usd is not None and name not in settings.prices:
         raise BadInput(
             f"agent.max_cost_usd is set, but the price of {name} is not known",
             hint=f"add it: agent.prices: {{'{name}': {{input: USD, output: USD}}}} per million tokens",

@@ -34,7 +34,9 @@ _NEEDS_TOOLS = "use a model that can call tools, and switch tool calling on in i
 def probe(runtime: Services, name: str) -> Health:
     """Ask a model to call a tool and to repeat its result."""
     limits = runtime.limits
-    model = FallbackModel(name, lambda: open_model(name, limits, runtime.environment), limits.price_of(name))
+    model = FallbackModel(
+        name, lambda: open_model(name, limits, runtime.environment), limits.prices.get(name)
+    )
     context = ModelCallContext(
         runtime.audit,
         runtime.policy,

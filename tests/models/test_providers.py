@@ -64,7 +64,7 @@ def repeats_the_word(request: Request) -> Answer:
 def test_a_question_with_tools_streams_and_takes_a_follow_up(provider: str, opened: Open) -> None:
     price = {"input": 10, "cached_input": 1, "output": 100}
     with standing_in(lists_and_answers) as fake:
-        runtime = opened(**agent(provider, fake.url, price=price))
+        runtime = opened(**agent(provider, fake.url), prices={MODELS[provider][0]: price})
         events = list(runtime.ask("which deployments are there?"))
         *_, follow_up = runtime.ask("and now?", continued=True)
     assert fake.refused == []
