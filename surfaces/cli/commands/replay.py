@@ -134,6 +134,8 @@ def _alerting_rules(
 ) -> list[dict[str, JsonValue]] | None:
     """The rules of the metric stores that measure a cluster; None, with a warning, where they cannot be read."""
     from interlock.core.errors import InterlockError
+    from interlock.core.identity import local_principal
+    from interlock.core.policy import LocalReadPolicy
     from interlock.tools.metrics.settings import MetricsSettings
     from interlock.tools.metrics.sources import MetricSources
 
@@ -142,7 +144,8 @@ def _alerting_rules(
         return None
     with closing(MetricSources(section, os.environ)) as sources:
         try:
-            return [monitor.document() for monitor in sources.of_cluster(cluster, namespaces).monitors()]
+            allowed = sources.seen_by(LocalReadPolicy(), local_principal())
+            return [monitor.document() for monitor in allowed.of_cluster(cluster, namespaces).monitors()]
         except InterlockError as error:
             click.echo(f"not recorded: alerts ({error.message})", err=True)
             return None
