@@ -85,7 +85,7 @@ def test_the_program_runs_outside_any_checkout(interlock: str, tmp_path: Path) -
 
 def test_the_readme_names_the_test_command_that_ci_runs(repo_root: Path) -> None:
     assert "make test" in COMMANDS
-    assert "make test" in (repo_root / ".ci" / "run").read_text()
+    assert re.search(r"^make .*\btest$", (repo_root / ".ci" / "run").read_text(), re.MULTILINE)
 
 
 def test_every_make_target_the_readme_names_exists(repo_root: Path) -> None:
