@@ -1,0 +1,2 @@
+TAG=2.6 CMD='["haproxy"]'
+unpack "$root" haproxy

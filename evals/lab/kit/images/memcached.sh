@@ -1,0 +1,2 @@
+TAG=1.6 CMD='["memcached"]'
+unpack "$root" memcached

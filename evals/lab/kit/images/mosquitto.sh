@@ -1,0 +1,2 @@
+TAG=2.0 CMD='["mosquitto"]'
+unpack "$root" mosquitto
