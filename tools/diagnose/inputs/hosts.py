@@ -22,7 +22,9 @@ _QUOTED = linear(
 _CODE = linear(
     r"^(?:com|org|net|io|java|javax|jakarta|sun|jdk|kotlin|scala)\.|\.(?:\w*exceptions?|\w*errors?|connectionpool|ssl|sql|client|adapters|util)$"
 )
-_NOT_HOSTS = linear(r"\.(?:py|js|ts|go|java|rb|rs|c|cc|cpp|json|ya?ml|sh|so|html?|txt|log|conf|cfg|toml|md)$")
+_NOT_HOSTS = linear(
+    r"\.(?:py|[cm]?js|jsx|tsx?|go|java|kt|scala|groovy|cs|php|lua|exs?|erl|swift|rb|rs|c|cc|cpp|h|hpp|json|ya?ml|sh|so|html?|txt|log|conf|cfg|toml|md)$"
+)
 _PORT = linear(r":(\d{2,5})")
 _IP = linear(r"^\d{1,3}(?:\.\d{1,3}){3}$")
 _ADDRESS = linear(r"(?:^|[^\d.])(\d{1,3}(?:\.\d{1,3}){3}):(\d{1,5})\b")
