@@ -7,7 +7,6 @@ not computed: `--judged` counts the verdicts in a table of `id<TAB>useful|partly
 
 from __future__ import annotations
 
-import tarfile
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -21,6 +20,7 @@ from evals.product import Asker, Product, asks_product, brief
 from evals.result import current_result
 from evals.runner import Outcome, Scored, read_cases, scored
 from interlock.core.strict_model import StrictModel
+from interlock.replay.files.given import unpack
 
 OURS = Path(__file__).parent.parent / "replay" / "incidents"
 VERDICTS: Mapping[str, Outcome] = {
@@ -77,8 +77,7 @@ def folder_of(path: Path, replay: str, scratch: Path) -> Path:
     """The recording beside the questions, packed or not, or one of this project's own."""
     packed = path.parent / "clusters" / f"{replay}.tar.xz"
     if packed.exists():
-        with tarfile.open(packed) as archive:
-            archive.extractall(scratch, filter="data")
+        unpack(packed, scratch)
         return scratch / replay
     beside = path.parent / replay
     return beside if beside.is_dir() else OURS / replay

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import io
-import tarfile
 import tempfile
 from pathlib import Path
 
 from evals.places import ROOT, cache
 from interlock.core.errors import BadInput
 from interlock.core.process import run
+from interlock.replay.files.given import unpack
 
 ASKED = ROOT / "evals" / "asked"
 COMPLETE_AT = "10d21f2b"
@@ -34,8 +33,9 @@ def restored() -> Path:
         )
     folder.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=folder.parent) as scratch:
-        with tarfile.open(fileobj=io.BytesIO(done.out)) as archive:
-            archive.extractall(scratch, filter="data")
+        archive = Path(scratch, "sets.tar")
+        archive.write_bytes(done.out)
+        unpack(archive, Path(scratch))
         if not folder.is_dir():
             Path(scratch, "evals", "asked").rename(folder)
     return folder

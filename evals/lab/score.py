@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import tarfile
 import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -19,6 +18,7 @@ from evals.product import Product, asks_product, brief
 from evals.result import current_result
 from evals.runner import Scored, scored
 from interlock.core.clusters.objects import JsonView
+from interlock.replay.files.given import unpack
 
 
 @click.command()
@@ -65,8 +65,7 @@ def main(
 def _ask_recorded(product: Product, app: App, scenarios: Sequence[Scenario]) -> Iterator[Scored]:
     with tempfile.TemporaryDirectory(prefix="lab-") as folder:
         for path in {app.recording(scenario) for scenario in scenarios}:
-            with tarfile.open(path) as archive:
-                archive.extractall(folder, filter="data")
+            unpack(path, Path(folder))
         for scenario in scenarios:
             replay = Path(folder, app.recording(scenario).name.removesuffix(".tar.xz"))
             yield from _ask(product, app, scenario, replay=replay)

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import io
-import tarfile
 import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -18,6 +16,7 @@ from evals.runner import Scored, read_cases, scored
 from evals.team.grading import TeamQuestion, grade
 from interlock.core.errors import BadInput
 from interlock.core.process import run
+from interlock.replay.files.given import unpack
 
 PLAN = ROOT / "tests" / "terraform" / "plans" / "shop"
 
@@ -61,11 +60,10 @@ def files_of(repository: Repository, clones: Path) -> Path:
             hint=f"git clone https://github.com/{repository.owner}/{repository.name} {clone}",
         )
     folder.parent.mkdir(parents=True, exist_ok=True)
-    with (
-        tempfile.TemporaryDirectory(dir=folder.parent) as scratch,
-        tarfile.open(fileobj=io.BytesIO(done.out)) as archive,
-    ):
-        archive.extractall(Path(scratch, "files"), filter="data")
+    with tempfile.TemporaryDirectory(dir=folder.parent) as scratch:
+        archive = Path(scratch, "files.tar")
+        archive.write_bytes(done.out)
+        unpack(archive, Path(scratch, "files"))
         Path(scratch, "files").rename(folder)
     return folder
 

@@ -6,7 +6,6 @@ import json
 import random
 import re
 import shutil
-import tarfile
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -17,6 +16,7 @@ from evals.runner import answered, opened
 from interlock.agent.answer_parts import Table, read_parts
 from interlock.agent.context.words import ASKED
 from interlock.agent.runtime import Runtime
+from interlock.replay.files.given import unpack
 
 pytestmark = pytest.mark.system
 NAMESPACES = ("invoices", "giftcards", "catalog", "uploads", "staging")
@@ -44,8 +44,7 @@ BENCHMARK = (
 @pytest.fixture(scope="module")
 def recording(tmp_path_factory: pytest.TempPathFactory, repo_root: Path) -> Path:
     folder = tmp_path_factory.mktemp("lab")
-    with tarfile.open(repo_root / "evals" / "lab" / "recordings" / "real-shop.tar.xz") as archive:
-        archive.extractall(folder, filter="data")
+    unpack(repo_root / "evals" / "lab" / "recordings" / "real-shop.tar.xz", folder)
     return folder / "real-shop"
 
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import sys
-import tarfile
 from pathlib import Path
 from typing import Any
 
+from interlock.replay.files.given import unpack
 from interlock.tools.diagnose.problem import RemedyKind, Symptom, problems_in
 
 sys.path.append(str(Path(__file__).parent))
@@ -73,8 +73,7 @@ def test_the_release_of_who_only_passes_errors_on_is_not_what_the_trouble_began_
     diagnose: Any, repo_root: Path, tmp_path: Path
 ) -> None:
     """shop-web was released twelve minutes before basket-api, which it calls, began to fail for a full cache."""
-    with tarfile.open(repo_root / "evals" / "asked" / "clusters" / "zerbulona.tar.xz") as packed:
-        packed.extractall(tmp_path, filter="data")
+    unpack(repo_root / "evals" / "asked" / "clusters" / "zerbulona.tar.xz", tmp_path)
     brief = diagnose(tmp_path / "zerbulona", namespace="shop").verdict["brief_facts"][0]
     assert (brief["subject"]["name"], brief["change"]) == ("basket-api", None)
     assert "roll back" not in brief["next"]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import sys
-import tarfile
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -17,6 +16,7 @@ from diagnosing import Diagnose
 from dump import Dump, ago, waiting
 from last_steps import NS, app, crashed, variable
 
+from interlock.replay.files.given import unpack
 from interlock.tools.changes.applied import LAST_APPLIED
 from interlock.tools.diagnose.problem import Problem, RemedyKind, Symptom, noise_in, problems_in
 
@@ -39,8 +39,7 @@ def problems(diagnose: Diagnose, tmp_path_factory: pytest.TempPathFactory) -> Pr
 def test_a_bad_value_is_the_cause_and_no_rollback_is_advised(
     diagnose: Diagnose, repo_root: Path, tmp_path: Path, recording: str, key: str
 ) -> None:
-    with tarfile.open(next((repo_root / "evals").rglob(f"{recording}.tar.xz"))) as packed:
-        packed.extractall(tmp_path, filter="data")
+    unpack(next((repo_root / "evals").rglob(f"{recording}.tar.xz")), tmp_path)
     problem = problems_in(diagnose(tmp_path / recording, namespace="").data)[0]
     assert problem.caused_by("edit") and problem.cause and problem.cause.subject.kind == "ConfigMap"
     assert [(remedy.kind, key in remedy.summary) for remedy in problem.remedies] == [

@@ -7,7 +7,6 @@ import random
 import re
 import shutil
 import sys
-import tarfile
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,6 +17,7 @@ sys.path.append(str(Path(__file__).parent))
 
 from diagnosing import Diagnose, diagnosing
 
+from interlock.replay.files.given import unpack
 from interlock.tools.diagnose.problem import problems_in
 from interlock.tools.diagnose.report.sentences import advice, cause_of, condition, impact
 
@@ -61,8 +61,7 @@ def copy_namespace(recording: Path, folder: Path, namespace: str) -> None:
 @pytest.fixture(scope="module")
 def recording(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("lab")
-    with tarfile.open(Path(__file__).parents[2] / "evals/lab/recordings/real-shop.tar.xz") as packed:
-        packed.extractall(folder, filter="data")
+    unpack(Path(__file__).parents[2] / "evals/lab/recordings/real-shop.tar.xz", folder)
     return next(folder.rglob("replay.yaml")).parent
 
 
