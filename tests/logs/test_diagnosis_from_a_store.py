@@ -70,7 +70,10 @@ def test_the_last_words_of_a_pod_that_is_gone_are_told(
     for second in range(5):
         loki.push(at + second * 10**9, LOST, **gone)
     found = door.call("diagnose", {"namespace": "cart-eu", "kind": "deployment", "name": "cart"})
-    assert "No space left on device" in found.text
+    assert (
+        "over now: Pod cart-eu/cart-5d5c6b7f9d-zzzzz has a full disk: No space left on device" in found.text
+    )
+    assert "no full disk" not in found.text
     assert "the log store (none configured)" not in " ".join(found.limits)
 
 

@@ -202,8 +202,9 @@ def _report(diagnosed: Diagnosed, verdict: Diagnosis, sentences: Sequence[str]) 
     for looked in diagnosed.looked:
         bad = [f for f in looked.findings if f.state == "active" and not f.is_note]
         note = next((f"a note, no trouble: {f.headline.text}" for f in looked.findings if f.is_note), "")
+        over = next((f"over now: {f.headline.text}" for f in looked.findings if f.state == "recovered"), "")
         yield f"checked {looked.check}: " + (
-            f"{len(bad)} active" if bad else note or looked.clear or "nothing found"
+            f"{len(bad)} active" if bad else note or over or looked.clear or "nothing found"
         )
 
 
