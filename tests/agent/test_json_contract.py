@@ -17,6 +17,12 @@ from interlock.agent.runtime import Runtime
 Json = dict[str, Any]
 Open = Callable[..., Runtime]
 Follow = Callable[..., Json]
+OPTIONAL = {
+    Answer: {"parts", "notices"},
+    ClaimOut: {"kind", "checked", "rests_on"},
+    Usage: {"cached_input_tokens"},
+}
+"""Answers that an earlier release stored lack these fields."""
 
 
 @pytest.fixture(scope="session")
@@ -60,7 +66,7 @@ def test_the_schema_names_every_field_of_the_models(schemas: dict[str, Json]) ->
     for model, where in documented.items():
         held = schema["$defs"][where] if isinstance(where, str) else where
         assert set(held["properties"]) == set(model.model_fields)
-        assert set(held["required"]) == set(model.model_fields) - {"parts"}  # stored answers lack it
+        assert set(held["required"]) == set(model.model_fields) - OPTIONAL.get(model, set())
     assert set(schema["$defs"]["evidence"]["properties"]["omitted"]["properties"]) == set(
         Omitted.model_fields
     )

@@ -34,7 +34,13 @@ def test_it_names_cause_time_and_next_step_in_ten_lines(replay: Path, indexed: P
     ((first,),) = chat.messages.values()
     print(first)  # noqa: T201 - `pytest -s` shows what a chat would
     assert len(first.split("\n")) <= 10 and len(first) <= 900
-    assert " since " in first.split("\n")[0] and "\nNext: " in first
+    assert " since " in first.split("\n")[0]
+    if runtime.replay and runtime.replay.alert:
+        assert "\nNext: " in first
+    else:
+        assert (
+            "\nI cannot tell: nothing that I can read explains the alert" in first and "Next: " not in first
+        )
 
 
 def _alerts(runtime: Runtime) -> tuple[Alert, ...]:

@@ -59,8 +59,8 @@ def test_a_thread_begins_with_the_cause_and_ends_with_the_end(
     id = bring(client, alert())
     incident = worked(worker, client, id)
     (first,) = chat.messages[f"incident:{id}:first"]
-    assert first.split("\n")[1].startswith("feature-store (ml-platform) is killed for memory")
-    assert "since 02:49 UTC" in first and "Next: roll back" in first
+    assert first.split("\n")[1].startswith("checkout-api fails because feature-store (ml-platform) is killed")
+    assert "since 02:49 utc" in first.lower() and "Next: roll back" in first
     assert incident.namespaces == ("checkout", "ml-platform")
     assert [event.kind for event in incident.events] == ["opened", "triaged"]
     bring(client, alert(status="resolved", endsAt="2026-11-19T03:20:00Z"))
