@@ -99,6 +99,7 @@ def test_any_text_can_be_held_against_any_form(text: str, form: QuestionTemplate
     assert asks is None or "{" not in asks.replace(text, "")
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("text", "asks"),
     [
@@ -120,6 +121,7 @@ def test_what_is_like_nothing_is_left_alone(text: str, meaning: Meaning) -> None
     assert meaning.of(text, KNOWN) is None
 
 
+@pytest.mark.system
 def test_example_vectors_are_computed_once(meaning: Meaning, tmp_path: Path) -> None:
     found = open_local(cache_dir(os.environ))
     assert isinstance(found, LocalEmbedder)

@@ -112,6 +112,7 @@ def test_every_citation_of_a_public_incident_opens(number: str, shared_dir: Path
         assert _checked(runtime) >= 2
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("opened", OURS, indirect=True, ids=lambda path: path.name)
 def test_corrupted_answers_are_all_rejected(opened: Runtime) -> None:
     from interlock.agent.citations import CitedText

@@ -36,6 +36,7 @@ def test_the_demo_leads_from_the_alert_to_the_line_of_code(diagnose: Any, repo_r
     assert not told.unverified()
 
 
+@pytest.mark.system
 def test_every_root_is_held_by_evidence_that_is_not_the_report_itself(diagnose: Any, tmp_path: Path) -> None:
     bare = []
     for name, (build, expected) in SCENARIOS.items():
@@ -72,6 +73,7 @@ def test_only_a_change_before_the_fault_is_its_cause(
     assert ("changed" in told.roots[0]) is blamed
 
 
+@pytest.mark.system
 def test_one_fault_is_one_chain_however_many_readings_it_has(diagnose: Any, tmp_path: Path) -> None:
     several = {}
     for name, (build, expected) in SCENARIOS.items():

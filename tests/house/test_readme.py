@@ -118,6 +118,7 @@ def test_the_readme_commands_run_one_after_another(
         assert done.stdout.strip(), command
 
 
+@pytest.mark.system
 def test_the_settings_in_the_readme_are_valid(
     interlock: str, tmp_path: Path, environment: dict[str, str]
 ) -> None:

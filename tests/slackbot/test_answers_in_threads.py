@@ -30,6 +30,7 @@ def test_a_mention_is_answered_in_its_thread_and_short_enough_for_a_phone(served
     served.slack.until(lambda: len(served.slack.thread("COPS", asked)) == 1)
 
 
+@pytest.mark.system
 def test_what_the_answer_rests_on_is_one_tap_away_and_shown_to_who_taps(served: Served) -> None:
     asked = served.slack.say("UANA", "COPS", "<@U0BOT> why does checkout fail?")
     answer = served.answer("COPS", asked)

@@ -35,6 +35,7 @@ def test_an_event_that_is_delivered_again_is_answered_once(served: Served) -> No
     assert len(served.slack.thread("COPS", asked)) == 1
 
 
+@pytest.mark.system
 def test_a_message_whose_answer_was_lost_is_found_again_and_not_repeated(served: Served) -> None:
     served.slack.broken["chat.postMessage"] = lambda: None
     asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {COUNT}")

@@ -170,6 +170,7 @@ def test_files_that_are_no_files_are_not_opened(folder: Path, tmp_path: Path, ca
     }
 
 
+@pytest.mark.system
 def test_memory_does_not_grow_with_the_file(folder: Path) -> None:
     folder.mkdir()
     line = record(1, "x" * 400).encode() + b"\n"
@@ -267,6 +268,7 @@ def test_colours_and_blank_lines_hide_nothing(folder: Path) -> None:
     assert [(line.level, line.at) for line in page.lines] == [("error", NOW - timedelta(minutes=2))]
 
 
+@pytest.mark.system
 def test_a_large_file_answers_as_if_every_line_were_parsed(folder: Path) -> None:
     lines = [
         record(200 - n / 200, f"checked pair {n}", status="error" if n % 500 == 7 else "debug")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 from typing import Any
 
+import pytest
 from fakes.replays import Json
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -111,6 +112,7 @@ def test_a_template_does_not_differ_from_itself(document: Json) -> None:
     assert template_diff(document, copy.deepcopy(document)) == []
 
 
+@pytest.mark.system
 @settings(deadline=None)
 @given(documents, documents)
 def test_the_way_back_is_the_way_forth_turned_round(old: Json, new: Json) -> None:

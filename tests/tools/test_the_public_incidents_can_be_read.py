@@ -48,6 +48,7 @@ def test_an_incident_can_be_read_by_every_tool(
     assert "replicasets cannot be seen" in history.limits[0]
 
 
+@pytest.mark.system
 def test_finding_the_tools_loads_no_vendor_library() -> None:
     code = """
 import sys
