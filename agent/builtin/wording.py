@@ -14,7 +14,6 @@ from interlock.core.clusters.revisions import RESTARTED
 from interlock.core.wording import clock, counted, listed, shortened, when
 from interlock.tools.changes.fields import field_in_words, short_values
 from interlock.tools.changes.model import Change, FieldChange
-from interlock.tools.diagnose.findings.first_sign import SIGN
 from interlock.tools.diagnose.report import sentences
 from interlock.tools.diagnose.report.sentences import place
 from interlock.tools.logs.message import message, reason
@@ -65,7 +64,8 @@ def next_step(cited: CitedProblem) -> Statement | None:
 
 def own_words(cited: CitedProblem) -> Statement | None:
     """Quote the log line of a problem whose summary does not quote it."""
-    if sign := next((fact for fact in cited.facts if SIGN.search(fact.text)), None):
+    signs = {each.text for each in cited.problem.support if each.first_sign}
+    if sign := next((fact for fact in cited.facts if fact.text in signs), None):
         return Statement(shortened(sign.text, 300), (sign,), "cause")
     words = message(cited.problem.quote)
     summary = cited.problem.summary.replace("“", "").replace("”", "").replace('"', "").split()

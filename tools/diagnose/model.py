@@ -48,6 +48,7 @@ class Statement:
 
     text: str
     needs: tuple[ToolCall, ...] = ()
+    first_sign: bool = False
 
 
 @dataclass(frozen=True)

@@ -115,6 +115,8 @@ class Support(StrictModel):
 
     text: str
     evidence: tuple[str, ...] = ()
+    first_sign: bool = False
+    """Whether it quotes an error that the log had for the first time, long before the problem began."""
 
 
 class Problem(StrictModel):

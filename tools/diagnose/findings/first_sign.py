@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from datetime import datetime, timedelta
 
 from interlock.core.clock import format_time
@@ -13,8 +12,6 @@ from interlock.tools.diagnose.model import Statement
 from interlock.tools.diagnose.report.phrases import quoted
 from interlock.tools.logs.message import reason, words
 
-SIGN = re.compile(r" had logged for the first time at (?P<at>\S+): (?P<said>[“\"].+[”\"])$")
-"""How such a statement is worded."""
 _EARLIER, _KNOWN = timedelta(minutes=10), timedelta(hours=1)
 _FEW = 5
 
@@ -33,7 +30,7 @@ def first_sign(scene: DiagnosisContext, workload: ObjectRef, since: datetime | N
     if why := reason(line.text):
         said += f" because of {quoted(why, 120)}"
     text = f"{workload} had logged for the first time at {format_time(sign.first.at)}: {said}"
-    return (Statement(text, (line.shown_by(line.body[:60]),)),)
+    return (Statement(text, (line.shown_by(line.body[:60]),), first_sign=True),)
 
 
 def _is_sign(history: LogHistory, saying: Saying, since: datetime) -> bool:

@@ -22,7 +22,7 @@ from interlock.tools.diagnose.causes.rollouts import as_coincidence
 from interlock.tools.diagnose.engine import Diagnosed
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Chain, Claim, Finding, Moment
-from interlock.tools.diagnose.problem import Problem, Support
+from interlock.tools.diagnose.problem import Problem
 from interlock.tools.diagnose.report.code_owner import claims_of_owner
 from interlock.tools.diagnose.report.phrases import quoted
 from interlock.tools.diagnose.report.problems import brief_facts, noise_of
@@ -107,8 +107,8 @@ def answer(
 
 def _with_evidence(problem: Problem, cited: Mapping[str, tuple[str, ...]]) -> Problem:
     """The problem with the evidence of those of its statements that the verdict claims."""
-    texts = dict.fromkeys(each.text for each in problem.support if each.text in cited)
-    support = tuple(Support(text=text, evidence=cited[text]) for text in texts)
+    claimed = {each.text: each for each in problem.support if each.text in cited}
+    support = tuple(each.model_copy(update={"evidence": cited[text]}) for text, each in claimed.items())
     evidence = tuple(dict.fromkeys((*(one for each in support for one in each.evidence), SELF)))
     return problem.model_copy(update={"support": support, "evidence": evidence})
 

@@ -18,7 +18,7 @@ from interlock.tools.diagnose.findings.log_findings import upstreams_of
 from interlock.tools.diagnose.findings.past import reason_of, span
 from interlock.tools.diagnose.findings.usual import usual_errors
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.model import CausalLink, Chain, Finding, VerdictState
+from interlock.tools.diagnose.model import CausalLink, Chain, Finding, Statement, VerdictState
 from interlock.tools.diagnose.problem import Cause, Noise, Problem, Remedy, RemedyKind, Support, Symptom
 from interlock.tools.diagnose.report.advice import own_remedy, remedies
 from interlock.tools.diagnose.report.phrases import quoted
@@ -62,7 +62,7 @@ def of_chain(
             "cause": chain.cause,
             "remedies": remedies(scene, chain),
             "affects": tuple(sorted(ref for ref in hurt - {chain.root.workload} if ref in scene.workloads)),
-            "support": tuple(Support(text=statement.text) for statement in statements),
+            "support": tuple(_support(statement) for statement in statements),
         }
     )
     return _guessed(scene, problem, [edge.effect for edge in guesses(chain.root, edges)])
@@ -114,7 +114,7 @@ def of_finding(scene: DiagnosisContext, finding: Finding, state: VerdictState) -
         quote=finding.facts.get("line", ""),
         remedies=own_remedy(finding),
         related=finding.related,
-        support=tuple(Support(text=statement.text) for statement in (finding.headline, *finding.details[:2])),
+        support=tuple(_support(statement) for statement in (finding.headline, *finding.details[:2])),
     )
 
 
@@ -201,3 +201,7 @@ def brief_facts(problem: Problem, chain: Chain | None) -> dict[str, JsonValue]:
         "serving": problem.serving,
         "state": problem.state,
     }
+
+
+def _support(statement: Statement) -> Support:
+    return Support(text=statement.text, first_sign=statement.first_sign)
