@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import replace
 
 from interlock.agent.answer_parts import Table
@@ -45,7 +46,7 @@ def answered(calls: QuestionCalls, plan: Plan) -> Reply | None:
     if table is None:
         return replace(_reply(facts), about=_about(result))
     # The brief names the objects; their fields are in the table.
-    names = listed([row.text("name") for row in result.data.nodes("rows")], _LISTED)
+    names = listed(_names(result), _LISTED)
     brief = (
         *_reply(facts[:1]).statements,
         *([Statement(f"{names}.", tuple(facts[1:_LISTED]))] if names else []),
@@ -68,6 +69,13 @@ def _about(result: CompletedCall) -> tuple[ObjectRef, ...]:
     named = map(parse_ref, result.data.names("objects"))
     matching = (ObjectRef(row.text("kind"), row.text("namespace"), row.text("name")) for row in rows)
     return (*filter(None, named), *(matching if len(rows) <= _FEW else ()))
+
+
+def _names(result: CompletedCall) -> list[str]:
+    """Return the names of a query's rows; a name that several namespaces have comes with its namespace."""
+    rows = [(row.text("name"), row.text("namespace")) for row in result.data.nodes("rows")]
+    uses = Counter(name for name, _ in rows)
+    return [f"{name} ({namespace})" if uses[name] > 1 and namespace else name for name, namespace in rows]
 
 
 def _table(result: CompletedCall) -> Table | None:
