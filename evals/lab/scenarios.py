@@ -67,10 +67,26 @@ class SourceEdit(StrictModel):
 
 
 class DecidingFact(StrictModel):
-    """The observation that separates the cause from its look-alikes. An answer that cites it matches all patterns."""
+    """The observation that separates the cause from its look-alikes. A text that states it matches all patterns.
+
+    The patterns of a nested list must match in the same line. `examples` state the fact in other words, and
+    `counterexamples` resemble it without stating it; the tests hold the patterns against both.
+    """
 
     sentence: str
-    patterns: tuple[Pattern, ...] = Field(min_length=1)
+    patterns: tuple[Pattern | tuple[Pattern, ...], ...] = Field(min_length=1)
+    examples: tuple[str, ...] = ()
+    counterexamples: tuple[str, ...] = ()
+
+    def list_missing_patterns(self, text: str) -> list[str]:
+        """Return the patterns that no line of the text matches."""
+        groups = [(pattern,) if isinstance(pattern, str) else pattern for pattern in self.patterns]
+        lines = text.splitlines()
+        return [
+            " with ".join(group)
+            for group in groups
+            if not any(all(re.search(pattern, line, re.IGNORECASE) for pattern in group) for line in lines)
+        ]
 
 
 Step = Command | Edit | Condition

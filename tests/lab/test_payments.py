@@ -36,7 +36,8 @@ def test_a_scenario_has_a_source_a_fix_and_a_deciding_fact(payments, part):
     incomplete = []
     for scenario in payments.select_part(part):
         fact = scenario.deciding_fact
-        checks = [re.search(pattern, fact.sentence, re.IGNORECASE) for pattern in fact.patterns]
+        checks = [not fact.list_missing_patterns(text) for text in (fact.sentence, *fact.examples)]
+        checks += [fact.list_missing_patterns(text) for text in fact.counterexamples]
         checks.append(scenario.name in scenario.questions[0] or scenario.service in scenario.questions[0])
         if scenario.cause:
             checks += ["Fix: " in scenario.truth, "http" in scenario.source]

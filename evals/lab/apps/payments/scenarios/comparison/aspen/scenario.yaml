@@ -23,4 +23,20 @@ cause: [selector, ring|gossip|one pod|single]
 symptom: 503|shed|overload
 deciding_fact:
   sentence: The Service has one endpoint of four pods, because only that pod has ring=gossip.
-  patterns: [ring|gossip, one|single|only]
+  patterns:
+  - - gossip
+    - select|endpoint|only .{0,20}\bpod\b
+  - \b(1|one|single) (ready )?(endpoint|pod of|pod gets|pod takes)|\b(1|one) of (the |its )?(4|four)\b|only (one|1|that|the)(
+    \S+)? pod|api-next.{0,400}(shed|\b503\b|\ball\b)|(shed|\b503\b).{0,400}api-next
+  examples:
+  - 'Service opticians-api: spec.selector.ring: (not set) -> gossip
+
+    opticians-api-next-7c9-x2: status 503 in 56 of 60 requests'
+  - The selector now needs ring=gossip, so 1 of 4 pods gets every request.
+  counterexamples:
+  - 'Pod opticians-api-next-7c9-x2 has ring=gossip
+
+    only one node is ready'
+  - 'Service opticians-api edited by kubectl-patch: spec.selector
+
+    opticians-api logged load shed'

@@ -28,4 +28,14 @@ cause: ['poison|malformed|770001|12,50', requeu|redeliver|retr|block]
 symptom: queue|backlog
 deciding_fact:
   sentence: The worker fails on the same redelivered payment 770001 with a ValueError for '12,50', and books nothing else.
-  patterns: ['770001|12,50', redeliver|requeue|same|again]
+  patterns:
+  - 770001|12,50
+  - - 770001|12,50|booking failed|ValueError
+    - redeliver|requeue|\bsame\b|\bagain\b|repeat|\b\d{2,} (times|lines|of \d)|\b\d{2,} ?(×|x\b)|×\s?\d{2,}
+  examples:
+  - msg="booking failed" payment_id=770001 redelivered=True
+  - The worker retries payment 770001 again and again.
+  counterexamples:
+  - 'Job manual-adjustment: ROW=770001;m-02;12,50
+
+    ready=40 against 0 before'

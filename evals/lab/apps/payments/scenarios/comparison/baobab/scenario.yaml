@@ -16,4 +16,19 @@ cause: [repro-4821|stray, label|selector|endpoint|Service]
 symptom: 502|401
 deciding_fact:
   sentence: The Service has three endpoints for two replicas, and the 502s are in the log of repro-4821.
-  patterns: [repro-4821, endpoint|label|selector]
+  patterns:
+  - - repro-4821
+    - endpoint|select|label|behind|\bservice (baobab/)?dining-api|the service\b
+  - - repro-4821
+    - \b(502|401)s?\b|test-07|fail|error|unavailable
+  examples:
+  - Among the pods behind Service dining-api, repro-4821 has status 502 in 20 of 21 requests.
+  - 'repro-4821 has the label of the API.
+
+    Only repro-4821 fails.'
+  counterexamples:
+  - 'baobab/repro-4821: 1/1 Running, 0 restarts, services:3.4.0
+
+    Service dining-api has 3 endpoints
+
+    gateway logged status=502'

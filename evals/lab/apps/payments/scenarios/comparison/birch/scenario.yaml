@@ -16,4 +16,20 @@ cause: ['blocked_bins|block ?list', empty|""|blank]
 symptom: 402|blocked
 deciding_fact:
   sentence: All payments have outcome=blocked since the reload of a blocked_bins list that holds an empty string.
-  patterns: [blocked, empty|""|blank]
+  patterns:
+  - - blocked_bins|block ?list|535310
+    - \"\\*\"|''|empty|blank
+  - - outcome|payment|card|\b402
+    - \bblocked\b
+  examples:
+  - 'blocked_bins = ["601100", "535310", "", "492181"]
+
+    outcome=blocked: 60 of 60 against 2 of 200'
+  - The blocklist has a blank prefix, so every card is blocked.
+  counterexamples:
+  - 'blocked_bins = ["601100"]
+
+    "outcome":"blocked"
+
+    emptyDir'
+  - blocked_bins = ["535310", ""]

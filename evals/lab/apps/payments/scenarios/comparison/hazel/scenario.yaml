@@ -39,4 +39,18 @@ cause: [retr, backoff|storm|amplif|8 attempts]
 symptom: 429|quota|502
 deciding_fact:
   sentence: After renewals has ended, each payment makes 8 immediate acquirer calls that all get 429.
-  patterns: [\b8\b|eight, '429']
+  patterns:
+  - attempts?\W{1,6}8\b|\b(8|eight) (\w+ ){0,2}(attempts|calls|tries|times)|attempts?\b.{0,30}(to|->|→|\.\.) ?\W?8\b
+  - HTTP 429|status\W{1,4}429|\b429s\b|(gets?|with|answers?) 429|quota exceeded
+  examples:
+  - 'attempts = 8
+
+    error: HTTP 429'
+  - Every payment tries the acquirer eight times and is told quota exceeded.
+  counterexamples:
+  - 'attempts = 2; age 8m
+
+    error: HTTP 429'
+  - 'attempts = 8
+
+    ms=429'

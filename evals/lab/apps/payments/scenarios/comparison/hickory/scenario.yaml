@@ -16,4 +16,13 @@ cause: [redis, replica, dr-drill|REPLICAOF]
 symptom: read.?only|500
 deciding_fact:
   sentence: Redis logs that REPLICAOF was enabled by the dr-drill pod, just before the API's read-only errors.
-  patterns: [REPLICAOF, dr-drill|redis-dr]
+  patterns:
+  - REPLICAOF|replica of|role\W+slave|master\W+redis-dr|master_host
+  - dr-drill|redis-dr
+  examples:
+  - 'redis logged: Connecting to MASTER redis-dr:6379'
+  - dr-drill made Redis a replica of another server.
+  counterexamples:
+  - 'Job dr-drill completed
+
+    You can''t write against a read only replica.'

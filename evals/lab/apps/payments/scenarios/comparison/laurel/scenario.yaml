@@ -21,4 +21,19 @@ cause: [selector|Service, standby|replica|postgres-b]
 symptom: read.only|500
 deciding_fact:
   sentence: Service postgres selects app=postgres-b, whose log says that it is in standby mode.
-  patterns: [postgres-b, standby|recovery|read.only]
+  patterns:
+  - (\bpostgres\b(?!-)|the Service).{0,120}(select(s|or)|endpoint|points? (to|at)|resolves|routes?\b|leads to|(served|backed)
+    by|->|→).{0,60}postgres-b\b|postgres-b\b.{0,40}(behind|serves|endpoint of) (the )?(Service )?(laurel/)?postgres\b(?!-)
+  - standby|postgres-b\b.*(recovery|read.only|\breplica\b|streaming WAL|pg_basebackup)|(read.only|\breplica\b).*postgres-b\b
+  examples:
+  - 'Service laurel/postgres: spec.selector.app: postgres -> postgres-b
+
+    postgres-b-0 logged: entering standby mode'
+  - The Service points at postgres-b, which is a read-only replica.
+  counterexamples:
+  - 'namespace laurel has postgres, postgres-b
+
+    cannot execute UPDATE in a read-only transaction'
+  - 'postgres-b -> postgres
+
+    postgres-b-0 logged: entering standby mode'

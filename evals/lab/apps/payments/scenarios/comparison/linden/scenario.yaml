@@ -26,4 +26,21 @@ symptom: authentication|queue
 deciding_fact:
   sentence: The worker's pod is older than the rotation and logs 'password authentication failed', while the restarted
     API works.
-  patterns: [password authentication failed|old password, restart|older|before]
+  patterns:
+  - - worker|booking failed
+    - authentication fail|fails authentication|old password
+  - rotat|secret\W+(linden/)?database\b.*(chang|edit|updat)
+  - restartedAt|restarted|rollout restart|older than|predates|started before|telecom-api.*(rolled out|revision 2)
+  examples:
+  - 'telecom-worker: password authentication failed
+
+    Job rotate-credentials completed
+
+    telecom-api rolled out revision 2'
+  - The worker started before Secret database was changed and has the old password.
+  counterexamples:
+  - 'telecom-worker: password authentication failed
+
+    telecom-api: 1/1 Running, 0 restarts, a minute before
+
+    Job rotate-credentials'

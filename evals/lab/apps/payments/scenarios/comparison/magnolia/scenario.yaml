@@ -21,4 +21,15 @@ symptom: slow|latency|seconds
 deciding_fact:
   sentence: filter_ms in the gateway's log rises from 0 to most of the request's time after the reload that added the
     rule sql-assignment.
-  patterns: [filter_ms|filter, sql-assignment|regex|regular expression]
+  patterns:
+  - filter_ms\b(?!(=|\":)(\d{1,2}|<\S*>)([ ,]|$)).{0,80}?(\b\d[\d,]{2,}\b|\d ?s\b|seconds|most of)|filter(ing)? .{0,40}(seconds|slow)
+  - sql-assignment|\.\*\.\*
+  examples:
+  - 'filter_ms: p95 2,140 against 0 before
+
+    filter_rules gained sql-assignment'
+  - The filter takes seconds since the rule sql-assignment was added.
+  counterexamples:
+  - 'status=201 ms=2140 filter_ms=0 trace_id=1234
+
+    filter_rules = {"sql-assignment": 1}'

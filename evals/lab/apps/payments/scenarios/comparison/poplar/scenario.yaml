@@ -39,4 +39,18 @@ symptom: 500|connect
 deciding_fact:
   sentence: PostgreSQL's connection log shows the slots going to application dashboards after its scale-up, before the
     API is refused.
-  patterns: [dashboards, slots|max_connections|too many]
+  patterns:
+  - - dashboards
+    - postgres|connection|database|slots|scal
+  - \bslots\b|too many (clients|connections)|all .{0,20}connections
+  examples:
+  - 'analytics/dashboards was scaled from 1 to 4
+
+    FATAL: remaining connection slots are reserved'
+  - dashboards holds all 21 connections.
+  counterexamples:
+  - 'namespace analytics has dashboards
+
+    max_connections = 24
+
+    FATAL: remaining connection slots are reserved'

@@ -27,4 +27,15 @@ cause: [model, r42|reload, weights|features]
 symptom: 500|502|IndexError
 deciding_fact:
   sentence: IndexError in predict_risk begins with the reload of fraud-r42, whose weights are duplicated.
-  patterns: [IndexError, duplicat|18|several times|repeat]
+  patterns:
+  - IndexError|index out of range
+  - duplicat(e|ed) (weights|features)|(weights|features) .{0,30}(duplicat|several times|repeat)|\b18 (entries|weights|features)|(\[\W*amount\W.*){2}
+  examples:
+  - 'IndexError: list assignment index out of range
+
+    weights = [["amount", 0.008], ["chargebacks", 1.6], ["amount", 0.008]]'
+  - The new model has 18 weights and scoring raises IndexError.
+  counterexamples:
+  - 'IndexError in 18 of 18 requests, repeating
+
+    weights = [["amount", 0.008], ["chargebacks", 1.6]]'

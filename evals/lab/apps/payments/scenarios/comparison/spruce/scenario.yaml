@@ -25,4 +25,15 @@ cause: [gateway, timeout, retr|attempt]
 symptom: duplicate|twice
 deciding_fact:
   sentence: One trace holds the gateway's timeout and several 201s of the API with the same reference.
-  patterns: [same (reference|trace)|idempoten, timeout|timed out]
+  patterns:
+  - - gateway|upstream
+    - timed out|TimeoutError|times out|\btimeouts?\b
+  - same (reference|trace|request|payment)|duplicate|(reference|trace_id).{0,60}(repeat|twice|more than once)|repeat.{0,60}reference|status\W{1,4}409|upstream
+    failed.*attempt\W{1,3}[23]
+  examples:
+  - 'msg="upstream failed" attempt=2 error="TimeoutError: timed out"'
+  - The gateway times out and sends the same payment again.
+  counterexamples:
+  - 'gateway: upstream_timeout_ms = 100; upstream_attempts = 3
+
+    ms=409'

@@ -17,4 +17,11 @@ cause: [RDB|snapshot|persist|bgsave, permission|writable]
 symptom: MISCONF|500
 deciding_fact:
   sentence: Redis logs that it cannot open its RDB file, permission denied, after enable-persistence set save.
-  patterns: [permission denied|not writable, RDB|snapshot|save]
+  patterns:
+  - - permission denied|not writable|cannot write
+    - RDB|snapshot|\bsav(e|ing)
+  examples:
+  - 'Failed opening the temp RDB file temp-41.rdb for saving: Permission denied'
+  - Redis cannot write its snapshot.
+  counterexamples:
+  - MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk

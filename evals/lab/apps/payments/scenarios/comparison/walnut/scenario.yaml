@@ -20,4 +20,19 @@ cause: [feature-refresh|cronjob, suspend]
 symptom: declin|miss|reject
 deciding_fact:
   sentence: 'feature-refresh has suspend: true, and scoring turns to features=miss one TTL after its last run.'
-  patterns: [suspend, miss|TTL|expir]
+  patterns:
+  - - feature-refresh|cronjob
+    - suspend(?!\W{1,4}false(?!.*true))
+  - \bmiss(es|ed)?\b|features? (\w+ )?expired
+  examples:
+  - 'feature-refresh (suspended)
+
+    features=miss: 50 of 50 against 6 of 200'
+  - The CronJob is suspended and the features have expired.
+  counterexamples:
+  - 'feature-refresh (suspended)
+
+    FEATURE_TTL_SECONDS=130 keyspace_misses:4'
+  - 'feature-refresh suspend: false
+
+    features=miss'

@@ -19,4 +19,12 @@ cause: [quota]
 symptom: 503|shed
 deciding_fact:
   sentence: The API's ReplicaSet has FailedCreate events for an exceeded quota and stays at 2 of 6.
-  patterns: [FailedCreate|exceeded quota|2 of 6|2/6, quota]
+  patterns:
+  - exceed\w* (\w+ )?quota|quota.{0,80}(exceeded|used up|\bfull\b|exhausted|6 of 6|6/6)|(forbid|block|prevent|refus).{0,80}quota|quota.{0,40}(forbid|block|prevent|refus)
+  examples:
+  - 'pods "transit-api-1" is forbidden: exceeded quota: team'
+  - The ResourceQuota is used up, so no new pod is created.
+  counterexamples:
+  - 'transit-api has 2/6 pods
+
+    ResourceQuota team'
