@@ -135,4 +135,10 @@ BENCHES = (
         "Bytes that a question sends to a model, beside another version",
         "evals.bench.question_bytes",
     ),
+    Entry(
+        "bench",
+        "initial-context",
+        "Whether a model's first request about a recorded incident holds the deciding fact",
+        "evals.lab.initial_context",
+    ),
 )
