@@ -18,6 +18,7 @@ from pydantic import JsonValue
 
 from interlock.agent.alerts.alert import Alert, parse_alert, parse_alert_document
 from interlock.agent.composition.clusters import open_cluster, open_clusters
+from interlock.agent.composition.history import ClusterHistories
 from interlock.agent.composition.released_constructor import add_parts_constructor
 from interlock.agent.composition.services import Services
 from interlock.agent.composition.wiring import open_knowledge_base, open_store_or_placeholder
@@ -234,6 +235,9 @@ def open_runtime(
         authority = load_active_policy(settings, store, audit, SystemClock(), _list_action_names)
         policy = HaltedPolicy(authority.policy, store)
         with open_clusters(settings, loaded_replay, cluster_url, environment, policy) as clusters:
+            clusters.histories = ClusterHistories(
+                settings, store, policy, environment, loaded_replay, cluster_url
+            )
             runtime = Runtime(
                 settings=settings,
                 principal=principal,

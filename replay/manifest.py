@@ -23,7 +23,7 @@ from interlock.replay.files import must_gather, support_bundle
 from interlock.replay.files.paths import read_regular_file, reject_symlink, resolve_path_inside
 
 MANIFEST_FILE_NAME = "replay.yaml"
-PART_KEYS = ("cluster", "logs", "monitors", "metrics", "platforms", "alert", "iac")
+PART_KEYS = ("cluster", "logs", "monitors", "metrics", "platforms", "alert", "iac", "history")
 MANIFEST_KEYS = ("now", *PART_KEYS)
 MAX_MANIFEST_BYTES = 1_000_000
 # Timestamps of past events. Timestamps that can be in the future (expiry, deletion) do not show the current
@@ -59,6 +59,7 @@ class Replay:
     alert: Path | None = None
     iac: Path | None = None
     platforms: Path | None = None
+    history: Path | None = None
 
     @property
     def clock(self) -> FixedClock:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from functools import partial
 
+from interlock.agent.composition.history import ClusterHistories
 from interlock.core.clusters.connect import (
     build_cluster_reader,
     build_cluster_reader_from_url,
@@ -59,6 +60,7 @@ class Clusters:
         self._reader_slots: dict[tuple[str, AccessIdentity], _ReaderSlot] = {}
         self._aliases = aliases or {}
         self.default = default
+        self.histories: ClusterHistories | None = None
         self.problems = problems if problems is not None else []
 
     @property
@@ -124,6 +126,8 @@ class Clusters:
 
     def close(self) -> None:
         """Close all open cluster connections."""
+        if self.histories:
+            self.histories.close()
         for slot in self._reader_slots.values():
             if slot.reader:
                 slot.reader.close()
@@ -150,7 +154,10 @@ class _LazySnapshots(Mapping[str, ClusterReads]):
 
     def __getitem__(self, name: str) -> ClusterReads:
         if name not in self._snapshots:
-            self._snapshots[name] = SnapshotReader(self._clusters.get_reader(name, self._principal))
+            reader = self._clusters.get_reader(name, self._principal)
+            if self._clusters.histories:
+                reader = self._clusters.histories.attach_history(reader, self._principal)
+            self._snapshots[name] = SnapshotReader(reader)
         return self._snapshots[name]
 
     def __contains__(self, name: object) -> bool:

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from datetime import datetime
 
 from pydantic import JsonValue
 
 from interlock.agent.doctor.finding import Health
 from interlock.agent.source_contract.interface import HealthCheck
-from interlock.agent.source_contract.source import Source
+from interlock.agent.source_contract.source import RecordingRequest, RecordPart, Source
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import InterlockError, Unreachable
@@ -43,15 +44,28 @@ class ClusterSource(Source):
     name = "clusters"
     systems = frozenset({"kubernetes"})
     prefix = CLUSTER_PREFIX
-    toolsets = {"kubernetes": ("kubernetes_",), "changes": ("recent_changes", "rollout_")}  # noqa: RUF012
+    toolsets = {"kubernetes": ("kubernetes_",), "changes": ("recent_changes", "rollout_", "object_history")}  # noqa: RUF012
 
     def list_unavailable_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
-        """Return the tools that need a cluster, if no cluster is configured."""
-        return (
-            ()
-            if tool_runner.cluster_names
-            else set(self.list_registry_tools()) - _TOOLS_USABLE_WITHOUT_CLUSTER
-        )
+        """Return the tools that need a cluster or a history, if there is none."""
+        if not tool_runner.cluster_names:
+            return set(self.list_registry_tools()) - _TOOLS_USABLE_WITHOUT_CLUSTER
+        histories = self.runtime.clusters.histories
+        has_history = histories and any(map(histories.has_archive, tool_runner.cluster_names))
+        return () if has_history else ("object_history",)
+
+    @classmethod
+    def plan_recording(cls, request: RecordingRequest) -> Mapping[str, RecordPart]:
+        """Return the part `history`: what a service has recorded of the cluster and the user may read."""
+
+        def read_history(_now: datetime) -> dict[str, JsonValue] | None:
+            try:
+                return _export_recorded_history(request)
+            except InterlockError as error:
+                request.report(f"the history was not recorded: {error.message}")
+                return None
+
+        return {"history": read_history}
 
     def list_health_checks(self) -> Mapping[str, HealthCheck]:
         """Return one health check that covers all clusters."""
@@ -155,6 +169,19 @@ class ClusterSource(Source):
             hint = "is it up, and is that its address?" if isinstance(error, Unreachable) else error.hint
             return Health("cluster", "fail", f"{name}{default_suffix}: {error.message}", hint or "")
         return Health("cluster", "ok", f"{name}{default_suffix} answers, version {version}")
+
+
+def _export_recorded_history(request: RecordingRequest) -> dict[str, JsonValue] | None:
+    from interlock.core.history.replay_file import export_history
+
+    with request.open_runtime() as runtime:
+        clusters = runtime.clusters
+        if not (clusters.histories and clusters.histories.has_archive(request.cluster)):
+            return None
+        request.report("history")
+        return export_history(
+            clusters.create_snapshots(runtime.principal)[request.cluster], request.namespaces
+        )
 
 
 SOURCE = ClusterSource

@@ -33,6 +33,7 @@ _SHORT_DESCRIPTIONS = {
     "kubernetes_query": "Counts, filters, groups and orders objects, exactly.",
     "kubernetes_search": "Finds words in settings, ConfigMaps, labels, notes, events and recent logs.",
     "log_search": "Lines of the log stores, or without one of all pods of a workload or namespace; filtered, or counted.",
+    "object_history": "Earlier versions of a ConfigMap, Service or workload: old and new values, and the field manager.",
     "pod_logs": "The newest lines of one container.",
     "recent_changes": "Rollouts, scalings, creations, edits and node conditions, newest first. With a workload's name also commits and pull requests.",
     "rollout_history": "The revisions of a workload, and the fields that each changed.",

@@ -61,18 +61,36 @@ def build_cluster_reader(
     Raises BadInput if the URL or the kubeconfig is unusable; the message says which. Raises PolicyDenied if
     the kubeconfig needs an unlisted credential plugin, or if the principal may not be impersonated.
     """
+    transport, default_namespace = build_cluster_transport(
+        name, cluster_settings, settings, principal, environment
+    )
+    namespaces = [*cluster_settings.namespaces, *([default_namespace] if default_namespace else [])]
+    return ClusterReader(name, PermittedTransport(wrap_transport(transport), namespaces))
+
+
+def build_cluster_transport(
+    name: str,
+    cluster_settings: ClusterSettings,
+    settings: ClustersSettings,
+    principal: Principal | None,
+    environment: Mapping[str, str],
+) -> tuple[HttpTransport, str]:
+    """Build a cluster's transport without any policy, and return it with the default namespace.
+
+    Without a principal nobody is impersonated. Raises what `build_cluster_reader` raises.
+    """
     # Reject a principal who may not be impersonated before any credential plugin starts.
     impersonation = (
-        resolve_impersonated_user(principal, cluster_settings.users) if cluster_settings.impersonate else None
+        resolve_impersonated_user(principal, cluster_settings.users)
+        if principal and cluster_settings.impersonate
+        else None
     )
     endpoint, default_namespace = resolve_cluster_endpoint(
         name, cluster_settings, settings.exec_plugins, environment
     )
     if impersonation:
         endpoint = replace(endpoint, impersonate=impersonation, impersonate_more=())
-    transport = HttpTransport(endpoint, seconds=settings.timeout_seconds)
-    namespaces = [*cluster_settings.namespaces, *([default_namespace] if default_namespace else [])]
-    return ClusterReader(name, PermittedTransport(wrap_transport(transport), namespaces))
+    return HttpTransport(endpoint, seconds=settings.timeout_seconds), default_namespace
 
 
 def build_cluster_reader_from_url(

@@ -10,14 +10,14 @@ more (see `core.cancellation`) is aborted, and only its own connection is closed
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
 import httpx  # noqa: TID251 - this is the one room that talks HTTP to clusters
 from pydantic import JsonValue
 
-from interlock.core.cancellation import get_current_stop_signal, raise_if_stopped
+from interlock.core.cancellation import Stop, get_current_stop_signal, raise_if_stopped
 from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint, build_auth_headers
 from interlock.core.clusters.connections import Connections
 from interlock.core.clusters.transport import (
@@ -28,7 +28,7 @@ from interlock.core.clusters.transport import (
     raise_for_status,
     require_read_request,
 )
-from interlock.core.errors import Unreachable
+from interlock.core.errors import NotServed, Unreachable
 
 __all__ = ["MOST_BYTES", "Endpoint", "HttpTransport"]
 MAX_RETRIES = 3
@@ -40,6 +40,8 @@ MOST_BYTES = 64_000_000
 A page of 500 large objects is a tenth of this. The limit also stops the read when a server ignores
 limitBytes.
 """
+MAX_LINE_BYTES = 8_000_000
+"""Size limit for one line of a stream. etcd stores objects of up to 1.5 MB."""
 
 
 class HttpTransport:
@@ -69,6 +71,43 @@ class HttpTransport:
             reply = self._send_get_request(path, params, accept)
         raise_for_status(reply, path)
         return reply
+
+    def stream_lines(self, path: str, params: Mapping[str, str], *, idle_seconds: float) -> Iterator[bytes]:
+        """Send a GET request and yield the lines of the response as they arrive, as for a watch.
+
+        An empty line is yielded first, when the server has accepted the request. Raises what `get` raises,
+        and Unreachable if the server sends nothing for `idle_seconds` or a line exceeds `MAX_LINE_BYTES`.
+        """
+        require_read_request("GET", path)
+        credentials = self._connections.logins.get_credentials()
+        headers = [*build_auth_headers(self._endpoint, credentials), (b"accept", b"application/json, */*")]
+        stop = get_current_stop_signal() or Stop()
+        pool = self._connections.get_clients_for_credentials(credentials).cancellable_pool
+        try:
+            with (
+                pool.lease_client(stop) as connection,
+                connection.client.stream(
+                    "GET",
+                    path,
+                    params=dict(params),
+                    headers=headers,
+                    extensions={"trace": connection.build_trace_callback(stop)},
+                    timeout=httpx.Timeout(connection.client.timeout.connect, read=idle_seconds),
+                ) as response,
+            ):
+                if response.status_code == UNAUTHORIZED and self._connections.logins.renew_credentials(
+                    credentials
+                ):
+                    raise Unreachable(f"the cluster at {self._url} needs the renewed credentials")
+                if not response.is_success:
+                    raise_for_status(Reply(response.status_code, next(response.iter_bytes(), b"")), path)
+                yield b""
+                yield from _split_into_lines(response.iter_bytes(), path)
+        except (httpx.HTTPError, httpx.InvalidURL) as error:
+            raise_if_stopped()
+            raise Unreachable(
+                f"lost the connection to the cluster at {self._url}: {type(error).__name__}"
+            ) from None
 
     def review(self, path: str, body: Mapping[str, JsonValue]) -> Mapping[str, JsonValue]:
         """POST an access review and return the response body.
@@ -162,6 +201,20 @@ def _stream_get_response(
             if len(body) > MOST_BYTES:
                 raise Unreachable(f"the cluster's answer to {path} is larger than {MOST_BYTES} bytes")
     return Reply(response.status_code, bytes(body), dict(response.headers), response.num_bytes_downloaded)
+
+
+def _split_into_lines(chunks: Iterable[bytes], path: str) -> Iterator[bytes]:
+    partial_line = bytearray()
+    for chunk in chunks:
+        *complete_parts, rest = chunk.split(b"\n")
+        for part in complete_parts:
+            yield bytes(partial_line + part)
+            partial_line.clear()
+        partial_line += rest
+        if len(partial_line) > MAX_LINE_BYTES:
+            raise NotServed(f"a line of the cluster's answer to {path} is larger than {MAX_LINE_BYTES} bytes")
+    if partial_line:
+        yield bytes(partial_line)
 
 
 def _parse_retry_after_header(reply: Reply) -> float:

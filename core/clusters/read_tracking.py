@@ -20,6 +20,7 @@ from interlock.core.evidence.provenance import (
     ReadLog,
     SourceRead,
 )
+from interlock.core.history.records import POD_LOGS, HistoryPage
 from interlock.core.policy.authorization import EVERY_NAMESPACE
 
 
@@ -66,6 +67,13 @@ class _TrackingReader:
             if method_name == "logs":
                 namespace = args[0] if args else options["namespace"]
                 reads = {SourceRead(self._source, namespace, POD_LOGS_DETAIL)}
+            elif isinstance(result, HistoryPage):
+                reads = {
+                    SourceRead(
+                        self._source, record.namespace, POD_LOGS_DETAIL if record.resource == POD_LOGS else ""
+                    )
+                    for record in result.records
+                }
             else:
                 scope = args[1] if len(args) > 1 else options.get("namespace")
                 namespaces = (

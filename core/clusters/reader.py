@@ -11,6 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Protocol, TypeVar
 
 from pydantic import JsonValue
@@ -29,6 +30,7 @@ from interlock.core.clusters.tables import (
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Expired, Reply, Transport, encode_path_segment
 from interlock.core.errors import Unreachable
 from interlock.core.formats.interning import share_equal_subtrees
+from interlock.core.history.records import DEFAULT_RECORD_LIMIT, HistoryPage
 
 PAGE_SIZE = 500
 CELLS_ONLY_PAGE_SIZE = 5000
@@ -111,6 +113,20 @@ class ClusterReads(Protocol):
         timestamps: bool = True,
     ) -> str:
         """Return a container's log."""
+
+    def read_history(
+        self,
+        resource: str,
+        namespace: str | None = None,
+        *,
+        name: str = "",
+        since: datetime | None = None,
+        limit: int = DEFAULT_RECORD_LIMIT,
+    ) -> HistoryPage:
+        """Return the newest recorded versions of a resource, or the recorded `events` or `pods/log`.
+
+        `resource` is a full name, such as `deployments.apps`. Without a history the page has no periods.
+        """
 
     def version(self) -> str:
         """Return the server's version."""
@@ -318,6 +334,18 @@ class ClusterReader:
         params.update({key: value for key, value in options.items() if value})
         path = f"/api/v1/namespaces/{encode_path_segment(namespace)}/pods/{encode_path_segment(pod)}/log"
         return self._transport.get(path, params, accept="*/*").body.decode("utf-8", errors="replace")
+
+    def read_history(
+        self,
+        resource: str,
+        namespace: str | None = None,
+        *,
+        name: str = "",
+        since: datetime | None = None,
+        limit: int = DEFAULT_RECORD_LIMIT,
+    ) -> HistoryPage:
+        """Return an empty page. `core.history.reader` has the reader for a cluster with a history."""
+        return HistoryPage()
 
     def version(self) -> str:
         """Return the server's version, such as `v1.20.2`.

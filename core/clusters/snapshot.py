@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from datetime import datetime
 from typing import TypeVar
 
 from interlock.core.clusters.discovery import ResourceType
@@ -16,6 +17,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.clusters.tables import Table
 from interlock.core.errors import Forbidden, InterlockError, NotServed
+from interlock.core.history.records import DEFAULT_RECORD_LIMIT, HistoryPage
 
 _Answer = TypeVar("_Answer")
 _ListKey = tuple[str, str | None, str, str]
@@ -125,6 +127,18 @@ class SnapshotReader:
             limit_bytes=limit_bytes,
             timestamps=timestamps,
         )
+
+    def read_history(
+        self,
+        resource: str,
+        namespace: str | None = None,
+        *,
+        name: str = "",
+        since: datetime | None = None,
+        limit: int = DEFAULT_RECORD_LIMIT,
+    ) -> HistoryPage:
+        """Return records of the cluster's history. They are not cached."""
+        return self._reader.read_history(resource, namespace, name=name, since=since, limit=limit)
 
     def version(self) -> str:
         """Return the server's version."""

@@ -35,6 +35,7 @@ SECTIONS: dict[str, str] = {
     "audit": "interlock.core.audit.settings:AuditSettings",
     "clusters": "interlock.core.clusters.settings:ClustersSettings",
     "connectors": "interlock.tools.connectors.settings:ConnectorsSettings",
+    "history": "interlock.core.history.settings:HistorySettings",
     "identity": "interlock.core.identity.settings:IdentitySettings",
     "knowledge": "interlock.tools.knowledge.settings:KnowledgeSettings",
     "logs": "interlock.tools.logs.settings:LogsSettings",

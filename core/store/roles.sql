@@ -21,6 +21,7 @@ GRANT INSERT, UPDATE, DELETE ON evidence, turn, job, cursor, spending, noted, to
 GRANT INSERT, UPDATE, DELETE ON incident, incident_alert, incident_event TO interlock_chat;
 GRANT INSERT, UPDATE, DELETE ON inbox, posted, thread, speaker, feedback TO interlock_chat;
 GRANT INSERT, UPDATE, DELETE ON signin, share, posted_plan, follow_up, watch TO interlock_chat;
+GRANT INSERT, UPDATE, DELETE ON history_record, history_period TO interlock_chat;
 -- The record and the ways in: rows are added, never changed.
 GRANT INSERT ON audit, checkpoint, change, change_event, halt TO interlock_chat;
 

@@ -19,7 +19,7 @@ from sqlalchemy import (
     UniqueConstraint,
 )
 
-HEAD_REVISION = "r0014"
+HEAD_REVISION = "r0015"
 metadata = MetaData()
 
 evidence = Table(
@@ -364,4 +364,30 @@ watch = Table(
     Column("due_at", String(40), nullable=False),
     Column("body", JSON, nullable=False),
     Column("seen", JSON, nullable=False),
+)
+history_record = Table(
+    "history_record",
+    metadata,
+    Column("id", String(32), primary_key=True),
+    Column("cluster", String(256), nullable=False),
+    Column("resource", String(64), nullable=False),
+    Column("namespace", String(64), nullable=False),
+    Column("name", String(256), nullable=False),
+    Column("owner", String(256), nullable=False),
+    Column("at", String(40), nullable=False),
+    Column("ended_at", String(40), nullable=False),
+    Column("size", Integer, nullable=False),
+    Column("body", LargeBinary, nullable=False),
+    Index("history_record_namespace", "cluster", "resource", "namespace", "at"),
+    Index("history_record_age", "cluster", "resource", "ended_at", "size"),
+)
+history_period = Table(
+    "history_period",
+    metadata,
+    Column("id", Integer, primary_key=True, autoincrement=True),
+    Column("cluster", String(256), nullable=False),
+    Column("resource", String(64), nullable=False),
+    Column("namespace", String(64), nullable=False),
+    Column("started_at", String(40), nullable=False),
+    Column("ended_at", String(40), nullable=False),
 )

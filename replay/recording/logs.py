@@ -1,4 +1,4 @@
-"""Selects and redacts the logs of a recording.
+"""Selects the logs of a recording.
 
 By default these are the current and previous logs of unhealthy pods and of a few Ready pods of each workload.
 """
@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from typing import Literal
 
 from interlock.core.clusters.objects import JsonView, KubeObject
-from interlock.core.redaction import Redactor
 
 LogSelection = Literal["workloads", "troubled", "all", "none"]
 MAX_HEALTHY_PODS_PER_OWNER = 3
@@ -85,20 +84,3 @@ def _has_previous_container_run(status: JsonView) -> bool:
 
 def _list_container_statuses(pod: KubeObject) -> list[JsonView]:
     return [status for field in STATUS_FIELDS for status in pod.get_children("status", field)]
-
-
-def redact_timestamped_log(text: str, redactor: Redactor) -> str:
-    """Redact the secrets in a log whose lines begin with timestamps.
-
-    Timestamps are removed during redaction and added back afterwards, because they would prevent the
-    detection of a key that spans several lines. If that changes the number of lines, the log is redacted with
-    its timestamps instead.
-    """
-    split_lines = [line.partition(" ") for line in text.split("\n")]
-    redacted_lines = redactor.clean_text("\n".join(message for _, _, message in split_lines)).split("\n")
-    if len(redacted_lines) != len(split_lines):
-        return redactor.clean_text(text)
-    return "\n".join(
-        timestamp + space + line
-        for (timestamp, space, _), line in zip(split_lines, redacted_lines, strict=True)
-    )

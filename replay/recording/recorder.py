@@ -22,6 +22,7 @@ from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.transport import Expired, Transport, encode_path_segment
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, UnknownName, Unreachable
 from interlock.core.redaction import Redactor
+from interlock.core.redaction.timestamped_logs import redact_timestamped_log
 from interlock.replay.files.objects import mask_secret_values_matching_metadata, redact_secret_values
 from interlock.replay.files.recorder_metadata import FORMAT_VERSION, METADATA_FILE_NAME
 from interlock.replay.recording.folder import RecordingFolder, create_atomic_recording_folder
@@ -36,7 +37,6 @@ from interlock.replay.recording.kinds import (
 from interlock.replay.recording.logs import (
     LogSelection,
     LogTarget,
-    redact_timestamped_log,
     select_logs_to_record,
 )
 from interlock.replay.recording.openapi import record_openapi_definitions

@@ -15,6 +15,7 @@ from fastapi import FastAPI
 from starlette.concurrency import run_in_threadpool
 
 from interlock import __version__
+from interlock.agent.composition.cluster_watches import ClusterWatches
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.worker import IncidentWorker
 from interlock.agent.runtime import Runtime
@@ -139,6 +140,7 @@ def create_app(
     workers: list[_BackgroundWorker] = [
         background,
         embedding,
+        ClusterWatches(runtime),
         incident_worker,
         *filter(None, [create_follow_up_worker(runtime)]),
     ]

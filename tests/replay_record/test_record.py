@@ -14,8 +14,9 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.errors import BadInput, UnknownName, Unreachable
 from interlock.core.redaction import Redactor
+from interlock.core.redaction.timestamped_logs import redact_timestamped_log
 from interlock.replay.manifest import Replay
-from interlock.replay.recording.logs import is_pod_unhealthy, redact_timestamped_log, select_logs_to_record
+from interlock.replay.recording.logs import is_pod_unhealthy, select_logs_to_record
 from interlock.replay.server import create_replay_server
 from interlock.tools.metrics.monitors import Monitor, MonitorFile
 

@@ -14,6 +14,8 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.revisions import REVISION_RESOURCES, Revision, list_revisions
 from interlock.core.errors import Forbidden, InterlockError, NotServed
+from interlock.core.history.records import RESOURCE_BY_VERSIONED_KIND
+from interlock.core.history.versions import ObjectVersion
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.changes.edits import (
     MAX_LISTED_FIELDS,
@@ -24,11 +26,13 @@ from interlock.tools.changes.edits import (
 )
 from interlock.tools.changes.fields import build_template_field_changes
 from interlock.tools.changes.model import Change, FieldChange
+from interlock.tools.changes.recorded_changes import merge_recorded_changes
 from interlock.tools.changes.template_diffs import diff_pod_templates
 from interlock.tools.kubernetes.eventlines import KubeEvent, list_events
 
 ChangeCategory = Literal["rollout", "scaling", "creation", "edit", "node"]
 ALL_CHANGE_CATEGORIES: tuple[ChangeCategory, ...] = ("rollout", "scaling", "creation", "edit", "node")
+CATEGORY_BY_CHANGE_KIND = {"rollback": "rollout", "removal": "edit"}
 CREATION_RESOURCES = ("deployments.apps", "statefulsets.apps", "daemonsets.apps", "cronjobs.batch", "services", "configmaps",
            "secrets", "horizontalpodautoscalers.autoscaling", "persistentvolumeclaims", "networkpolicies.networking.k8s.io",
            "ingresses.networking.k8s.io", "resourcequotas", "poddisruptionbudgets.policy", "namespaces", "nodes")  # fmt: skip
@@ -99,6 +103,27 @@ class ChangeReader:
             self.record_read_failure(error)
             return ()
 
+    def list_versions(self, since: datetime) -> list[ObjectVersion]:
+        """List the versions that the history has of the requested objects."""
+        versions: list[ObjectVersion] = []
+        for kind, resource in RESOURCE_BY_VERSIONED_KIND.items():
+            names = (
+                [""]
+                if self.target_refs is None
+                else [ref.name for ref in self.target_refs if ref.kind == kind]
+            )
+            for name in names:
+                try:
+                    page = self.cluster.read_history(resource, self.namespace, name=name, since=since)
+                except Forbidden:  # the live read of the same objects reports the refusal
+                    break
+                versions += map(ObjectVersion.from_record, page.records)
+                if page.has_more:
+                    self.limits.append(
+                        f"only the newest {len(page.records)} recorded versions of {resource} were read"
+                    )
+        return versions
+
     def record_read_failure(self, error: InterlockError) -> None:
         """Add a failed read to `limits`.
 
@@ -139,6 +164,12 @@ def find_changes_in_window(
         for category in categories
         for change in _FINDERS_BY_CATEGORY[category](reader)
         if change.at and since <= change.at <= now and reader.is_target(change.subject)
+    ]
+    versions = (version for version in reader.list_versions(since) if version.at <= now)
+    changes = [
+        change
+        for change in merge_recorded_changes(changes, versions)
+        if CATEGORY_BY_CHANGE_KIND.get(change.kind, change.kind) in categories
     ]
     changes.sort(key=lambda change: (change.at, change.lines), reverse=True)
     return list(_fill_in_new_values(reader.cluster, changes))
@@ -268,7 +299,7 @@ def _find_scalings(reader: ChangeReader) -> Iterator[Change]:
     if reader.target_refs is not None and not reader.namespace:  # only nodes were requested
         return
     try:
-        _, events = list_events(reader.cluster, reader.namespace)
+        _, events = list_events(reader.cluster, reader.namespace, with_expired=True)
     except InterlockError as error:
         reader.record_read_failure(error)
         return

@@ -16,6 +16,7 @@ from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.evidence.model import Locator, QueryLocator
 from interlock.tools.changes.finders import (
     ALL_CHANGE_CATEGORIES,
+    CATEGORY_BY_CHANGE_KIND,
     WORKLOAD_RESOURCES,
     ChangeCategory,
     ChangeReader,
@@ -23,6 +24,7 @@ from interlock.tools.changes.finders import (
 )
 from interlock.tools.changes.model import Change
 from interlock.tools.changes.plans import attach_terraform_plans
+from interlock.tools.changes.recorded_changes import describe_history_gaps
 from interlock.tools.changes.signed_changes import SignedChanges
 from interlock.tools.changes.timeline import Focus
 from interlock.tools.kubernetes.names import find_missing_namespace_error
@@ -30,7 +32,6 @@ from interlock.tools.platforms.sources import Platforms, build_platform_locators
 from interlock.tools.tool import Args, Context, Result, Tool
 
 _MAX_ENTRIES, _MAX_MATCHING_NAMESPACES = 100, 5
-_CATEGORY_BY_CHANGE_KIND = {"rollback": "rollout", "removal": "edit"}
 
 
 class RecentArgs(Args):
@@ -68,7 +69,9 @@ class RecentChanges(Tool[RecentArgs]):
             raise namespace_error
         now = context.clock.now()
         since = now - timedelta(minutes=args.minutes)
-        change_reader = ChangeReader(cluster, args.namespace, [])
+        change_reader = ChangeReader(
+            cluster, args.namespace, describe_history_gaps(cluster, args.namespace, since, now)
+        )
         all_workloads = (
             workload
             for kind in WORKLOAD_RESOURCES
@@ -129,7 +132,7 @@ def _build_workload_timeline_result(
         entry
         for entry in timeline.entries
         if not args.what
-        or (entry.change and _CATEGORY_BY_CHANGE_KIND.get(entry.change.kind, entry.change.kind) in args.what)
+        or (entry.change and CATEGORY_BY_CHANGE_KIND.get(entry.change.kind, entry.change.kind) in args.what)
     ]
     timeline = timeline.model_copy(update={"entries": tuple(entries)})
     omitted_notes = (

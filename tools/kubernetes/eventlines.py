@@ -7,7 +7,8 @@ empty and use `eventTime` with a `series`. One list can contain both formats.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
 from pydantic import JsonValue
@@ -15,7 +16,9 @@ from pydantic import JsonValue
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
-from interlock.core.errors import NotServed
+from interlock.core.errors import Forbidden, NotServed
+from interlock.core.history.reader import select_unlisted_events
+from interlock.core.history.records import EVENTS
 from interlock.tools.kubernetes.tables import collapse_whitespace
 
 _LAST_SEEN_PATHS = (
@@ -88,20 +91,31 @@ def parse_kube_event(raw_event: KubeObject) -> KubeEvent:
 
 
 def list_events(
-    cluster: ClusterReads, namespace: str | None, *, name: str = "", limit: int = MAX_EVENTS
+    cluster: ClusterReads,
+    namespace: str | None,
+    *,
+    name: str = "",
+    limit: int = MAX_EVENTS,
+    with_expired: bool = False,
 ) -> tuple[Listing, list[KubeEvent]]:
     """List the events of one namespace or of all namespaces, newest last.
 
     With `name`, the server is asked for the events about objects of that name; if it returns none, all events
-    are listed. Raises NotServed if the cluster serves neither events API.
+    are listed. `with_expired` adds the events older than an hour that the history has. Raises NotServed if the cluster serves neither events API.
     """
     listing = _fetch_event_listing(cluster, namespace, name, limit)
     if name and not listing.objects:
         # Recordings mix both event formats in one list, but the field selector matches only one format.
         listing = _fetch_event_listing(cluster, namespace, "", limit)
-    return listing, sorted(
-        map(parse_kube_event, listing.objects), key=lambda event: (event.at, event.raw.name)
-    )
+    raw_events = list(listing.objects)
+    if with_expired and listing.complete:
+        with suppress(Forbidden):
+            page = cluster.read_history(EVENTS, namespace, name=name, limit=limit)
+            raw_events += select_unlisted_events(page, listing)
+            if page.has_more:
+                warning = f"only the newest {limit} events of the history were read"
+                listing = replace(listing, warnings=(*listing.warnings, warning))
+    return listing, sorted(map(parse_kube_event, raw_events), key=lambda event: (event.at, event.raw.name))
 
 
 def _fetch_event_listing(cluster: ClusterReads, namespace: str | None, name: str, limit: int) -> Listing:

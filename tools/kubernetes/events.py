@@ -43,7 +43,7 @@ class KubernetesEvents(Tool[EventsArgs]):
         """List the newest events that match the filters."""
         cluster = context.get_cluster_reader(args.cluster)
         kind = _resolve_lowercase_kind(cluster, args.kind)
-        listing, events = list_events(cluster, args.namespace or None, name=args.name)
+        listing, events = list_events(cluster, args.namespace or None, name=args.name, with_expired=True)
         matching_events = [event for event in events if _matches_event_filters(event, args, kind)]
         if not matching_events:
             _require_namespace_and_object_exist(cluster, args)

@@ -12,7 +12,15 @@ from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.text.wording import format_name_list
 from interlock.tools.kubernetes.names import find_object
-from interlock.tools.kubernetes.podlogs import LogExcerpt, PodLogQuery, pick_container, read_container_log
+from interlock.tools.kubernetes.podlogs import (
+    LogExcerpt,
+    PodLogQuery,
+    filter_log_lines,
+    parse_log_lines,
+    pick_container,
+    read_container_log,
+)
+from interlock.tools.kubernetes.retained_logs import list_retained_logs
 from interlock.tools.kubernetes.workload_pods import find_workload_pods, sort_pods_failing_first
 from interlock.tools.tool import MAX_LOOKBACK_MINUTES, Args, Context, Result, Tool
 
@@ -54,19 +62,26 @@ class PodLogs(Tool[LogsArgs]):
             container = _resolve_container_name(cluster, args)
         except NotFound:
             if not (pods := _list_workload_pods_failing_first(cluster, args)):
+                if retained_result := _read_retained_log(cluster, args, context):
+                    return retained_result
                 raise
+            other_pods_notes = _describe_deleted_pods(cluster, args, pods)
             args, container = (
                 args.model_copy(update={"pod": pods[0].name}),
                 pick_container(pods[0], args.container),
             )
             if other_pod_names := [pod.name for pod in pods[1:]]:
-                other_pods_notes = (
+                other_pods_notes += (
                     f"the logs of {format_name_list(other_pod_names, _MAX_NAMED_PODS)} were not read; log_search reads all pods",
                 )
         log_query = _build_pod_log_query(args, container)
         try:
             log = read_container_log(cluster, log_query, context.clock.now())
         except NotFound as error:
+            if retained_result := _read_retained_log(
+                cluster, args.model_copy(update={"container": container}), context
+            ):
+                return retained_result
             if not error.hint:
                 find_object(cluster, "pods", args.pod, args.namespace)
             raise
@@ -90,6 +105,35 @@ class PodLogs(Tool[LogsArgs]):
 def _format_log_line(container_label: str, line_header: JsonView, text: str) -> str:
     timestamp = line_header.get_text("time")
     return f"{container_label}:{line_header.get_text('line')} {f'{timestamp} ' if timestamp else ''}{text}"
+
+
+def _read_retained_log(cluster: ClusterReads, args: LogsArgs, context: Context) -> Result | None:
+    """Return the newest log that the history has of the pod or workload, or None. A failed run is preferred."""
+    logs, _ = list_retained_logs(cluster, args.namespace, args.pod)
+    logs = [log for log in logs if args.container in ("", log.container) and log.pod == logs[0].pod]
+    if not logs:
+        return None
+    log = max(logs, key=lambda candidate: (bool(candidate.exit_code), candidate.run))
+    log_query = _build_pod_log_query(args.model_copy(update={"pod": log.pod}), log.container)
+    lines, limits = parse_log_lines(log.text), [log.describe_origin()]
+    if not args.contains and len(lines) > args.tail:
+        limits.append(f"only the last {args.tail} of its {len(lines)} stored lines are shown")
+        lines = lines[-args.tail :]
+    return _build_pod_log_result(
+        log_query, filter_log_lines(lines, log_query, context.clock.now(), limits), context
+    )
+
+
+def _describe_deleted_pods(
+    cluster: ClusterReads, args: LogsArgs, live_pods: list[KubeObject]
+) -> tuple[str, ...]:
+    logs, _ = list_retained_logs(cluster, args.namespace, args.pod)
+    live_names = {pod.name for pod in live_pods}
+    if deleted_names := list(dict.fromkeys(log.pod for log in logs if log.pod not in live_names)):
+        return (
+            f"the history has the last lines of the deleted pods {format_name_list(deleted_names, _MAX_NAMED_PODS)}; name one",
+        )
+    return ()
 
 
 def _list_workload_pods_failing_first(cluster: ClusterReads, args: LogsArgs) -> list[KubeObject]:

@@ -133,6 +133,13 @@ def read_container_log(cluster: ClusterReads, log_query: PodLogQuery, now: datet
     lines = parse_log_lines(text)
     if len(lines) >= requested_line_count:
         limits.append(f"only the last {len(lines)} lines were read; what came before was not looked at")
+    return filter_log_lines(lines, log_query, now, limits)
+
+
+def filter_log_lines(
+    lines: list[PodLogLine], log_query: PodLogQuery, now: datetime, limits: list[str]
+) -> LogExcerpt:
+    """Return the lines that match the query's time and text. `limits` are the notes on how they were read."""
     if log_query.since is not None:
         lines = _filter_lines_since(lines, now - log_query.since, limits)
     if log_query.contains:

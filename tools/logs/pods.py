@@ -2,7 +2,7 @@
 
 It reads the newest lines of a limited number of containers and merges all replicas in time order. Failing
 pods are read first. For a restarted container, the previous run is read too. Anything omitted is reported.
-Older runs are deleted with their containers, so only a log store has them.
+Of older runs and deleted pods, the last lines are read from the history if the cluster has one.
 """
 
 from __future__ import annotations
@@ -13,15 +13,17 @@ from datetime import datetime, timedelta
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed
+from interlock.core.history.retained_logs import RetainedLog
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.wording import format_name_list
 from interlock.tools.kubernetes.attributes import get_owning_workload_name
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
 from interlock.tools.kubernetes.names import build_object_not_found_error
 from interlock.tools.kubernetes.podlogs import list_failing_containers, parse_log_lines
+from interlock.tools.kubernetes.retained_logs import MAX_RETAINED_LOGS, list_retained_logs
 from interlock.tools.kubernetes.workload_pods import find_workload_pods, sort_pods_failing_first
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.lines import parse_log_line
@@ -52,6 +54,21 @@ class _ContainerRun:
         """The path used to cite the lines of this run."""
         return f"{self.pod.name}/{self.container}{'/previous' if self.previous else ''}"
 
+    @property
+    def number(self) -> int:
+        """The container's restart count during this run."""
+        statuses = (
+            *self.pod.get_children("status", "containerStatuses"),
+            *self.pod.get_children("status", "initContainerStatuses"),
+        )
+        status = next(
+            (status for status in statuses if status.get_text("name") == self.container), JsonView({})
+        )
+        restart_count = status.get_int("restartCount") or 0
+        return (
+            restart_count - 1 if self.previous and not status.get_child("state", "waiting") else restart_count
+        )
+
 
 @dataclass
 class PodLogStore:
@@ -70,7 +87,13 @@ class PodLogStore:
         name. The hint says where a Deployment with that name exists.
         """
         name = query.workload or query.service
-        pods = sort_pods_failing_first(self._find_pods(name, query.namespace))
+        retained_logs, has_older_logs = list_retained_logs(self.cluster, query.namespace, name, query.start)
+        try:
+            pods = sort_pods_failing_first(self._find_pods(name, query.namespace))
+        except NotFound:
+            if not retained_logs:
+                raise
+            pods = []
         runs = [run for pod in pods[:_MAX_PODS] for run in _iter_container_runs(pod)]
         self._notes, self._missing_logs = [], []
         run_logs = list(
@@ -82,6 +105,16 @@ class PodLogStore:
         pods_read = tuple(
             dict.fromkeys(run.pod.name for run, log in zip(runs, run_logs, strict=True) if log is not None)
         )
+        # For a container that is gone, the kubelet answers with a message that has no timestamp.
+        read_runs = [run for run, log in zip(runs, run_logs, strict=True) if log and log[0].native_id]
+        retained_logs = _select_unread_logs(retained_logs, pods, read_runs)
+        logs += [_parse_retained_log(log, name) for log in retained_logs]
+        pods_read = tuple(dict.fromkeys((*pods_read, *(log.pod for log in retained_logs))))
+        if has_older_logs:
+            self._notes.append(
+                f"only the newest {MAX_RETAINED_LOGS} logs of ended containers were read from the history"
+            )
+        deletion_notes = list(_describe_deleted_logs(pods, query, retained_logs))
         # A container that has not started has no log. The search still counts as complete, unless no other
         # log was read.
         missing_log_notes = (
@@ -92,13 +125,19 @@ class PodLogStore:
             else []
         )
         is_harmless = bool(logs) and len(pods) <= _MAX_PODS
-        self._notes += [*([] if is_harmless else missing_log_notes), *_describe_unread_pods(pods)]
+        self._notes += [
+            *([] if is_harmless else missing_log_notes),
+            *_describe_unread_pods(pods, retained_logs),
+        ]
         lines = [
             line for log in logs for line in (merge_stack_traces(log, query.level) if query.level else log)
         ]
         content_query = replace(query, workload="", service="", namespace="")
         matching_lines = [line for line in lines if _matches_log_query(line, content_query)]
         lines_in_window = [line for line in matching_lines if _is_in_time_window(line, query)]
+        if not any(_is_in_time_window(line, query) for line in lines):
+            # The window may lie before all pods that still exist. Then nothing of it was read.
+            self._notes += deletion_notes
         newest_lines = sorted(lines_in_window, key=_build_line_sort_key)[-query.limit :]
         times_outside_window = [
             line.at for line in matching_lines if line.at and not _is_in_time_window(line, query)
@@ -106,7 +145,7 @@ class PodLogStore:
         return LogPage(
             tuple(newest_lines), len(lines_in_window), sum(map(len, logs)), complete=not self._notes, outside_window_count=len(times_outside_window),
             newest_outside_window=max(times_outside_window, default=None), notes=tuple(self._notes),
-            has_more=any(_is_missing_window_start(log, query) for log in logs), pods_read=pods_read, remarks=(*(missing_log_notes if is_harmless else ()), *_describe_deleted_logs(pods, query)),
+            has_more=any(_is_missing_window_start(log, query) for log in logs), pods_read=pods_read, remarks=(*(missing_log_notes if is_harmless else ()), *deletion_notes, *_describe_retained_logs(retained_logs)),
             logs_without_levels=tuple(log[0].path for log in logs if query.level and is_mostly_without_levels(log)),
         )  # fmt: skip
 
@@ -143,17 +182,56 @@ class PodLogStore:
         except InterlockError as error:
             self._notes.append(f"the log of {run.path} was not read: {error.message}")
             return None
-        lines = []
-        node = run.pod.get_text("spec", "nodeName")
         workload = get_owning_workload_name(run.pod) or run.pod.name
-        tags = (f"namespace:{run.pod.namespace}", *([f"node:{node}"] if node else []), f"workload:{workload}")
-        for line in parse_log_lines(strip_control_characters(raw_log).text):
-            parsed_line = parse_log_line(line.text)
-            lines.append(LogLine(
-                line.at or parsed_line.at, parsed_line.level, service or parsed_line.service, run.pod.name, line.text,
-                (*tags, *parsed_line.tags), run.path, line.number, native_id=line.timestamp,
-            ))  # fmt: skip
-        return lines
+        tags = _build_tags(run.pod.namespace, run.pod.get_text("spec", "nodeName"), workload)
+        return _parse_container_log(raw_log, service, run.pod.name, run.path, tags)
+
+
+def _build_tags(namespace: str, node: str, workload: str) -> tuple[str, ...]:
+    return (f"namespace:{namespace}", *([f"node:{node}"] if node else []), f"workload:{workload}")
+
+
+def _parse_container_log(
+    raw_log: str, service: str, pod: str, path: str, tags: tuple[str, ...]
+) -> list[LogLine]:
+    lines = []
+    for line in parse_log_lines(strip_control_characters(raw_log).text):
+        parsed_line = parse_log_line(line.text)
+        lines.append(LogLine(
+            line.at or parsed_line.at, parsed_line.level, service or parsed_line.service, pod, line.text,
+            (*tags, *parsed_line.tags), path, line.number, native_id=line.timestamp,
+        ))  # fmt: skip
+    return lines
+
+
+def _parse_retained_log(log: RetainedLog, service: str) -> list[LogLine]:
+    tags = _build_tags(log.namespace, log.node, log.workload or log.pod)
+    return _parse_container_log(
+        log.text, service, log.pod, f"{log.pod}/{log.container}/history-{log.run}", tags
+    )
+
+
+def _select_unread_logs(
+    retained_logs: Sequence[RetainedLog], pods: Sequence[KubeObject], read_runs: Sequence[_ContainerRun]
+) -> list[RetainedLog]:
+    """Return the retained logs that were not read from the cluster too."""
+    creation_times = {(pod.namespace, pod.name): pod.created_at for pod in pods}
+    read_keys = {(run.pod.namespace, run.pod.name, run.container, run.number) for run in read_runs}
+    return [
+        log
+        for log in retained_logs
+        if (log.namespace, log.pod, log.container, log.run) not in read_keys
+        # A StatefulSet's new pod has the name of the deleted one.
+        or log.at < (creation_times.get((log.namespace, log.pod)) or log.at)
+    ]
+
+
+def _describe_retained_logs(logs: Sequence[RetainedLog]) -> Iterator[str]:
+    if len(logs) == 1:
+        yield logs[0].describe_origin()
+    elif logs:
+        pod_names = format_name_list(list(dict.fromkeys(log.pod for log in logs)), _MAX_LISTED_NAMES)
+        yield f"the lines of ended containers of {pod_names} are from Interlock's history, which stores only the last lines of each"
 
 
 def _matches_log_query(line: LogLine, query: LogQuery) -> bool:
@@ -172,17 +250,19 @@ def _matches_log_query(line: LogLine, query: LogQuery) -> bool:
     )
 
 
-def _describe_unread_pods(pods: Sequence[KubeObject]) -> Iterator[str]:
-    if not pods:
+def _describe_unread_pods(pods: Sequence[KubeObject], retained_logs: Sequence[RetainedLog]) -> Iterator[str]:
+    if not pods and not retained_logs:
         yield "there is no pod whose log could be read"
     if unread_names := [pod.name for pod in pods[_MAX_PODS:]]:
         yield f"only the logs of {_MAX_PODS} of {len(pods)} pods were read, not those of {format_name_list(unread_names, _MAX_LISTED_NAMES)}"
 
 
-def _describe_deleted_logs(pods: Sequence[KubeObject], query: LogQuery) -> Iterator[str]:
+def _describe_deleted_logs(
+    pods: Sequence[KubeObject], query: LogQuery, retained_logs: Sequence[RetainedLog]
+) -> Iterator[str]:
     """Yield a note on the workloads whose oldest pod was created after the window starts.
 
-    The logs of earlier pods were deleted with them.
+    The logs of earlier pods were deleted with them, unless the history has them.
     """
     oldest_pod_times: dict[str, datetime] = {}
     for pod in pods:
@@ -190,10 +270,11 @@ def _describe_deleted_logs(pods: Sequence[KubeObject], query: LogQuery) -> Itera
             created := pod.get_time("metadata", "creationTimestamp")
         ):
             oldest_pod_times[workload] = min(created, oldest_pod_times.get(workload, created))
+    retained_workloads = {log.workload for log in retained_logs}
     missing_periods = [
         f"{workload} before {format_time(created)}"
         for workload, created in sorted(oldest_pod_times.items())
-        if query.start and created > query.start
+        if query.start and created > query.start and workload not in retained_workloads
     ]
     if missing_periods:
         yield f"the cluster keeps no logs of deleted pods, so there are none of {format_name_list(missing_periods, _MAX_LISTED_NAMES)}"

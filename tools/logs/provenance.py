@@ -181,4 +181,5 @@ def describe_search_limitations(page: LogPage) -> Iterator[str]:
         yield f"{page.invalid_utf8_count} of {page.scanned} lines are not UTF-8; unreadable characters are shown as \ufffd"
     if not page.complete:
         yield from page.notes or ("not all of the log store was searched",)
-    yield from (*_describe_missing_times_and_levels(page), *page.remarks)
+    yield from _describe_missing_times_and_levels(page)
+    yield from (remark for remark in page.remarks if remark not in page.notes)

@@ -134,7 +134,7 @@ def record(
         reader.name,
         namespaces,
         optional_parts,
-        partial(open_cli_runtime, config=config),
+        partial(open_cli_runtime, config=config, cluster_url=cluster_url),
         print_progress,
     )
     try:

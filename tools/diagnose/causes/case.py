@@ -9,6 +9,7 @@ from datetime import datetime, timedelta
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.tools.changes.model import GIT_ACTOR, Change, ChangeKind
+from interlock.tools.changes.recorded_changes import list_recorded_changes, select_changes_in_effect
 from interlock.tools.changes.timeline import TimelineEntry, is_cosmetic_field
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import build_object_ref
@@ -118,11 +119,15 @@ class Case:
     ) -> list[Change]:
         """List the edits or scalings of an object that are still in effect, newest first.
 
-        `last_change` is the only change that the cluster shows without Git history.
+        `last_change` is the only change that the cluster shows without a history or Git.
         """
         ref, reader = build_object_ref(kube_object), self.context.changes
         if reader is None or not reader.can_read_git_history([ref]):
-            return [last_change] if last_change else []
+            cluster, since = self.context.cluster, (self.onset or self.context.now) - _WEEK
+            recorded_changes = list_recorded_changes(cluster, ref, since) if cluster else []
+            return select_changes_in_effect(
+                [change for change in recorded_changes if change.kind == kind], last_change
+            )
         from interlock.tools.changes.manifests import has_edited_value
 
         entries = sorted(

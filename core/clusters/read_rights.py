@@ -1,0 +1,64 @@
+"""Asks a cluster whether a user may read, before data is served that was read with another credential.
+
+Threat: the service's history or cache shows a user what the cluster would refuse them.
+
+Mechanism: a SelfSubjectAccessReview is sent through the user's own connection.
+
+Guarantee: a right is assumed only if the cluster confirmed it within the last `REVIEW_CACHE_SECONDS`.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+
+from pydantic import JsonValue
+
+from interlock.core.clusters.http import HttpTransport
+from interlock.core.clusters.objects import JsonView
+from interlock.core.errors import InterlockError
+
+REVIEW_CACHE_SECONDS = 10.0
+_REVIEW_PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
+
+
+class ReadRights:
+    """The read rights of the user whom `transport` impersonates."""
+
+    def __init__(self, transport: HttpTransport, monotonic: Callable[[], float] = time.monotonic) -> None:
+        self._transport, self._monotonic = transport, monotonic
+        self._decisions: dict[tuple[str, str], tuple[float, bool]] = {}
+
+    def can_read(self, resource: str, namespace: str) -> bool:
+        """Return whether the user may list a resource, or get a subresource such as `pods/log`.
+
+        A namespace of '' means all namespaces. A review that fails counts as a refusal.
+        """
+        return self._is_allowed(resource, "") or (bool(namespace) and self._is_allowed(resource, namespace))
+
+    def _is_allowed(self, resource: str, namespace: str) -> bool:
+        now = self._monotonic()
+        decision = self._decisions.get((resource, namespace))
+        if decision is None or now - decision[0] > REVIEW_CACHE_SECONDS:
+            decision = self._decisions[resource, namespace] = now, self._review_access(resource, namespace)
+        return decision[1]
+
+    def _review_access(self, resource: str, namespace: str) -> bool:
+        full_name, _, subresource = resource.partition("/")
+        plural, _, group = full_name.partition(".")
+        attributes: dict[str, JsonValue] = {
+            "verb": "get" if subresource else "list",
+            "group": group,
+            "resource": plural,
+            "subresource": subresource,
+            "namespace": namespace,
+        }
+        review: dict[str, JsonValue] = {
+            "apiVersion": "authorization.k8s.io/v1",
+            "kind": "SelfSubjectAccessReview",
+            "spec": {"resourceAttributes": attributes},
+        }
+        try:
+            return bool(JsonView(self._transport.review(_REVIEW_PATH, review)).get_bool("status", "allowed"))
+        except InterlockError:
+            return False

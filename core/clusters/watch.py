@@ -1,0 +1,237 @@
+"""Keeps the objects of one resource up to date in memory, by a list followed by a watch.
+
+A watch that ends is resumed from the last resource version, which bookmarks keep recent. If that version has
+expired (410), the resource is listed again. Objects are stored trimmed and compressed.
+
+Source: Kubernetes API concepts, "Efficient detection of changes".
+"""
+
+from __future__ import annotations
+
+import logging
+import threading
+import zlib
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any, Protocol
+
+from interlock.core.cancellation import Stop, Stopped, use_stop_signal
+from interlock.core.clusters.discovery import Discovery, ResourceType
+from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.transport import GONE, Expired, Transport, encode_path_segment
+from interlock.core.errors import Forbidden, InterlockError, NotServed, Unreachable
+from interlock.core.formats.large_json import encode_compact_json, parse_large_json
+
+WATCH_SECONDS = 60
+"""Duration of one watch request. A connection that died silently is noticed after about this time."""
+_PAGE_SIZE = 250
+_FIRST_RETRY_SECONDS, _MAX_RETRY_SECONDS, _REFUSED_RETRY_SECONDS = 0.5, 30.0, 300.0
+_RESUME_PAUSE_SECONDS = 0.2
+_RESOURCES_WITHOUT_MANAGED_FIELDS = frozenset(
+    {"pods", "events", "replicasets.apps", "endpoints", "endpointslices.discovery.k8s.io"}
+)
+"""Only controllers write these, so their `managedFields` name nobody. The field is half of such an object."""
+_log = logging.getLogger(__name__)
+
+
+class StreamingTransport(Transport, Protocol):
+    """A read-only transport that can also read a response line by line."""
+
+    def stream_lines(self, path: str, params: Mapping[str, str], *, idle_seconds: float) -> Iterator[bytes]:
+        """Send a GET request and yield the lines of the response as they arrive."""
+
+
+@dataclass(frozen=True, slots=True)
+class WatchedObject:
+    """One object, stored as compressed JSON."""
+
+    resource: str
+    namespace: str
+    name: str
+    uid: str
+    resource_version: str
+    compressed_json: bytes
+
+    def parse(self) -> KubeObject:
+        """Return the object. Each call returns a new copy."""
+        return KubeObject(parse_large_json(zlib.decompress(self.compressed_json)), self.resource)
+
+
+class WatchListener(Protocol):
+    """Receives the changes of a watched resource, in order. Its methods must return quickly."""
+
+    def handle_list(self, watcher: ResourceWatcher, objects: Sequence[WatchedObject]) -> None:
+        """Receive all objects. Changes before this call may have been missed."""
+
+    def handle_change(
+        self, watcher: ResourceWatcher, old: WatchedObject | None, new: WatchedObject | None
+    ) -> None:
+        """Receive one change. `old` is None for a new object, and `new` is None for a deleted one."""
+
+
+class ResourceWatcher:
+    """Watches one resource in one namespace, or in all namespaces if `namespace` is ''.
+
+    `is_current` is true while the objects follow the server. Otherwise `problem` says why they do not.
+    """
+
+    def __init__(
+        self, transport: StreamingTransport, discovery: Discovery, resource: str, namespace: str = ""
+    ) -> None:
+        self.resource, self.namespace = resource, namespace
+        self.is_current = False
+        self.problem = "not listed yet"
+        self.resource_version = ""
+        self.resource_type: ResourceType | None = None
+        self._transport, self._discovery = transport, discovery
+        self._lock = threading.Lock()
+        self._objects_by_namespace: dict[str, dict[str, WatchedObject]] | None = None
+        self._listeners: list[WatchListener] = []
+
+    def subscribe(self, listener: WatchListener) -> None:
+        """Add a listener. If the resource is listed already, the listener receives its objects at once."""
+        with self._lock:
+            self._listeners.append(listener)
+            if self._objects_by_namespace is not None:
+                listener.handle_list(self, self._collect_objects(""))
+
+    def unsubscribe(self, listener: WatchListener) -> None:
+        with self._lock:
+            self._listeners.remove(listener)
+
+    def list_objects(self, namespace: str = "") -> list[WatchedObject]:
+        """Return the objects of one namespace or of all, in no particular order."""
+        with self._lock:
+            return self._collect_objects(namespace)
+
+    def run_until_stopped(self, stop: Stop) -> None:
+        """List and watch until `stop` is set. After a failure, retry with a growing delay."""
+        retry_seconds = _FIRST_RETRY_SECONDS
+        with suppress(Stopped), use_stop_signal(stop):
+            while True:
+                try:
+                    self.watch_once()
+                except (Forbidden, NotServed) as error:
+                    self._note_failure(error.message)
+                    stop.wait(_REFUSED_RETRY_SECONDS)
+                except Stopped:
+                    raise
+                except Exception as error:  # a malformed response must not end the watch for good
+                    self._note_failure(
+                        error.message if isinstance(error, InterlockError) else type(error).__name__
+                    )
+                    stop.wait(retry_seconds)
+                    retry_seconds = min(2 * retry_seconds, _MAX_RETRY_SECONDS)
+                else:
+                    retry_seconds = _FIRST_RETRY_SECONDS
+                    stop.wait(_RESUME_PAUSE_SECONDS)
+        self.is_current = False
+
+    def watch_once(self) -> None:
+        """List the resource if necessary, then follow one watch request to its end."""
+        resource_type = self.resource_type = self._discovery.resolve_resource_type(self.resource)
+        scope = f"/namespaces/{encode_path_segment(self.namespace)}" if self.namespace else ""
+        path = f"{resource_type.api_path}{scope}/{resource_type.plural}"
+        try:
+            if not self.resource_version:
+                self._replace_objects_from_list(resource_type, path)
+            self._follow_watch(resource_type, path)
+        except Expired:
+            self.is_current, self.problem, self.resource_version = False, "the watch expired", ""
+
+    def _collect_objects(self, namespace: str) -> list[WatchedObject]:
+        objects_by_namespace = self._objects_by_namespace or {}
+        if namespace:
+            return list(objects_by_namespace.get(namespace, {}).values())
+        return [
+            watched_object for objects in objects_by_namespace.values() for watched_object in objects.values()
+        ]
+
+    def _note_failure(self, message: str) -> None:
+        if message != self.problem:
+            _log.warning("cannot watch %s", self.resource, extra={"error": message})
+        self.is_current, self.problem = False, message
+
+    def _replace_objects_from_list(self, resource_type: ResourceType, path: str) -> None:
+        objects_by_namespace: dict[str, dict[str, WatchedObject]] = {}
+        params = {"limit": str(_PAGE_SIZE)}
+        while True:
+            page = JsonView(self._transport.get(path, params).parse_json())
+            for raw_object in page.get_children("items"):
+                watched_object = _trim_and_compress(resource_type, dict(raw_object.raw))
+                objects_by_namespace.setdefault(watched_object.namespace, {})[watched_object.name] = (
+                    watched_object
+                )
+            params["continue"] = page.get_text("metadata", "continue")
+            if not params["continue"]:
+                break
+        if not page.get_text("metadata", "resourceVersion"):
+            raise NotServed(f"the list of {self.resource} has no resource version to watch from")
+        with self._lock:
+            self._objects_by_namespace = objects_by_namespace
+            self.resource_version = page.get_text("metadata", "resourceVersion")
+            for listener in self._listeners:
+                listener.handle_list(self, self._collect_objects(""))
+
+    def _follow_watch(self, resource_type: ResourceType, path: str) -> None:
+        params = {
+            "watch": "true",
+            "resourceVersion": self.resource_version,
+            "allowWatchBookmarks": "true",
+            "timeoutSeconds": str(WATCH_SECONDS),
+        }
+        for line in self._transport.stream_lines(path, params, idle_seconds=WATCH_SECONDS + 15):
+            if line:
+                self._apply_watch_event(resource_type, line)
+            self.is_current, self.problem = True, ""
+
+    def _apply_watch_event(self, resource_type: ResourceType, line: bytes) -> None:
+        document = parse_large_json(line)
+        event = JsonView(document if isinstance(document, dict) else {})
+        event_type, raw_object = event.get_text("type"), event.get_child("object")
+        if event_type == "ERROR":
+            if raw_object.get_int("code") == GONE:
+                raise Expired("the watch expired")
+            # After a restore of etcd, for example, the server rejects the resource version as too large.
+            self.resource_version = ""
+            raise Unreachable(f"the watch failed: {raw_object.get_text('message')[:200]}")
+        if event_type not in ("ADDED", "MODIFIED", "DELETED", "BOOKMARK"):
+            raise NotServed(f"this server cannot watch {self.resource}")
+        if event_type != "BOOKMARK":
+            watched_object = _trim_and_compress(resource_type, dict(raw_object.raw))
+            self._store_change(watched_object, is_deleted=event_type == "DELETED")
+        self.resource_version = raw_object.get_text("metadata", "resourceVersion") or self.resource_version
+
+    def _store_change(self, watched_object: WatchedObject, *, is_deleted: bool) -> None:
+        with self._lock:
+            if self._objects_by_namespace is None:
+                return
+            objects = self._objects_by_namespace.setdefault(watched_object.namespace, {})
+            old = objects.pop(watched_object.name, None)
+            if not is_deleted:
+                objects[watched_object.name] = watched_object
+            elif not objects:
+                del self._objects_by_namespace[watched_object.namespace]
+            for listener in self._listeners:
+                if is_deleted:
+                    listener.handle_change(self, watched_object, None)
+                else:
+                    listener.handle_change(self, old, watched_object)
+
+
+def _trim_and_compress(resource_type: ResourceType, raw_object: dict[str, Any]) -> WatchedObject:
+    metadata = raw_object.get("metadata") or {}
+    if resource_type.full_name in _RESOURCES_WITHOUT_MANAGED_FIELDS:
+        metadata.pop("managedFields", None)
+    # The items of a list have no type fields.
+    raw_object["kind"] = resource_type.kind
+    raw_object["apiVersion"] = f"{resource_type.group}/{resource_type.version}".lstrip("/")
+    return WatchedObject(
+        resource_type.full_name,
+        metadata.get("namespace", ""),
+        metadata.get("name", ""),
+        metadata.get("uid", ""),
+        metadata.get("resourceVersion", ""),
+        zlib.compress(encode_compact_json(raw_object), 1),
+    )

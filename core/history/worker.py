@@ -1,0 +1,113 @@
+"""Runs the recorder of one cluster in whichever replica holds that cluster's lease."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Sequence
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass
+from datetime import timedelta
+
+from interlock.core.audit import AuditLog
+from interlock.core.cancellation import Stop, Stopped, sleep_unless_stopped, use_stop_signal
+from interlock.core.clock import Clock
+from interlock.core.clusters.watch import ResourceWatcher, StreamingTransport
+from interlock.core.errors import InterlockError
+from interlock.core.history.log_collector import LogCollector
+from interlock.core.history.recorder import HistoryRecorder
+from interlock.core.history.records import EVENTS, HEARTBEAT_INTERVAL, VERSIONED_RESOURCES, build_record_id
+from interlock.core.history.settings import HistorySettings
+from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
+from interlock.core.redaction import Redactor
+from interlock.core.store import Store
+
+LEASE_DURATION = timedelta(seconds=20)
+_WRITE_INTERVAL_SECONDS = 0.25
+_LIMITS_INTERVAL = timedelta(minutes=5)
+_LEASE_POLL_SECONDS = 3.0
+_log = logging.getLogger(__name__)
+
+
+def list_history_resources(settings: HistorySettings) -> tuple[str, ...]:
+    """Return the resources that must be watched for the history."""
+    return (*VERSIONED_RESOURCES, EVENTS, *(("pods",) if settings.log_lines else ()))
+
+
+@dataclass
+class HistoryWorker:
+    """Records the history of one cluster from watches that the caller runs."""
+
+    cluster: str
+    transport: StreamingTransport
+    watchers: Sequence[ResourceWatcher]
+    settings: HistorySettings
+    store: Store
+    audit: AuditLog
+    redactor: Redactor
+    clock: Clock
+
+    def __post_init__(self) -> None:
+        self._job_name = f"history:{build_record_id([self.cluster])}"
+        self._last_problem = ""
+        self._loop = JobLoop(
+            "history", self._record_while_leased, thread_count=1, pause_seconds=_LEASE_POLL_SECONDS
+        )
+
+    def start(self) -> None:
+        self._loop.start()
+
+    def stop(self) -> None:
+        """Store what has arrived, and release the lease so that another replica takes over."""
+        self._loop.stop()
+
+    def _record_while_leased(self, worker_id: str) -> bool:
+        jobs = JobQueue(self.store, self.clock, worker_id)
+        jobs.ensure_job_exists(self._job_name)
+        job = jobs.lease_next_job(lease_duration=LEASE_DURATION, kinds=[self._job_name])
+        if job is None:
+            return False
+        try:
+            with jobs.keep_lease_alive(job, LEASE_DURATION):
+                self._record_until_stopped(jobs, job)
+        except Exception as error:  # a bug for one object must not end the recording for good
+            problem = error.message if isinstance(error, InterlockError) else type(error).__name__
+            if problem != self._last_problem:
+                _log.warning("the history is interrupted", extra={"error": problem})
+            self._last_problem = problem
+        jobs.release_job(job)
+        return False
+
+    def _record_until_stopped(self, jobs: JobQueue, job: Job) -> None:
+        recorder = HistoryRecorder(
+            self.store, self.cluster, self.settings, self.redactor, self.clock,
+            lambda connection: jobs.has_lease(connection, job),
+        )  # fmt: skip
+        recorder.enforce_limits()
+        self.audit.note("history.started", {"cluster": self.cluster})
+        collector = LogCollector(self.cluster, self.transport, self.settings, self.clock, recorder.add_log)
+        with ExitStack() as subscriptions, suppress(Stopped), use_stop_signal(self._loop.stop_signal):
+            collector.start()
+            subscriptions.callback(collector.stop)
+            for watcher in self.watchers:
+                for listener in (recorder, collector) if watcher.resource == "pods" else (recorder,):
+                    watcher.subscribe(listener)
+                    subscriptions.callback(watcher.unsubscribe, listener)
+            self._write_periodically(recorder)
+
+    def _write_periodically(self, recorder: HistoryRecorder) -> None:
+        last_heartbeat = last_limits_check = self.clock.now()
+        while True:
+            try:
+                sleep_unless_stopped(_WRITE_INTERVAL_SECONDS)
+            except Stopped:
+                with use_stop_signal(Stop()):
+                    recorder.write_pending(extend_periods=True)
+                raise
+            now = self.clock.now()
+            is_heartbeat_due = now - last_heartbeat >= HEARTBEAT_INTERVAL
+            recorder.write_pending(extend_periods=is_heartbeat_due)
+            if is_heartbeat_due:
+                last_heartbeat = now
+            if now - last_limits_check >= _LIMITS_INTERVAL:
+                recorder.enforce_limits()
+                last_limits_check = now
