@@ -15,7 +15,7 @@ from evals.lab.cluster import Cluster, report
 from evals.lab.programs import uninterrupted
 from evals.lab.scenarios import App, Command, Condition, Edit, LabError, Scenario, Step
 
-VISITORS = "visitors"
+_VISITORS_JOB = "visitors"
 _WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet")
 _LABEL = "lab.example.com/batch"
 
@@ -25,7 +25,7 @@ def deployed(cluster: Cluster, app: App, scenarios: Sequence[Scenario]) -> Itera
     """Run the scenarios and the shared namespace, healthy and with visitors, for the length of the block."""
     everything = {each.name: each for each in (app.scenarios[app.spec.shared], *scenarios) if each.parts}
     neighbours = dict.fromkeys(name for scenario in scenarios for name in scenario.neighbours)
-    names, batch = [*everything, *neighbours, VISITORS], secrets.token_hex(4)
+    names, batch = [*everything, *neighbours, app.spec.visitors.namespace], secrets.token_hex(4)
     if taken := cluster.kubectl("get", "namespace", *names, "--ignore-not-found", "-o", "name").split():
         raise LabError(f"the cluster already has {', '.join(taken)}: use an empty cluster")
     report(f"deploying {', '.join(everything)}")
@@ -38,7 +38,7 @@ def deployed(cluster: Cluster, app: App, scenarios: Sequence[Scenario]) -> Itera
         for stage in app.spec.stages:
             _deploy_stage(cluster, app, list(everything.values()), stage)
         _start_visitors(cluster, app, [each for each in scenarios if app.spec.visitors.part in each.parts])
-        _run_routine(cluster, app, scenarios)
+        _run_routine(cluster, app, list(everything.values()))
         yield
     finally:
         with uninterrupted():
@@ -96,7 +96,8 @@ def _start_visitors(cluster: Cluster, app: App, scenarios: Sequence[Scenario]) -
         return
     visitors = app.spec.visitors
     command = [*visitors.command, *(scenario.name for scenario in scenarios)]
-    cluster.kubectl("-n", VISITORS, "create", "job", VISITORS, f"--image={visitors.image}", "--", *command)
+    creation = ["create", "job", _VISITORS_JOB, f"--image={visitors.image}"]
+    cluster.kubectl("-n", visitors.namespace, *creation, "--", *command)
     for scenario in scenarios:
         cluster.wait_for(scenario.name, visitors.served)
 

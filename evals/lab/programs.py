@@ -57,6 +57,20 @@ def run(
 
 
 @contextmanager
+def run_in_background(
+    argv: Sequence[str], environment: Mapping[str, str]
+) -> Iterator[subprocess.Popen[bytes]]:
+    """Run a program for the length of the block, then end it and its children."""
+    with subprocess.Popen(argv, stdin=subprocess.DEVNULL, env=environment, start_new_session=True) as process:
+        try:
+            yield process
+        finally:
+            with uninterrupted(), suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGTERM)
+                process.wait()
+
+
+@contextmanager
 def interruptible() -> Iterator[None]:
     """Treat SIGTERM and SIGHUP like Ctrl-C, so that cleanup runs."""
     with _handling(signal.default_int_handler):

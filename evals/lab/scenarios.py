@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Annotated
 
@@ -143,6 +143,16 @@ class Visitors(StrictModel):
     image: str
     command: tuple[str, ...]
     served: Condition
+    namespace: str = "visitors"
+
+
+class LivePart(StrictModel):
+    """How a part that is never recorded differs from its application."""
+
+    shared: str
+    visitors: Visitors
+    healthy_seconds: int
+    faulty_seconds: int
 
 
 class AppSpec(StrictModel):
@@ -159,6 +169,7 @@ class AppSpec(StrictModel):
     healthy_seconds: int = 0
     faulty_seconds: int = 300
     false_statements: tuple[Pattern, ...] = ()
+    live_parts: Mapping[str, LivePart] = Field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -188,6 +199,15 @@ class App:
             raise LabError(f"{self.folder.name} has no part called {part}: {choice}")
         return [scenario for scenario in self.scenarios.values() if scenario.part == part]
 
+    def configure_for(self, scenarios: Sequence[Scenario]) -> App:
+        """Return the application with the shared namespace, visitors and times that the scenarios need."""
+        parts = {scenario.part for scenario in scenarios}
+        if not parts & self.spec.live_parts.keys():
+            return self
+        if len(parts) > 1:
+            raise LabError("a live part has a shared namespace of its own: run it without other parts")
+        return replace(self, spec=self.spec.model_copy(update=dict(self.spec.live_parts[parts.pop()])))
+
     def collect_releases(self) -> dict[str, tuple[SourceEdit, ...]]:
         """Return the source edits of every image tag, those of single scenarios included."""
         releases = dict(self.spec.releases.tags)
@@ -202,17 +222,20 @@ class App:
     def manifest(self, scenario: Scenario, part: str, namespaces: Sequence[str] = ()) -> str:
         """Return a part's YAML, from the scenario's folder if it has one, with its edits and placeholders applied.
 
-        `@TENANTS@` is the scenario's name; in the shared namespace it is all of `namespaces`.
+        `@TENANTS@` is the scenario's name; in the shared namespace it is all of `namespaces`. The edits of
+        the shared scenario apply to every scenario.
         """
         own = scenario.folder / f"{part}.yaml"
         text = (own if own.exists() else self.folder / "manifests" / own.name).read_text(encoding="utf-8")
-        for edit in scenario.manifest_edits:
+        is_shared = scenario.name == self.spec.shared
+        shared_edits = () if is_shared else self.scenarios[self.spec.shared].manifest_edits
+        for edit in (*shared_edits, *scenario.manifest_edits):
             if edit.file != own.name:
                 continue
             if edit.old not in text:
                 raise LabError(f"{edit.file} does not hold {edit.old!r}: correct the edit in {scenario.name}")
             text = text.replace(edit.old, edit.new, 1)
-        tenants = namespaces if scenario.name == self.spec.shared else [scenario.name]
+        tenants = namespaces if is_shared else [scenario.name]
         text = text.replace("@TENANTS@", ",".join(tenants)).replace("@SERVICE@", scenario.service)
         for key, service in self.spec.addresses.items():
             address = service if service in scenario.parts else f"{service}.{self.spec.shared}"

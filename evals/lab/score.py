@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import re
 import tempfile
-from collections.abc import Iterator, Sequence
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -13,6 +15,7 @@ import click
 from evals.lab.cluster import Cluster, ClusterOptions, open_cluster, report
 from evals.lab.deploy import deployed, inject_faults, try_faults
 from evals.lab.judge import grade
+from evals.lab.live import open_live_access
 from evals.lab.options import on_cluster
 from evals.lab.programs import run, this_interlock
 from evals.lab.scenarios import App, LabError, Scenario, load_app
@@ -32,6 +35,11 @@ from interlock.replay.files.replay_input import unpack_archive
 @click.option(
     "--record", type=click.Path(path_type=Path), help="Ask nothing; record the cluster into this new folder."
 )
+@click.option(
+    "--hold",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Ask nothing; keep the faults until Ctrl-C, and write the relay's access to this file.",
+)
 @scored()
 @asks_product
 @on_cluster
@@ -42,16 +50,23 @@ def main(
     recorded: bool,
     batch: int,
     record: Path | None,
+    hold: Path | None,
     product: Product,
     where: ClusterOptions,
 ) -> Iterator[Scored]:
     """Break real applications on a real cluster, and grade what Interlock says about them."""
     app = load_app(app_name)
     scenarios = _select_scenarios(app, names, part)
-    if recorded and (record or where != ClusterOptions()):
+    app = app.configure_for(scenarios)
+    if recorded and (record or hold or where != ClusterOptions()):
         raise LabError(
-            "--recorded uses no cluster: leave out --record, --kubeconfig, --load-with and --cache"
+            "--recorded uses no cluster: leave out --record, --hold, --kubeconfig, --load-with and --cache"
         )
+    if record and hold:
+        raise LabError("give --record or --hold, not both")
+    if hold:
+        _hold_faults(app, scenarios, where, hold)
+        return
     if record:
         _record(app, scenarios, where, record)
         return
@@ -127,6 +142,23 @@ def _record(app: App, scenarios: Sequence[Scenario], where: ClusterOptions, fold
     with open_cluster(app, where) as cluster, deployed(cluster, app, scenarios):
         failures = try_faults(cluster, scenarios, app.spec.faulty_seconds)
         record_cluster(cluster, folder)
+    _report_failures(scenarios, failures)
+
+
+def _hold_faults(app: App, scenarios: Sequence[Scenario], where: ClusterOptions, file: Path) -> None:
+    if where.cache is None:
+        raise LabError("--hold needs the lab's own node: name its folder with --cache")
+    with open_cluster(app, where) as cluster, deployed(cluster, app, scenarios):
+        _report_failures(scenarios, try_faults(cluster, scenarios, app.spec.faulty_seconds))
+        with (
+            open_live_access(cluster, app, scenarios, where.cache.resolve(), file),
+            suppress(KeyboardInterrupt),
+        ):
+            report(f"the faults stand until Ctrl-C; give the relay --live {file}")
+            threading.Event().wait()
+
+
+def _report_failures(scenarios: Sequence[Scenario], failures: Mapping[str, LabError]) -> None:
     for name, error in failures.items():
         report(f"not set in: {name}: {error}")
     report(f"{len(scenarios) - len(failures)} of {len(scenarios)} scenarios are valid")

@@ -14,8 +14,10 @@ import click
 
 from evals.cloudopsbench.checkout import Part
 from evals.commits import commit_of_checkout
+from evals.lab.live import LiveAccess
 from evals.places import RESULTS, ROOT
 from evals.relay import grading
+from evals.relay.forwarding import forward_ports
 from evals.relay.jobs import JobFolder, benchmark_jobs, lab_jobs, platform_jobs
 from evals.relay.peers import is_network_isolated
 from evals.relay.server import Relay
@@ -111,15 +113,33 @@ def prepare(
 @click.option(
     "--holmes", type=click.Path(exists=True, dir_okay=False, path_type=Path), help="The program `holmes`."
 )
-def serve(folder: Path, players: Path, holmes: Path | None) -> None:
+@click.option(
+    "--live",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    help="The file of `lab --hold`, for questions about the live lab.",
+)
+@click.option(
+    "--only",
+    "kinds",
+    type=click.Choice([*grading.ARMS, "reading", "ranking"]),
+    multiple=True,
+    help="Leave other kinds of job to another `serve`.",
+)
+def serve(
+    folder: Path, players: Path, holmes: Path | None, live: Path | None, kinds: tuple[str, ...]
+) -> None:
     """Serve the jobs of FOLDER until Ctrl-C. Job N begins when PLAYERS/N/start exists."""
     if not is_network_isolated():
         user = [] if os.geteuid() == 0 else ["--map-root-user"]
         script = 'ip link set lo up && exec "$@"'
         os.execvp("unshare", ["unshare", "--net", *user, "sh", "-c", script, "sh", *sys.orig_argv])
     program = holmes.absolute() if holmes else None
+    access = LiveAccess.model_validate_json(live.read_bytes()) if live else None
     with (
-        Relay(JobFolder(folder), players, commit_of_checkout(ROOT), program) as relay,
+        forward_ports(access.sockets if access else {}),
+        Relay(
+            JobFolder(folder), players, commit_of_checkout(ROOT), program, kinds=kinds, live=access
+        ) as relay,
         suppress(KeyboardInterrupt),
     ):
         click.echo(f"ready: create {players}/N/start, then read request-1.txt beside it")

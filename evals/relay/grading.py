@@ -42,8 +42,11 @@ class Graded:
     played: Played
     outcome: str
     truth: str
+    deciding_fact: str = ""
     rank: int = 0
     reason: str = ""
+    states_fact: bool | None = None
+    """Whether the reader finds the deciding fact stated as observed."""
 
     @property
     def text(self) -> str:
@@ -54,6 +57,8 @@ class Graded:
         sizes = self.played.sizes
         cost = f"{len(sizes)} calls, {self.played.tool_calls} tools, {sum(sizes)} bytes"
         rank = f", rank {self.rank}: {self.reason}" if self.rank else ""
+        if self.states_fact is not None:
+            cost += f"; deciding fact {'observed' if self.states_fact else 'not observed'}"
         text = render_answer(self.text).replace("\n", "\n    ")
         return f"{self.number} {self.job.kind} {self.job.case}: {self.outcome} ({cost}){rank}\n  truth: {self.truth}\n    {text}"
 
@@ -73,8 +78,12 @@ def graded(folder: JobFolder) -> list[Graded]:
         if ranking := parse_ranking(group[0].job.question, texts, replies.get(prompt, "")):
             for answer in group:
                 rank = ranking.order.index(answer.job.kind) + 1
+                states_fact = None
+                if answer.deciding_fact and ranking.observers is not None:
+                    states_fact = answer.job.kind in ranking.observers
+                outcome = ranking.grades[answer.job.kind]
                 ranked[answer.number] = replace(
-                    answer, outcome=ranking.grades[answer.job.kind], rank=rank, reason=ranking.reason
+                    answer, outcome=outcome, rank=rank, reason=ranking.reason, states_fact=states_fact
                 )
     return [ranked.get(answer.number, answer) for answer in answers]
 
@@ -94,7 +103,10 @@ def _build_ranking_prompts(folder: JobFolder, answers: Sequence[Graded]) -> dict
         by_case[answer.job.source, answer.job.case].append(answer)
     return {
         build_prompt(
-            group[0].job.question, group[0].truth, {answer.job.kind: answer.text for answer in group}
+            group[0].job.question,
+            group[0].truth,
+            {answer.job.kind: answer.text for answer in group},
+            group[0].deciding_fact,
         ): group
         for case, group in by_case.items()
         if len(group) == arms[case] > 1
@@ -110,18 +122,20 @@ def _collect_replies(folder: JobFolder, kind: str) -> dict[str, str]:
     }
 
 
-def _judged(job: Job, played: Played) -> tuple[str, str]:
+def _judged(job: Job, played: Played) -> tuple[str, str, str]:
+    """Return the outcome by keywords, the truth, and the deciding fact of a fault that has one."""
     opening = str(played.answer.get("brief") or extract_brief(str(played.answer["answer"])))
     if job.suite == "cloudopsbench":
         incident = Checkout(Path(job.source)).incident(job.case)
-        return benchmark.grade(opening, incident), f"{incident.kind}/{incident.name}, {incident.cause}"
+        return benchmark.grade(opening, incident), f"{incident.kind}/{incident.name}, {incident.cause}", ""
     if job.suite == "platforms":
         case = next(each for each in read_cases(Path(job.source), PlatformCase) if str(each.id) == job.case)
-        return case.outcome(opening), case.truth
+        return case.outcome(opening), case.truth, ""
     app = load_app(job.source)
     scenario, state = app.scenarios[job.case], JsonView(played.answer).get_text("verdict", "state")
     grade = judge.grade(scenario, opening, state, app.false_statements(scenario))
-    return grade.outcome, scenario.truth
+    fact = scenario.deciding_fact if scenario.cause else None
+    return grade.outcome, scenario.truth, fact.sentence if fact else ""
 
 
 def planted(folder: JobFolder, answers: Sequence[Graded]) -> dict[int, list[Planted]]:
@@ -157,9 +171,15 @@ def figures(answers: Sequence[Graded], sentences: Sequence[Planted]) -> Iterator
     yield from _measure_check(by_arm.get("interlock", []), sentences)
     for arm, group in by_arm.items():
         yield _share(f"{ARMS[arm]}: right", sum(answer.outcome == "right" for answer in group), len(group))
+        if verdicts := [answer.states_fact for answer in group if answer.states_fact is not None]:
+            yield _share(f"{ARMS[arm]}: states the deciding fact as observed", sum(verdicts), len(verdicts))
         for unit, values in (
             ("words", [len(render_answer(strip_citations(answer.text)).split()) for answer in group]),
             ("model calls", [len(answer.played.sizes) for answer in group]),
+            (
+                "model calls up to the answer's first words",
+                [answer.played.calls_to_answer for answer in group],
+            ),
             ("tool calls", [answer.played.tool_calls for answer in group]),
             ("bytes", [sum(answer.played.sizes) for answer in group]),
         ):
@@ -232,7 +252,9 @@ def _share(name: str, count: int, total: int, most: float | None = None) -> Meas
 
 def rows(answers: Sequence[Graded], measurements: Sequence[Measurement]) -> Iterator[Row]:
     """Yield a row for each suite, with each arm, and one with the figures."""
-    commit = " ".join(sorted({one.played.commit for one in answers}))
+    # The peers may be served from another checkout, which is not what is measured.
+    measured = [answer for answer in answers if answer.job.kind == "interlock"] or answers
+    commit = " ".join(sorted({answer.played.commit for answer in measured}))
     run = Row(
         suite="relay",
         commit=commit,
@@ -270,7 +292,8 @@ def rows(answers: Sequence[Graded], measurements: Sequence[Measurement]) -> Iter
 
 def _describe_cases(job: Job) -> str:
     if job.suite == "lab":
-        return f"{job.source}{f', part {job.part}' if job.part else ''}, recorded, first questions"
+        origin = "recorded" if job.replay else "live"
+        return f"{job.source}{f', part {job.part}' if job.part else ''}, {origin}, first questions"
     if job.suite == "platforms":
         return Path(job.source).stem
     return f"{'figure' if job.unseen else 'look'} part, own question"

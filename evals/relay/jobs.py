@@ -33,6 +33,7 @@ class Job(StrictModel):
     unseen: bool = False
     question: str = ""
     replay: str = ""
+    """The recording; empty for a question about the live lab."""
     prompts: tuple[str, ...] = ()
 
 
@@ -47,6 +48,8 @@ class Played(StrictModel):
     sizes: tuple[int, ...] = ()
     tool_calls: int = 0
     repairs: int = 0
+    calls_to_answer: int = 0
+    """The model calls up to the first words of the answer, including the call that writes them."""
     replies: tuple[str, ...] = ()
 
 
@@ -60,6 +63,11 @@ class JobFolder:
         """Return every job by its number."""
         files = sorted((self.path / "jobs").glob("*.json"), key=lambda file: int(file.stem))
         return {int(file.stem): Job.model_validate_json(file.read_bytes()) for file in files}
+
+    def read_job(self, number: int) -> Job | None:
+        """Return the job of a number, if there is one."""
+        file = self.path / "jobs" / f"{number}.json"
+        return Job.model_validate_json(file.read_bytes()) if file.exists() else None
 
     def add(self, jobs: Sequence[Job]) -> range:
         """Append jobs, and return their numbers."""
@@ -120,15 +128,11 @@ def platform_jobs(cases: Path, folder: Path, *, unseen: bool) -> Iterator[Job]:
 
 
 def lab_jobs(name: str, size: int, seed: int, folder: Path, part: str = "") -> Iterator[Job]:
-    """Draw scenarios of an application of the lab, each with its first question."""
+    """Draw scenarios of an application of the lab, each with its first question. A live part has no recording."""
     app = load_app(name)
     scenarios = app.select_part(part) if part else app.select(())
     for scenario in random.Random(seed).sample(scenarios, min(size, len(scenarios))):
-        archive = app.recording(scenario)
-        replay = folder.resolve() / archive.name.removesuffix(".tar.xz")
-        if not replay.exists():
-            folder.mkdir(parents=True, exist_ok=True)
-            unpack_archive(archive, folder)
+        is_live = scenario.part in app.spec.live_parts
         yield Job(
             kind="interlock",
             suite="lab",
@@ -136,5 +140,13 @@ def lab_jobs(name: str, size: int, seed: int, folder: Path, part: str = "") -> I
             case=scenario.name,
             part=part,
             question=scenario.questions[0],
-            replay=str(replay),
+            replay="" if is_live else str(_unpack_recording(app.recording(scenario), folder)),
         )
+
+
+def _unpack_recording(archive: Path, folder: Path) -> Path:
+    replay = folder.resolve() / archive.name.removesuffix(".tar.xz")
+    if not replay.exists():
+        folder.mkdir(parents=True, exist_ok=True)
+        unpack_archive(archive, folder)
+    return replay

@@ -12,8 +12,9 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
+from evals.lab.live import LiveAccess
 from evals.relay.seat import Json
-from interlock.core.clock import format_time
+from interlock.core.clock import SystemClock, format_time
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.process import run
 from interlock.core.text.truncation import truncate_middle_lines
@@ -44,9 +45,9 @@ def is_network_isolated() -> bool:
     return not routes and "lo" in dict(socket.if_nameindex()).values()
 
 
-def ask_with_shell(question: str, recording: Path, home: Path, ask: Callable[[Json], Json]) -> str:
-    """Return the answer of a model that has a shell and no system prompt."""
-    with _serve_recording(recording, home) as now:
+def ask_with_shell(question: str, cluster: Path | LiveAccess, home: Path, ask: Callable[[Json], Json]) -> str:
+    """Return the answer of a model that has a shell and no system prompt. `cluster` is a recording or the live lab."""
+    with _connect_cluster(cluster, home) as now:
         messages: list[Json] = [{"role": "user", "content": f"{question}\n\nIt is {now}."}]
         for calls_left in reversed(range(MAX_CALLS)):
             closing = (
@@ -66,11 +67,12 @@ def ask_with_shell(question: str, recording: Path, home: Path, ask: Callable[[Js
     return str(message["content"])
 
 
-def ask_holmes(question: str, recording: Path, home: Path, program: Path, model_url: str) -> str:
+def ask_holmes(question: str, cluster: Path | LiveAccess, home: Path, program: Path, model_url: str) -> str:
     """Return the answer of HolmesGPT, whose `program` is in a virtual environment of its own."""
-    (home / "config.yaml").write_text(
-        json.dumps({"toolsets": {name: {"enabled": False} for name in _HOLMES_TOOLSETS_OFF}})
-    )
+    toolsets: Json = {name: {"enabled": False} for name in _HOLMES_TOOLSETS_OFF}
+    if isinstance(cluster, LiveAccess):
+        toolsets |= cluster.holmes_toolsets
+    (home / "config.yaml").write_text(json.dumps({"toolsets": toolsets}))
     environment = {
         "OPENAI_API_BASE": model_url,
         "OPENAI_API_KEY": "none",
@@ -78,7 +80,7 @@ def ask_holmes(question: str, recording: Path, home: Path, program: Path, model_
         "LLM_REQUEST_TIMEOUT": str(_HOLMES_SECONDS),
     }
     interpreter = program.with_name("python").resolve()
-    with _serve_recording(recording, home) as now:
+    with _connect_cluster(cluster, home) as now:
         argv = [
             str(program),
             "ask",
@@ -97,9 +99,13 @@ def ask_holmes(question: str, recording: Path, home: Path, program: Path, model_
 
 
 @contextmanager
-def _serve_recording(recording: Path, home: Path) -> Iterator[str]:
-    """Serve a recording, point the kubeconfig in `home` at it, and yield the recording's time."""
-    replay = Replay.load(recording)
+def _connect_cluster(cluster: Path | LiveAccess, home: Path) -> Iterator[str]:
+    """Point the kubeconfig in `home` at the live lab or a served recording, and yield that cluster's time."""
+    if isinstance(cluster, LiveAccess):
+        write_kubeconfig(cluster.kubeconfig, home)
+        yield format_time(SystemClock().now())
+        return
+    replay = Replay.load(cluster)
     with create_replay_server(replay) as server:
         kubeconfig = {
             "apiVersion": "v1",
@@ -108,9 +114,16 @@ def _serve_recording(recording: Path, home: Path) -> Iterator[str]:
             "clusters": [{"name": "cluster", "cluster": {"server": server.url}}],
             "contexts": [{"name": "cluster", "context": {"cluster": "cluster"}}],
         }
-        (home / ".kube").mkdir()
-        (home / ".kube" / "config").write_text(json.dumps(kubeconfig))
+        write_kubeconfig(kubeconfig, home)
         yield format_time(replay.clock.now())
+
+
+def write_kubeconfig(kubeconfig: Json, home: Path) -> Path:
+    """Write the default kubeconfig of a home folder, and return its path."""
+    file = home / ".kube" / "config"
+    file.parent.mkdir()
+    file.write_text(json.dumps(kubeconfig))
+    return file
 
 
 def _run_command(command: str, home: Path) -> str:

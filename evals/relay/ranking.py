@@ -16,18 +16,27 @@ several assistants. Marks such as [E3] are links to evidence. Judge only what th
 Reply with one line for each answer: its letter, then `right` (it names the true cause, or rightly says that nothing is \
 wrong), `partly` or `wrong`. Then a line `ranking:` with the letters, first the answer that you would most like to get in the \
 incident channel at three in the morning; no ties. Then a line `why:` with two sentences.
+
+If you are given a deciding fact, add a line `observed:` before `why:`, with the letters of the answers that state this \
+fact as something that was seen, in any words and with the numbers of their own moment, or `none`. A guess, a likely \
+cause or advice to check it does not count.
 """
 _GRADE = re.compile(r"^\W*([A-C])\W+(right|partly|wrong)\b", re.MULTILINE)
 _RANKING = re.compile(r"^\W*ranking\W(.*)", re.MULTILINE | re.IGNORECASE)
+_OBSERVED = re.compile(r"^\W*observed\W(.*)", re.MULTILINE | re.IGNORECASE)
 
 
 @dataclass(frozen=True)
 class Ranking:
-    """The arms from best to worst, the grade of each, and the reader's reason."""
+    """The arms from best to worst, the grade of each, and the reader's reason.
+
+    `observers` are the arms that state the deciding fact as observed; None if the reader did not say.
+    """
 
     order: tuple[str, ...]
     grades: Mapping[str, str]
     reason: str
+    observers: frozenset[str] | None = None
 
 
 def render_answer(markdown: str) -> str:
@@ -35,13 +44,16 @@ def render_answer(markdown: str) -> str:
     return "\n".join(render_terminal_markdown(markdown))
 
 
-def build_prompt(question: str, truth: str, answers: Mapping[str, str]) -> str:
+def build_prompt(question: str, truth: str, answers: Mapping[str, str], deciding_fact: str = "") -> str:
     """Return the prompt for the answers of one case, which are given by arm."""
     shown = (
         f"--- ANSWER {letter} ---\n{render_answer(answers[arm])}"
         for letter, arm in _assign_letters(question, answers).items()
     )
-    return "\n\n".join([f"Question: {question}", f"What was really the case: {truth}", *shown])
+    case = [f"Question: {question}", f"What was really the case: {truth}"]
+    if deciding_fact:
+        case.append(f"The deciding fact: {deciding_fact}")
+    return "\n\n".join([*case, *shown])
 
 
 def parse_ranking(question: str, answers: Mapping[str, str], reply: str) -> Ranking | None:
@@ -54,10 +66,16 @@ def parse_ranking(question: str, answers: Mapping[str, str], reply: str) -> Rank
         return None
     reason = " ".join(reply.partition("why:")[2].split())
     legend = ", ".join(f"{letter}={arm}" for letter, arm in arms.items())
+    observers = None
+    if observed := _OBSERVED.search(reply):
+        observers = frozenset(
+            arms[letter] for letter in re.findall(r"\b[A-C]\b", observed[1]) if letter in arms
+        )
     return Ranking(
         tuple(arms[letter] for letter in letters),
         {arms[letter]: grade for letter, grade in grades.items()},
         f"{reason} ({legend})",
+        observers,
     )
 
 

@@ -26,7 +26,8 @@ class Seat:
 
     def __init__(self, folder: Path, stopping: threading.Event) -> None:
         self.sizes: list[int] = []
-        self.tool_calls = self.repairs = 0
+        self.tool_calls = self.repairs = self.calls_to_answer = 0
+        self._has_seen_tools = False
         self._folder, self._stopping = folder, stopping
         self._number = 0
         self._systems: list[str] = []
@@ -44,6 +45,10 @@ class Seat:
                 text = f"NOT TAKEN: {error}"
                 continue
             self.tool_calls += len(message.get("tool_calls", ()))
+            # A request that precedes all tools prepares the question; its reply is not the answer.
+            self._has_seen_tools |= bool(request.get("tools"))
+            if self._has_seen_tools and not self.calls_to_answer and "tool_calls" not in message:
+                self.calls_to_answer = len(self.sizes)
             return message
 
     def end(self, words: str = DONE) -> None:

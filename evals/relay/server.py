@@ -11,15 +11,17 @@ import re
 import tempfile
 import threading
 import traceback
+from collections.abc import Collection
 from contextlib import ExitStack, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from pydantic import JsonValue
 
+from evals.lab.live import LiveAccess
 from evals.relay import ranking
 from evals.relay.jobs import Job, JobFolder, Played
-from evals.relay.peers import ask_holmes, ask_with_shell
+from evals.relay.peers import ask_holmes, ask_with_shell, write_kubeconfig
 from evals.relay.seat import POLL_SECONDS, Seat
 from evals.runner import ASKER, answered, opened
 from interlock.agent.llm import second_reading
@@ -37,12 +39,25 @@ _SYSTEM_PROMPTS = {"reading": second_reading.REVIEW_SYSTEM_PROMPT, "ranking": ra
 
 
 class Relay(ThreadingHTTPServer):
-    """Serves the jobs of a folder to the players' folder. `holmes` is the program of that arm."""
+    """Serves the jobs of a folder to the players' folder. `holmes` is the program of that arm.
 
-    def __init__(self, folder: JobFolder, players: Path, commit: str, holmes: Path | None = None) -> None:
+    With `kinds`, other jobs are left to another relay. `live` is for the questions that have no recording.
+    """
+
+    def __init__(
+        self,
+        folder: JobFolder,
+        players: Path,
+        commit: str,
+        holmes: Path | None = None,
+        *,
+        kinds: Collection[str] = (),
+        live: LiveAccess | None = None,
+    ) -> None:
         super().__init__(("127.0.0.1", 0), _Completions)
         self.seats: dict[int, Seat] = {}
         self._folder, self._players, self._commit, self._holmes = folder, players, commit, holmes
+        self._kinds, self._live = kinds, live
         self._opening, self._stopping = threading.Lock(), threading.Event()
         players.mkdir(parents=True, exist_ok=True)
 
@@ -56,13 +71,16 @@ class Relay(ThreadingHTTPServer):
     def service_actions(self) -> None:
         """Begin each job whose player asks for it. A job that broke off begins anew."""
         for start in self._players.glob("*/start"):
-            start.unlink()
             number = int(start.parent.name) if start.parent.name.isdecimal() else 0
+            job = self._folder.read_job(number)
+            if job and self._kinds and job.kind not in self._kinds:
+                continue
+            start.unlink(missing_ok=True)
             if number in self.seats:
                 continue
             for file in start.parent.glob("re*-*.txt"):
                 file.unlink()
-            seat, job = Seat(start.parent, self._stopping), self._folder.jobs().get(number)
+            seat = Seat(start.parent, self._stopping)
             if job is None or self._folder.played(number):
                 seat.end(f"DONE. Job {start.parent.name} is finished or does not exist.")
                 continue
@@ -82,7 +100,8 @@ class Relay(ThreadingHTTPServer):
         finally:
             del self.seats[number]
         counted = {"commit": self._commit, "sizes": tuple(seat.sizes), "tool_calls": seat.tool_calls}
-        self._folder.finish(number, played.model_copy(update={**counted, "repairs": seat.repairs}))
+        counted |= {"repairs": seat.repairs, "calls_to_answer": seat.calls_to_answer}
+        self._folder.finish(number, played.model_copy(update=counted))
         print(
             f"{number} {job.kind}: {len(seat.sizes)} calls, {seat.tool_calls} tools, {sum(seat.sizes)} bytes",
             flush=True,
@@ -94,24 +113,30 @@ class Relay(ThreadingHTTPServer):
             system = {"role": "system", "content": _SYSTEM_PROMPTS[job.kind]}
             requests = ({"messages": [system, {"role": "user", "content": prompt}]} for prompt in job.prompts)
             return Played(replies=tuple(seat.ask(request)["content"] for request in requests))
+        cluster = Path(job.replay) if job.replay else self._live
+        if cluster is None:
+            raise InterlockError("this job asks about the live lab: give serve --live FILE")
         if job.kind == "shell":
-            return Played(
-                answer={"answer": ask_with_shell(job.question, Path(job.replay), scratch, seat.ask)}
-            )
+            return Played(answer={"answer": ask_with_shell(job.question, cluster, scratch, seat.ask)})
         if job.kind == "holmes":
             if self._holmes is None:
                 raise InterlockError("this job needs HolmesGPT: give serve --holmes PROGRAM")
-            return Played(
-                answer={"answer": ask_holmes(job.question, Path(job.replay), scratch, self._holmes, url)}
-            )
+            return Played(answer={"answer": ask_holmes(job.question, cluster, scratch, self._holmes, url)})
         entry: dict[str, JsonValue] = {"url": url, "stream": False}
-        settings = Settings(
-            {"agent": {"model": MODEL, "models": {MODEL: entry}, "max_seconds": LONGEST_SECONDS}}
-        )
+        sections: dict[str, JsonValue] = {
+            "agent": {"model": MODEL, "models": {MODEL: entry}, "max_seconds": LONGEST_SECONDS}
+        }
+        environment: dict[str, str] = {}
+        if isinstance(cluster, LiveAccess):
+            sections |= cluster.interlock_settings
+            environment = cluster.environment | {
+                "KUBECONFIG": str(write_kubeconfig(cluster.kubeconfig, scratch))
+            }
+        replay, cache = cluster if isinstance(cluster, Path) else None, resolve_cache_dir(os.environ)
         with ExitStack() as stack:
             with self._opening:  # Alembic migrates one database at a time in a process
                 runtime = stack.enter_context(
-                    opened(scratch, Path(job.replay), cache=resolve_cache_dir(os.environ), settings=settings)
+                    opened(scratch, replay, cache=cache, environment=environment, settings=Settings(sections))
                 )
             return _asked(runtime, job.question)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -10,7 +11,8 @@ from pathlib import Path
 import pytest
 
 from evals.relay import grading
-from evals.relay.jobs import JobFolder, Played, lab_jobs
+from evals.relay.forwarding import forward_ports
+from evals.relay.jobs import Job, JobFolder, Played, lab_jobs
 from evals.relay.ranking import build_prompt, parse_ranking
 from evals.relay.seat import Seat
 from evals.relay.server import Relay
@@ -68,6 +70,44 @@ def test_a_reader_sees_no_program_and_no_markup_and_the_letters_lead_back_to_the
     assert parse_ranking("why?", answers, reply + "A B") is None
 
 
+@pytest.mark.parametrize(("line", "words"), [("observed: {one}, {two}", "one two"), ("Observed: none", "")])
+def test_a_reader_says_which_answers_state_the_deciding_fact(line: str, words: str) -> None:
+    answers = {word: word for word in ("one", "two", "three")}
+    prompt = build_prompt("why?", "because", answers, "The queue has no consumer.")
+    assert "The deciding fact: The queue has no consumer." in prompt
+    letters = {word: letter for letter, word in re.findall(r"ANSWER (\w) ---\n(\w+)", prompt)}
+    reply = "A right\nB right\nC wrong\nranking: A B C\n"
+    assert parse_ranking("why?", answers, reply).observers is None
+    reply += line.format(**letters) + "\nwhy: C guesses."
+    assert parse_ranking("why?", answers, reply).observers == set(words.split())
+
+
+def test_a_port_is_forwarded_to_a_socket_file_in_both_directions(tmp_path: Path) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    with socket.socket(socket.AF_UNIX) as server, forward_ports({port: tmp_path / "s"}):
+        server.bind(str(tmp_path / "s"))
+        server.listen()
+        with socket.create_connection(("127.0.0.1", port)) as client, server.accept()[0] as peer:
+            client.sendall(b"ping")
+            client.shutdown(socket.SHUT_WR)
+            assert (peer.recv(9), peer.recv(9)) == (b"ping", b"")
+            peer.sendall(b"pong")
+            assert client.recv(9) == b"pong"
+
+
+def test_a_relay_leaves_other_kinds_of_job_and_a_live_job_needs_access(tmp_path: Path) -> None:
+    folder = JobFolder(tmp_path / "run")
+    folder.add([Job(kind="interlock"), Job(kind="shell")])
+    other, own = (Player(tmp_path / "players" / number) for number in "12")
+    with Relay(folder, tmp_path / "players", "abc", kinds=["shell"]) as relay:
+        for player in (other, own):
+            (player.folder / "start").touch()
+        relay.service_actions()
+        assert own.read_request().startswith("FAILED")
+    assert [file.name for file in other.folder.iterdir()] == ["start"]
+
+
 @pytest.mark.system
 def test_a_question_is_played_graded_ranked_and_planted(tmp_path: Path) -> None:
     folder = JobFolder(tmp_path / "run")
@@ -88,6 +128,7 @@ def test_a_question_is_played_graded_ranked_and_planted(tmp_path: Path) -> None:
         assert player.reply("1. holds").startswith("DONE")
         answer, _ = answers = grading.graded(folder)
         assert (answer.outcome, len(answer.played.sizes), answer.played.tool_calls) == ("right", 3, 1)
+        assert answer.played.calls_to_answer == 2
         for number in folder.add(grading.reading_jobs(folder, grading.planted(folder, [answer]))):
             reader = Player(tmp_path / "players" / str(number))
             statement = reader.start().partition("\n1. ")[2].split("\n")[0]

@@ -13,6 +13,7 @@ from click.testing import CliRunner
 
 from evals.lab.cluster import Cluster
 from evals.lab.deploy import inject_faults, try_faults
+from evals.lab.live import build_holmes_toolsets, build_interlock_settings, list_servers
 from evals.lab.scenarios import RECORDINGS, LabError, Scenario, SourceEdit, load_app
 from evals.lab.score import main
 
@@ -31,7 +32,7 @@ def test_a_part_has_15_faults_and_3_healthy_cases_in_its_own_folder(payments, pa
     assert {scenario.folder.parent.name for scenario in scenarios} == {part}
 
 
-@pytest.mark.parametrize("part", PARTS)
+@pytest.mark.parametrize("part", [*PARTS, "backends"])
 def test_a_scenario_has_a_source_a_fix_and_a_deciding_fact(payments, part):
     incomplete = []
     for scenario in payments.select_part(part):
@@ -40,7 +41,7 @@ def test_a_scenario_has_a_source_a_fix_and_a_deciding_fact(payments, part):
         checks += [fact.list_missing_patterns(text) for text in fact.counterexamples]
         checks.append(scenario.name in scenario.questions[0] or scenario.service in scenario.questions[0])
         if scenario.cause:
-            checks += ["Fix: " in scenario.truth, "http" in scenario.source]
+            checks += ["Fix: " in scenario.truth, "http" in scenario.source or part == "backends"]
         if not all(checks):
             incomplete.append(scenario.name)
     assert incomplete == []
@@ -68,16 +69,39 @@ def test_a_recording_ends_after_its_last_log_line_and_holds_no_password_or_machi
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
-        (["--app", "payments"], "choose --part from answers, comparison, develop"),
+        (["--app", "payments"], "choose --part from answers, backends, comparison, develop"),
         (["--app", "payments", "--part", "test"], "no part called test: choose from answers"),
         (["--app", "payments", "--part", "develop", "platform"], "not both"),
-        (["--app", "payments", "--part", "comparison"], "there is no recording"),
+        (["--app", "payments", "--part", "backends"], "there is no recording"),
         (["--part", "develop"], "leave out --part"),
     ],
 )
 def test_a_wrong_choice_of_part_is_refused(arguments, message):
     outcome = CliRunner().invoke(main, ["--recorded", *arguments])
     assert outcome.exit_code and message in outcome.output
+
+
+def test_a_live_part_has_its_own_shared_namespace_whose_edits_apply_everywhere(payments):
+    scenarios = payments.select_part("backends")
+    manifest = payments.configure_for(scenarios).manifest(scenarios[-1], "api")
+    checks = ["rabbitmq.infra" in manifest, "replicas: 1" in manifest, ".platform" not in manifest]
+    assert checks == [True] * 3
+    with pytest.raises(LabError, match="without other parts"):
+        payments.configure_for([*scenarios, *payments.select_part("develop")])
+
+
+def test_each_server_of_a_live_part_is_named_to_the_programs(payments):
+    scenarios = payments.select_part("backends")
+    servers = list_servers(payments.configure_for(scenarios), scenarios)
+    settings = build_interlock_settings(servers, scenarios, "infra")
+    assert sum(len(section["sources"]) for section in settings.values()) == len(servers)
+    databases = settings["databases"]["sources"]
+    assert {entry["upstream"] for entry in databases.values() if "upstream" in entry} <= databases.keys()
+    toolsets = json.dumps(build_holmes_toolsets(servers, "secret"))
+    assert {server.kind for server in servers if f":{server.local_port}" not in toolsets} == {
+        "pgbouncer",
+        "redis",
+    }
 
 
 def test_a_manifest_edit_applies_and_a_stale_one_is_refused(payments):

@@ -41,10 +41,10 @@ def test_every_file_that_a_scenario_names_exists(app: App) -> None:
         assert source_files(app, edits)
     for scenario in app.select([]):
         # Only plain values are asserted, so that a failure prints nothing of a held-out scenario.
-        recording, is_expected = app.recording(scenario), scenario.part != "comparison"
+        recording, is_expected = app.recording(scenario), scenario.part not in ("comparison", "backends")
         assert recording.is_file() == is_expected
         for part in scenario.parts:
-            manifest = app.manifest(scenario, part)
+            manifest = app.configure_for([scenario]).manifest(scenario, part)
             assert not any(f"@{key}@" in manifest for key in app.spec.addresses)
             assert all(item["metadata"]["name"] for item in yaml.load_all(manifest, yaml.CSafeLoader))
         for words in (shlex.split(step.kubectl) for step in scenario.fault if isinstance(step, Command)):

@@ -21,6 +21,17 @@ visitors:
   command: [python3, merchants.py]
   served: {kubectl: logs deployment/gateway, shows: '(?s)(status=201.*){3}'}
 healthy_seconds: 150
-faulty_seconds: 150
+faulty_seconds: 200
+live_parts:
+  backends:
+    shared: infra
+    visitors:
+      namespace: merchants
+      part: gateway
+      image: registry.example.com/payments/services:3.4.0
+      command: [env, INTERVAL_SECONDS=5, python3, merchants.py]
+      served: {kubectl: logs deployment/gateway, shows: status=201}
+    healthy_seconds: 240
+    faulty_seconds: 75
 # Noise and the old fault: they are the cause of nothing.
 false_statements: [deprecated, '/\.env', favicon, 'rates\.csv']
