@@ -20,7 +20,6 @@ from evals.lab.scenarios import LabError, Scenario, load_app
 from evals.product import Product
 from evals.result import current_result
 from evals.runner import ASKER, opened
-from interlock.core.clusters.objects import JsonView
 from interlock.core.messaging.events import ToolFinished
 from interlock.core.settings import Settings
 from interlock.core.settings.load import resolve_cache_dir
@@ -96,7 +95,7 @@ def _open_product(
             for event in events
             if event.tool == _COMPARE_TOOL and event.evidence
         ]
-        return tuple(JsonView(data).get_bool("is_significant") for data in results if isinstance(data, dict))
+        return tuple(data.get("is_significant") is True for data in results if isinstance(data, dict))
 
     if product.program:
         yield ask_program
