@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from interlock.approvals.client import ChangeClient, ChangeReader
+from interlock.approvals.framework.action import VersionFinder
 from interlock.approvals.notify import Notifier
 from interlock.approvals.policy.effective_policy import PolicyReloader
 from interlock.approvals.settings import ApprovalsSettings
@@ -27,6 +28,7 @@ from interlock.core.clock import Clock
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import InterlockError
+from interlock.core.identity import Principal
 from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy.access import audit_access_lists
@@ -103,6 +105,7 @@ def open_approval_services(
     searches_code: bool = True,
     notifiers: Sequence[Notifier] = (),
     editor: SourceEditor | None = None,
+    open_history: Callable[[Principal], VersionFinder] | None = None,
 ) -> Approvals:
     """Create the approval components for this process.
 
@@ -116,6 +119,7 @@ def open_approval_services(
     `relations_factory` tells actions which objects depend on each other. `searches_code` says whether it also
     looks in the configured code; if not, the card (the summary that approvers review) says so. `notifiers`
     receive the outcomes of changes. `editor` finds the file edit for a pull request.
+    `open_history` gives the recorded versions that a principal may read.
 
     Raises BadInput if a key or a setting cannot be used.
     """
@@ -127,7 +131,10 @@ def open_approval_services(
     change_store = ChangeStore(store, audit, clock)
     if not can_decide:
         return Approvals(
-            ChangeClient(change_store, policy_reloader, redactor, url=approvals_settings.url), change_store
+            ChangeClient(
+                change_store, policy_reloader, redactor, url=approvals_settings.url, open_history=open_history
+            ),
+            change_store,
         )
     # Import only here, so that a process that may only request changes never loads the code that decides and
     # writes.
@@ -169,7 +176,12 @@ def open_approval_services(
         on_approved=wake_event.set,
     )
     change_client = ChangeClient(
-        change_store, policy_reloader, redactor, url=approvals_settings.url, preview=workflow.create_proposal
+        change_store,
+        policy_reloader,
+        redactor,
+        url=approvals_settings.url,
+        preview=workflow.create_proposal,
+        open_history=open_history,
     )
     executor = Executor(
         change_store,

@@ -19,12 +19,12 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import timedelta
 from functools import cache
-from typing import Any, cast
+from typing import Any, NoReturn, cast
 
 from pydantic import JsonValue, TypeAdapter
 
-from interlock.approvals.framework.action import Action
-from interlock.approvals.framework.model import ActionArgs, Risk
+from interlock.approvals.framework.action import Action, VersionFinder
+from interlock.approvals.framework.model import ActionArgs, Risk, Target
 from interlock.approvals.policy.effective_policy import ActionScope, PolicyLoader, authorize_change_request
 from interlock.approvals.registry import find_action
 from interlock.approvals.state.card import parse_stored_card
@@ -94,6 +94,7 @@ class ChangeClient(ChangeReader):
         *,
         url: str = "",
         preview: Callable[[str], Change] | None = None,
+        open_history: Callable[[Principal], VersionFinder] | None = None,
     ) -> None:
         """Create the client without reading anything.
 
@@ -101,11 +102,12 @@ class ChangeClient(ChangeReader):
         `redactor` cleans the requester's text. `url` is the address at which people decide.
 
         `preview` previews a new request if this process may do so. Without it, the request waits for the
-        process that makes previews.
+        process that makes previews. `open_history` gives the recorded versions that a principal may read.
         """
         super().__init__(change_store, redactor)
         self._preview = preview or self.get_redacted_change
         self._get_policy = get_policy
+        self._open_history = open_history
         self._url = url.rstrip("/")
 
     def request_change(
@@ -146,6 +148,8 @@ class ChangeClient(ChangeReader):
             effective_policy, replace(principal, id=requester_id), scope, break_glass=break_glass
         )
         self._enforce_open_change_limit(requester_id)
+        find_version = self._open_history(principal) if self._open_history else _refuse_version_lookup
+        typed_args = known_action.resolve_history_args(typed_args, find_version)
         all_ids = [principal.id, *(principal_id for principal_id in co_requester_ids if principal_id)]
         requester_ids = dict.fromkeys(map(effective_policy.resolve_canonical_id, all_ids))
         change_request = ChangeRequest(
@@ -391,6 +395,12 @@ def _parse_change_outcome(outcome: Mapping[str, JsonValue]) -> Outcome:
 @cache
 def _get_outcome_type_adapter() -> TypeAdapter[Outcome]:
     return TypeAdapter(Outcome)
+
+
+def _refuse_version_lookup(target: Target, version_id: str) -> NoReturn:
+    raise BadInput(
+        f"this service does not read the history of {target}", hint="request it from the chat's service"
+    )
 
 
 def _dump_explicit_args(args: ActionArgs) -> dict[str, JsonValue]:

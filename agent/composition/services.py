@@ -192,6 +192,7 @@ def _open_approval_components(services: Services) -> Approvals | None:
     approvals_settings = services.settings.get_section(ApprovalsSettings)
     if not approvals_settings.enabled:
         return None
+    from interlock.agent.backends.recorded_versions import find_recorded_version
     from interlock.approvals.bootstrap import open_approval_services
     from interlock.tools.edits import RepositoryEditor
     from interlock.tools.relations import ClusterRelations, build_code_owner_lookup
@@ -213,6 +214,9 @@ def _open_approval_components(services: Services) -> Approvals | None:
         recordings={REPLAY_CLUSTER: lambda: services.clusters.get_reader(REPLAY_CLUSTER, services.principal)}
         if has_replay_cluster
         else {},
+        open_history=lambda principal: partial(
+            find_recorded_version, services.clusters.create_snapshots(principal)
+        ),
         can_decide=not approvals_settings.split,
         editor=RepositoryEditor(
             open_terraform_workspaces(services.settings, services.environment, services.store)

@@ -8,10 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
+from functools import partial
 
 from pydantic import JsonValue
 
 from interlock.agent.doctor.finding import Health
+from interlock.agent.doctor.history import check_history_health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart, Source
 from interlock.core.cancellation import map_in_threads
@@ -68,8 +70,11 @@ class ClusterSource(Source):
         return {"history": read_history}
 
     def list_health_checks(self) -> Mapping[str, HealthCheck]:
-        """Return one health check that covers all clusters."""
-        return {"cluster": self._check_health_of_all_clusters}
+        """Return the checks of all clusters and of their histories."""
+        return {
+            "cluster": self._check_health_of_all_clusters,
+            "history": partial(check_history_health, self.runtime),
+        }
 
     def list_origins(self) -> Origins:
         """Return all clusters as origins."""

@@ -201,7 +201,7 @@ def _build_args_model_with_catalogue() -> type[RequestArgs]:
     from interlock.approvals.registry import load_all_actions
 
     action_lines = [
-        f"- {name}({', '.join(_format_argument_name(key, field_info.is_required()) for key, field_info in action.args.model_fields.items() if key != 'cluster')})"
+        f"- {name}({', '.join(_format_argument_name(key, field_info.is_required()) for key, field_info in action.args.model_fields.items() if key not in ('cluster', *action.history_args))})"
         for name, action in load_all_actions().items()
     ]
     catalogue = "\n".join(

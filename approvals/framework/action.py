@@ -12,7 +12,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
-from typing import ClassVar, Generic, TypeVar
+from typing import TYPE_CHECKING, ClassVar, Generic, TypeVar
 
 from pydantic import JsonValue, ValidationError
 
@@ -54,7 +54,12 @@ from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
 
+if TYPE_CHECKING:
+    from interlock.core.history.versions import ObjectVersion
+
 T = TypeVar("T")
+VersionFinder = Callable[[Target, str], "ObjectVersion"]
+"""Returns the recorded version with an id. Raises NotFound if the requester sees no such version."""
 CODE_NOT_CHECKED_NOTE = "nothing that the cluster names; no code was looked at"
 MAX_CONFLICT_ATTEMPTS = 4
 """Maximum number of attempts to apply one change.
@@ -77,6 +82,8 @@ class Action(ABC, Generic[ArgsT]):
 
     This applies to a GitOps tool's own objects and to targets outside a cluster.
     """
+    history_args: ClassVar[tuple[str, ...]] = ()
+    """The arguments that `resolve_history_args` fills in."""
     args: type[ArgsT]
 
     def assess_risk(self, args: ArgsT) -> Risk:
@@ -146,6 +153,13 @@ class Action(ABC, Generic[ArgsT]):
         """Return the arguments with every time set to a fixed value.
 
         This is done once, when the change is requested.
+        """
+        return args
+
+    def resolve_history_args(self, args: ArgsT, find_version: VersionFinder) -> ArgsT:
+        """Return the arguments with what they name in the cluster's history copied into them.
+
+        This is done once, by the requester's side, so that the approvals never depend on the history.
         """
         return args
 

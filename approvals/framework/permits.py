@@ -77,7 +77,19 @@ PERMITS: tuple[Permit, ...] = (
         (("spec", "replicas"), ("spec", "template"), _ANY_LABEL_PATH, _ANY_ANNOTATION_PATH),
     ),
     Permit("patch", "daemonsets.apps", (("spec", "template"), _ANY_LABEL_PATH, _ANY_ANNOTATION_PATH)),
-    Permit("patch", "cronjobs.batch", (("spec", "suspend"), _ANY_LABEL_PATH, _ANY_ANNOTATION_PATH)),
+    Permit(
+        "patch",
+        "cronjobs.batch",
+        (
+            ("spec", "suspend"),
+            ("spec", "schedule"),
+            ("spec", "jobTemplate"),
+            _ANY_LABEL_PATH,
+            _ANY_ANNOTATION_PATH,
+        ),
+    ),
+    Permit("patch", "configmaps", (("data",),)),
+    Permit("patch", "services", (("spec", "selector"), ("spec", "ports"))),
     Permit("patch", "nodes", (("spec", "unschedulable"), _ANY_LABEL_PATH, _ANY_ANNOTATION_PATH)),
     Permit("patch", "pods", (_ANY_LABEL_PATH, _ANY_ANNOTATION_PATH)),
     Permit(

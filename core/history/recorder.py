@@ -12,7 +12,7 @@ import queue
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import datetime
 from itertools import groupby
 
 from pydantic import JsonValue
@@ -131,8 +131,7 @@ class HistoryRecorder:
 
     def enforce_limits(self) -> None:
         """Delete what is beyond the limits. Raises RecordingInterrupted if a legal hold keeps the history full."""
-        max_age, max_bytes = timedelta(days=self._settings.max_days), self._settings.max_megabytes * 1_000_000
-        if not self._history.enforce_limits(self._clock.now(), max_age, max_bytes):
+        if not self._history.enforce_limits(self._clock.now(), self._settings):
             raise RecordingInterrupted(
                 "the history is full, and a legal hold prevents deletion", hint="raise history.max_megabytes"
             )

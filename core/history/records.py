@@ -13,6 +13,7 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import JsonView
 from interlock.core.formats.large_json import encode_compact_json, parse_large_json
+from interlock.core.history.settings import HistorySettings
 
 EVENTS, POD_LOGS = "events", "pods/log"
 RESOURCE_BY_VERSIONED_KIND = {
@@ -83,6 +84,10 @@ class HistoryPage:
         """The recorded periods, oldest first. There are none if nothing was recorded."""
         return sorted(recorded.period for recorded in self.recorded_periods)
 
+    def is_recording_at(self, now: datetime) -> bool:
+        """Return whether a recorded period reaches up to `now`, as closely as its heartbeat allows."""
+        return any(now - period.end <= _CURRENT_TOLERANCE for period in self.periods)
+
     def find_gaps(self, since: datetime, now: datetime) -> list[Period]:
         """Return the periods between `since` and `now` that have no record, oldest first."""
         gaps, covered_until = [], since
@@ -90,7 +95,7 @@ class HistoryPage:
             if covered_until < min(period.start, now):
                 gaps.append(Period(covered_until, min(period.start, now)))
             covered_until = max(covered_until, period.end)
-        if now - covered_until > _CURRENT_TOLERANCE or not self.periods:
+        if covered_until < now and not self.is_recording_at(now):
             gaps.append(Period(covered_until, now))
         return gaps
 
@@ -108,6 +113,10 @@ class HistoryArchive(Protocol):
         self, resource: str, namespaces: Collection[str] | None, name: str, since: datetime | None, limit: int
     ) -> Sequence[HistoryRecord]:
         """Return the newest records. `name` matches a record's name or owner; empty filters match all."""
+
+
+def list_recorded_resources(settings: HistorySettings) -> tuple[str, ...]:
+    return (*VERSIONED_RESOURCES, EVENTS, POD_LOGS) if settings.log_lines else (*VERSIONED_RESOURCES, EVENTS)
 
 
 def compress_body(body: Mapping[str, JsonValue]) -> bytes:

@@ -19,6 +19,7 @@ from interlock.core.history.records import (
     Period,
     RecordedPeriod,
 )
+from interlock.core.history.settings import HistorySettings
 from interlock.core.store import Store
 from interlock.core.store.retention import ALL_SUBJECTS
 from interlock.core.store.tables import history_period, history_record, hold
@@ -142,21 +143,32 @@ class HistoryStore:
         with self._store.read() as connection:
             return HistoryUsage(*map(int, connection.execute(query).one()))
 
-    def enforce_limits(self, now: datetime, max_age: timedelta, max_bytes: int) -> bool:
+    def enforce_limits(self, now: datetime, settings: HistorySettings) -> bool:
         """Delete the records beyond the limits, oldest first, and shorten the recorded periods to match.
 
         Return whether the history is within its size limit. A legal hold on everything prevents all deletion.
         """
+        max_age, max_bytes = timedelta(days=settings.max_days), settings.max_megabytes * 1_000_000
         with self._store.write() as connection:
             is_held = connection.execute(
                 select(hold.c.id).where(hold.c.subject == ALL_SUBJECTS, hold.c.released_at.is_(None))
             ).first()
             if not is_held:
+                self._delete_all_if_abandoned(connection, _format_stored_time(now - max_age))
                 self._delete_surplus_versions(connection)
                 for resources, share in _SIZE_SHARES:
                     self._delete_ended_before(connection, resources, _format_stored_time(now - max_age))
                     self._delete_beyond_size(connection, resources, int(share * max_bytes))
         return not is_held or self.measure_usage().size_bytes <= max_bytes
+
+    def _delete_all_if_abandoned(self, connection: Connection, cutoff: str) -> None:
+        """Delete even the current versions if the cluster was last watched before `cutoff`."""
+        last_watched = connection.execute(
+            select(func.max(history_period.c.ended_at)).where(self._is_own_period)
+        ).scalar()
+        if last_watched and last_watched < cutoff:
+            connection.execute(delete(history_record).where(self._is_own_record))
+            connection.execute(delete(history_period).where(self._is_own_period))
 
     def _delete_surplus_versions(self, connection: Connection) -> None:
         columns = (_record.resource, _record.namespace, _record.name)

@@ -32,6 +32,7 @@ _IGNORED_ANNOTATIONS = frozenset(
 _MARKER_NUMBER_PATTERN = re.compile(
     rb"(<(?:secret:[a-z0-9-]{1,90}|card:[a-z]{2,12}-[0-9]{4}|email|iban))#[0-9]{1,7}(>| )"
 )
+_PLACEHOLDER_PATTERN = re.compile(r"<(?:secret[:>]|card:|(?:email|iban)[#>]|not stored: )")
 
 
 class ObjectVersion(StrictModel):
@@ -99,6 +100,11 @@ def remove_marker_numbers(text: bytes) -> bytes:
     A number identifies a value only within one process. A marker with an address needs a number and gets 0.
     """
     return _MARKER_NUMBER_PATTERN.sub(lambda match: match[1] + (b">" if match[2] == b">" else b"#0 "), text)
+
+
+def has_placeholder(text: str) -> bool:
+    """Return whether a text has a redaction marker, or the note that stands for a value that was not stored."""
+    return bool(_PLACEHOLDER_PATTERN.search(text))
 
 
 def list_hidden_changes(

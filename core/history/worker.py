@@ -15,7 +15,11 @@ from interlock.core.clusters.watch import ResourceWatcher, StreamingTransport
 from interlock.core.errors import InterlockError
 from interlock.core.history.log_collector import LogCollector
 from interlock.core.history.recorder import HistoryRecorder
-from interlock.core.history.records import EVENTS, HEARTBEAT_INTERVAL, VERSIONED_RESOURCES, build_record_id
+from interlock.core.history.records import (
+    HEARTBEAT_INTERVAL,
+    build_record_id,
+    list_recorded_resources,
+)
 from interlock.core.history.settings import HistorySettings
 from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
 from interlock.core.redaction import Redactor
@@ -30,7 +34,7 @@ _log = logging.getLogger(__name__)
 
 def list_history_resources(settings: HistorySettings) -> tuple[str, ...]:
     """Return the resources that must be watched for the history."""
-    return (*VERSIONED_RESOURCES, EVENTS, *(("pods",) if settings.log_lines else ()))
+    return tuple(resource.partition("/")[0] for resource in list_recorded_resources(settings))
 
 
 @dataclass

@@ -20,8 +20,10 @@ rules:
 - apiGroups:
   - ''
   resources:
+  - configmaps
   - nodes
   - pods
+  - services
   verbs:
   - patch
 - apiGroups:

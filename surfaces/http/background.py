@@ -29,6 +29,8 @@ from interlock.core.audit.push import AuditPusher
 from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import Clock
 from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.history.settings import HistorySettings
+from interlock.core.history.store import HistoryStore, list_recorded_clusters
 from interlock.core.http.outbound import OutboundClient
 from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
 from interlock.core.store import Store, key_value
@@ -188,6 +190,10 @@ class BackgroundJobs:
     def _delete_expired_data(self) -> None:
         retention_days = self._runtime.settings.get_section(StoreSettings).retention_days
         Retention(self._runtime.store, self._clock).delete_expired_rows(retention_days)
+        # A recorder limits its own history. This also covers the clusters that are no longer watched.
+        history_settings = self._runtime.settings.get_section(HistorySettings)
+        for cluster in list_recorded_clusters(self._runtime.store):
+            HistoryStore(self._runtime.store, cluster).enforce_limits(self._clock.now(), history_settings)
 
     def _verify_audit_log_and_alert(self) -> None:
         store, audit = self._runtime.store, self._runtime.audit

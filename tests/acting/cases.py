@@ -181,6 +181,7 @@ ELSEWHERE = {
     "drain": "test_drain",
     "argocd-sync": "test_gitops",
     "flux-reconcile": "test_gitops",
+    "restore-version": "test_restore_version",
     "silence": "test_silences",
     "silence-expire": "test_silences",
     "pull-request": "pull_requests/test_opening",

@@ -80,7 +80,7 @@ def test_tools_are_called_and_the_answer_holds_verified_claims(ask: Ask) -> None
 def test_every_tool_that_something_is_behind_and_nothing_else_is_offered(ask: Ask) -> None:
     _, fake = ask(well_behaved)
     offered = [tool["function"]["name"] for tool in fake.requests[0]["tools"]]
-    absent = ("metrics_", "alerts_", "monitors_", "terra", "platform_", *REDUNDANT_TOOLS)
+    absent = ("metrics_", "alerts_", "monitors_", "terra", "platform_", "object_history", *REDUNDANT_TOOLS)
     assert set(offered) == {
         "evidence_read",
         *(name for name in load_all_tools() if not name.startswith(absent)),

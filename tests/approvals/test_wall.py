@@ -41,8 +41,7 @@ UID, VERSION = "u", "7"
     "kind",
     [
         "secrets",
-        "configmaps",
-        "services",
+        "serviceaccounts",
         "namespaces",
         "clusterroles.rbac.authorization.k8s.io",
         "deployments",
@@ -52,6 +51,23 @@ UID, VERSION = "u", "7"
 def test_a_kind_that_the_catalogue_does_not_need_is_not_written(verb: Any, kind: str) -> None:
     with pytest.raises(NotSent, match="not on the list"):
         require_write_permit(verb, kind)
+
+
+@pytest.mark.parametrize(
+    ("kind", "body"),
+    [
+        ("configmaps", {"binaryData": {"key": "AA=="}}),
+        ("configmaps", {"metadata": {"labels": {"team": "payments"}}}),
+        ("services", {"spec": {"type": "LoadBalancer"}}),
+        ("services", {"spec": {"externalIPs": ["192.0.2.1"]}}),
+    ],
+)
+def test_a_config_map_or_service_is_patched_only_where_a_restore_writes(kind: str, body: Any) -> None:
+    with pytest.raises(NotSent, match="not on the list"):
+        require_permitted_patch(kind, body)
+    for verb in ("create", "delete", "evict"):
+        with pytest.raises(NotSent, match="not on the list"):
+            require_write_permit(verb, kind)
 
 
 @pytest.mark.parametrize(

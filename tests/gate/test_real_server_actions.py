@@ -61,8 +61,10 @@ def _short(state: str) -> str:
     return {"REQUESTED": "R", "PROPOSED": "P", "APPROVED": "A", "CLAIMED": "C"}.get(state, state)
 
 
-IN_A_CLUSTER = [name for name in load_all_actions() if not name.startswith("pull-request")]
-"""Pull requests have `prove-pull-requests`."""
+IN_A_CLUSTER = [
+    name for name in load_all_actions() if not name.startswith(("pull-request", "restore-version"))
+]
+"""Pull requests have `prove-pull-requests`, and a restore has `lab-history`."""
 HEAD = f"{'action':<25} {'risk':<7} {'states':<20} {'verified':<9} {'inverse':<38} {'wall s':>6}"
 
 

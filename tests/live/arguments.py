@@ -46,6 +46,7 @@ ARGUMENTS: dict[str, list[Json]] = {
         {"kind": "pod", "name": "$WEB", "namespace": "$A"},
         {"kind": "deployment", "name": "wbe", "namespace": "$A"},
     ],
+    "object_history": [{"kind": "configmap", "name": "settings", "namespace": "$A"}],
     "kubernetes_events": [
         {},
         {"namespace": "$A"},

@@ -59,6 +59,7 @@ LACKING: list[tuple[str, str, dict[str, Any]]] = [
     ("kubernetes_summary", "events", {"namespace": "checkout"}),
     ("kubernetes_uses", "deployments.apps", {"kind": "configmap", "name": "checkout-api", "namespace": "checkout"}),
     ("kubernetes_uses", "pods", {"kind": "secret", "name": "checkout-api-db", "namespace": "checkout", "by": "pods"}),
+    ("object_history", "configmaps", {"kind": "configmap", "name": "checkout-api", "namespace": "checkout"}),
     ("pod_logs", "logs", {"namespace": "ml-platform", "pod": "feature-store"}),
     ("recent_changes", "replicasets.apps", {"minutes": 60}),
     ("recent_changes", "configmaps", {"minutes": 60}),

@@ -101,6 +101,7 @@ approvals:
 {{- end }}
 {{- if $chat }}
 mcp: {stateless: true}
+history: {enabled: true}
 {{- with $values.model.name }}
 agent:
   model: {{ quote . }}
