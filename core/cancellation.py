@@ -11,6 +11,7 @@ when nobody waits for the result.
 
 from __future__ import annotations
 
+import math
 import threading
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
@@ -112,6 +113,36 @@ def map_in_threads(function: Callable[[T], R], items: Iterable[T], max_workers: 
         except KeyboardInterrupt:  # stop the threads first, because leaving the pool waits for them
             stop.set()
             raise
+
+
+def call_with_timeout(seconds: float, read: Callable[[], R]) -> R:
+    """Call `read` and cancel it after `seconds`, which may be infinite.
+
+    Raises TimeoutError if the time runs out, and Stopped if the running work is cancelled first.
+    """
+    if seconds <= 0:
+        raise TimeoutError
+    if math.isinf(seconds):
+        return read()
+    outer_stop, read_stop = get_current_stop_signal() or Stop(), Stop()
+    timer = threading.Timer(seconds, read_stop.set)
+    timer.daemon = True
+    timer.start()
+    try:
+        with outer_stop.register_abort_callback(read_stop.set), use_stop_signal(read_stop):
+            return read()
+    except Stopped:
+        outer_stop.raise_if_set()
+        raise TimeoutError from None
+    finally:
+        timer.cancel()
+
+
+def iter_until_stopped(steps: Iterable[T]) -> Iterator[T]:
+    """Yield the steps of a long computation. Raises Stopped before the first step after a cancellation."""
+    for step in steps:
+        raise_if_stopped()
+        yield step
 
 
 def raise_if_stopped() -> None:

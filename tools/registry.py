@@ -26,6 +26,7 @@ from interlock.core.clock import Clock
 from interlock.core.clusters.access_denials import AccessDenials, wrap_reader_to_record_denials
 from interlock.core.clusters.read_tracking import ObjectNames, track_cluster_reads
 from interlock.core.clusters.reader import ClusterReads
+from interlock.core.clusters.time_limits import OutOfTime, ReadTimeLimits, use_read_time_limits
 from interlock.core.errors import (
     BadInput,
     Forbidden,
@@ -173,7 +174,7 @@ class ToolRunner:
     `unreachable_clusters` maps each cluster that did not answer to the reason. This limits the answer, but
     does not fail calls to other clusters. `object_names` has the names of the objects that the calls have
     read. `failed_calls` are the calls that ended in an error other than a refusal or an unreachable cluster.
-    Such an error can quote what a source returned.
+    Such an error can quote what a source returned. `time_limits` applies to all cluster reads of the calls.
     """
 
     def __init__(self, dependencies: ToolDependencies, principal: Principal, conversation: str) -> None:
@@ -182,6 +183,7 @@ class ToolRunner:
         self._conversation = conversation
         self.clock = dependencies.clock
         self.unreachable_clusters: dict[str, str] = {}
+        self.time_limits = ReadTimeLimits()
         self.object_names = ObjectNames()
         self.failed_calls: list[CallRecord] = []
         self._backend_views: dict[int, Any] = {}
@@ -254,12 +256,14 @@ class ToolRunner:
         tool_context = _ToolCallContext(self, tool)
         try:
             self._enforce_policy_decision(request, decision)
-            with capture_reads(tool_context.reads):
+            with capture_reads(tool_context.reads), use_read_time_limits(self.time_limits):
                 result = tool.run(validated_args, tool_context)
         except InterlockError as error:
             error.message = self._redact_text(error.message)
             error.hint = self._redact_text(error.hint) if error.hint else None
             self.write_audit_event("tool.failed", tool, {"error": error.message})
+            if isinstance(error, OutOfTime):
+                raise
             if cluster and isinstance(error, Unreachable):
                 self.unreachable_clusters[cluster] = error.message
             elif not isinstance(error, PolicyDenied | Forbidden):

@@ -204,7 +204,7 @@ def _answer_single_question(
     if (
         sources.has_cluster
         and not (label in ("code", "runbook") and probability >= _HIGH_LABEL_PROBABILITY)
-        and (reply := answer_by_template(text, reader))
+        and (reply := answer_by_template(text, reader) or _report_missing_namespace(text, reader))
     ):
         return reply
     question = parse_question(text, reader.names, reader.now, previous_answer)
@@ -250,6 +250,11 @@ def _answer_single_question(
         not reply.subjects or INTENT_BY_LABEL.get(question.label) is value.answer_value_question
     )
     return replace(reply, subjects=question.previous_subjects) if keeps_previous_subjects else reply
+
+
+def _report_missing_namespace(text: str, reader: Reader) -> Reply | None:
+    failed_call = reader.names.find_missing_namespace(text)
+    return build_cannot_tell_reply(f"there is {failed_call.error}") if failed_call else None
 
 
 def _refine_question_label(question: ParsedQuestion, sources: Sources) -> str:

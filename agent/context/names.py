@@ -14,15 +14,19 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from interlock.agent.context.calls import QuestionCalls
+from pydantic import JsonValue
+
+from interlock.agent.context.calls import CompletedCall, QuestionCalls
 from interlock.agent.context.software import is_image_of_software, is_software_name
 from interlock.agent.context.words import (
     COMMON_QUESTION_WORDS,
+    FUNCTION_WORDS,
     KIND_WORDS,
     is_http_error_status,
     parse_word_set,
 )
 from interlock.core.clusters.objects import ObjectRef
+from interlock.tools.kubernetes.names import NoNamespace
 from interlock.tools.kubernetes.relevance import stem_word
 
 LIST_TOOL = "kubernetes_list"
@@ -58,6 +62,11 @@ ROLLOUT_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 CONTROLLER_KINDS = (*ROLLOUT_KINDS, "CronJob")
 _KIND_RANK = {kind: rank for rank, kind in enumerate((*WORKLOAD_KINDS, "Service", "Namespace", "Node"))}
 MAX_LISTED_OBJECTS = 2000
+"""The number of names of one kind among which misspelled and partial names are found.
+
+Whole names beyond it are looked up on the server.
+"""
+_MAX_LOOKED_UP_WORDS = 6
 MIN_TYPO_SIMILARITY, MIN_FULL_NAME_SIMILARITY = 0.84, 0.9
 """Minimum similarity at which a word counts as a misspelling of a name.
 
@@ -110,6 +119,14 @@ _QUOTED_MESSAGE_PATTERN = re.compile(
 """Matches a quoted message. The words of a quoted message never count as names."""
 _GENERATED_SUFFIX_PATTERN = re.compile(r"-\d{8,}$")
 _NAME_LIKE_PATTERN = re.compile(r"(?=.*[a-z])[a-z0-9.]+(?:-[a-z0-9.]+)+|[a-z]{2,}-?\d+")
+_EXPLICIT_NAMESPACE_PATTERN = re.compile(
+    r"\b(?:in|of|from) (?:the )?(?:"
+    r"(?:namespace|ns) [`'\"]?(?:(?P<name>[a-z0-9]+(?:-[a-z0-9]+)+)|(?P<last_word>[a-z][a-z0-9]*)[`'\"]?\s*(?:[?.,!]|$))"
+    r"|[`'\"]?(?P<name_before>[a-z0-9]+(?:-[a-z0-9]+)+)[`'\"]? namespace\b)"
+)
+"""Matches a word that can only be the name of a namespace, as in `in namespace shop?` or `in the pay-eu
+namespace`.
+"""
 _FRENCH_HYPHENATED_WORDS = parse_word_set(
     "est-ce qu-est-ce peut-on puis-je a-t-on a-t-il a-t-elle y-a-t-il celui-ci celle-ci"
 )
@@ -118,6 +135,8 @@ _ENGLISH_HYPHENATED_PATTERN = re.compile(
     r"^(?:self|re|pre|non|co|e|semi|half|well|so|up|on|off)-|-(?:in|out|up|on|off|by|down|to|time|day|ish|free|wide)$"
 )
 """Matches ordinary English words that have a hyphen, such as `burned-in` and `self-service`."""
+_NEVER_NAMES = parse_word_set("what whats s is are there anything something everything broken wrong failing")
+"""A question of only these words, such as `what is broken?`, is answered without listing any names."""
 _WORDS_BEFORE_NAME = parse_word_set("""
     in of is are does doesnt did didnt the our my about why restart kill delete for on with to can should has from isnt
     wont and bounce roll scale which
@@ -168,25 +187,73 @@ class NameDirectory:
     def __init__(self, calls: QuestionCalls) -> None:
         self._calls = calls
         self._includes_extra_kinds = False
+        self._looked_up_names: set[tuple[str, str]] = set()
+        self._looked_up_objects: list[ObjectRef] = []
 
     def find_object_mentions(self, text: str) -> list[NameMention]:
         """Return the mentions of cluster objects in a text, in the order in which they appear."""
+        if _NEVER_NAMES.issuperset(_TOKEN_PATTERN.findall(text.lower())):
+            return []
         if _mentions_extra_kinds(text) and not self._includes_extra_kinds:
             self._include_extra_kinds()
+        self._look_up_unlisted_names(text)
         mentions = self._match_object_names(text)
         unknown_names = [
             word for word in self._list_unmatched_words(text, mentions) if _NAME_LIKE_PATTERN.fullmatch(word)
         ]
         if unknown_names and not self._includes_extra_kinds:
             self._include_extra_kinds()
+            self._look_up_unlisted_names(text)
             mentions = self._match_object_names(text)
         return mentions
 
     def _include_extra_kinds(self) -> None:
         """Drop the cached names, so that the next lookup also reads `EXTRA_KINDS`."""
         self._includes_extra_kinds = True
-        self.__dict__.pop("objects", None)
-        self.__dict__.pop("_parts", None)
+        self._clear_cached_names()
+
+    def _clear_cached_names(self) -> None:
+        for name in ("objects", "_parts", "_objects_by_rank"):
+            self.__dict__.pop(name, None)
+
+    def _look_up_unlisted_names(self, text: str) -> None:
+        """Ask the server for the words of a text that may be names, for each kind whose list was truncated."""
+        words = _list_possible_names(text)
+        for resource, kind in self._kinds_by_resource.items():
+            names = [word for word in words if (resource, word) not in self._looked_up_names]
+            if names and self._list_names(resource).data.get_bool("complete") is False:
+                self._looked_up_names |= {(resource, name) for name in names}
+                self._looked_up_objects += _parse_name_rows(kind, self._list_names(resource, names=[*names]))
+                self._clear_cached_names()
+
+    @property
+    def _kinds_by_resource(self) -> dict[str, str]:
+        return PRIMARY_KINDS | (EXTRA_KINDS if self._includes_extra_kinds else {})
+
+    def _list_names(self, resource: str, **filters: JsonValue) -> CompletedCall:
+        return self._calls.call_tool(
+            LIST_TOOL, kind=resource, limit=MAX_LISTED_OBJECTS, names_only=True, **filters
+        )
+
+    def find_missing_namespace(self, text: str) -> CompletedCall | None:
+        """Return the failed call that shows that a namespace of the text does not exist, or None.
+
+        Its error suggests similar names. A plain word that misspells a namespace is not reported.
+        """
+        lowercase_text = _QUOTED_MESSAGE_PATTERN.sub(lambda quote: " " * len(quote.group()), text.lower())
+        for match in _EXPLICIT_NAMESPACE_PATTERN.finditer(lowercase_text):
+            name = match["name"] or match["last_word"] or match["name_before"]
+            if name in COMMON_QUESTION_WORDS | FUNCTION_WORDS or name in KIND_WORDS:
+                continue
+            mentions = self.find_object_mentions(name)
+            is_misspelled = name.isalpha() and any(
+                ref.kind == "Namespace" for mention in mentions for ref in mention.objects
+            )
+            if not is_misspelled and ObjectRef("Namespace", "", name) not in self.objects:
+                call = self._calls.call_tool(LIST_TOOL, kind="pods", namespace=name, limit=1, names_only=True)
+                if call.error_type is NoNamespace:
+                    return call
+        return None
 
     def find_unknown_names(self, text: str, mentions: Sequence[NameMention]) -> list[str]:
         """Return the words that look like object names but match no object."""
@@ -203,17 +270,16 @@ class NameDirectory:
 
     @cached_property
     def objects(self) -> tuple[ObjectRef, ...]:
-        """The objects of the kinds that this directory reads, at most `MAX_LISTED_OBJECTS` of each kind.
+        """The first `MAX_LISTED_OBJECTS` objects of each kind, and the objects that a question has named.
 
         The namespaces of those objects are included even if namespaces cannot be listed.
         """
-        kinds = PRIMARY_KINDS | (EXTRA_KINDS if self._includes_extra_kinds else {})
-        refs = []
-        for resource, kind in kinds.items():
-            rows = self._calls.call_tool(
-                LIST_TOOL, kind=resource, limit=MAX_LISTED_OBJECTS, names_only=True
-            ).rows
-            refs += [ObjectRef(kind, row.get_text("namespace"), row.get_text("name")) for row in rows]
+        refs = [
+            ref
+            for resource, kind in self._kinds_by_resource.items()
+            for ref in _parse_name_rows(kind, self._list_names(resource))
+        ]
+        refs += self._looked_up_objects
         # A user may be allowed to see the objects of a namespace but not to list namespaces.
         refs += [ObjectRef("Namespace", "", ref.namespace) for ref in refs if ref.namespace]
         return tuple(dict.fromkeys(refs))
@@ -247,7 +313,7 @@ class NameDirectory:
         ]
         return max(matching_controllers, key=lambda controller: len(controller.name), default=ref)
 
-    @property
+    @cached_property
     def _objects_by_rank(self) -> list[ObjectRef]:
         return sorted(self.objects, key=lambda ref: (_KIND_RANK.get(ref.kind, 99), ref.namespace, ref.name))
 
@@ -474,6 +540,23 @@ class NameDirectory:
             part for part in self._parts if part.startswith(prefix) and len(part) > len(prefix) + 2
         ]
         return self._parts[matching_parts[0]] if len(matching_parts) == 1 else []
+
+
+def _parse_name_rows(kind: str, call: CompletedCall) -> list[ObjectRef]:
+    return [ObjectRef(kind, row.get_text("namespace"), row.get_text("name")) for row in call.rows]
+
+
+def _list_possible_names(text: str) -> list[str]:
+    """Return the words of a text that are most likely to be names, with hyphenated words first."""
+    words = [
+        word
+        for word in dict.fromkeys(_TOKEN_PATTERN.findall(text.lower()))
+        if word.isascii()
+        and word not in COMMON_QUESTION_WORDS
+        and word not in FUNCTION_WORDS
+        and word not in KIND_WORDS
+    ]
+    return sorted(words, key=lambda word: not _NAME_LIKE_PATTERN.fullmatch(word))[:_MAX_LOOKED_UP_WORDS]
 
 
 def _match_namespace_mentions(tokens: Tokens, by_name: dict[str, list[ObjectRef]]) -> Iterable[NameMention]:

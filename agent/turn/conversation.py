@@ -66,6 +66,8 @@ UNREAD_CONTENT_PROMPT = (
 )
 DIAGNOSIS_TOOL = "diagnose"
 MAX_CHANGE_EVENT_CHARACTERS = 1_000
+INITIAL_CONTEXT_TIME_SHARE = 0.5
+"""The share of a question's time that the reads before the first model request may take."""
 INJECTED_MODEL_NAME = "given"
 """The name used for a model that the caller supplies instead of a configured one."""
 
@@ -209,6 +211,9 @@ class _ActiveTurn:
         turn_limits += (
             describe_unchecked_clusters(self.target, self.tool_runner, self.evidence) + self.unread_notices
         )
+        if exceeded_reason := self.tool_runner.time_limits.exceeded_reason:
+            turn_limits.append(f"not everything was read: {exceeded_reason}")
+            self.notices.append(turn_limits[-1])
         offers = self._build_change_offers(reply)
         answer = Answer(
             mode=self.mode,
@@ -231,7 +236,7 @@ class _ActiveTurn:
         ):
             # No cluster data was read. If the reason is an unreachable cluster, raise that error instead of
             # answering.
-            self.runtime.clusters.require_reachable(self.question.principal, self.target.cluster)
+            self._require_reachable_cluster()
         return (
             self.briefing.attach_guidance_to_answer(answer)
             if self.briefing and self.mode != BUILT_IN_MODEL
@@ -253,6 +258,12 @@ class _ActiveTurn:
             key=self.question.key,
         )
 
+    def _require_reachable_cluster(self) -> None:
+        clusters, time_limits = self.runtime.clusters, self.tool_runner.time_limits
+        time_limits.raise_if_not_responding(self.target.cluster or clusters.default)
+        if not time_limits.exceeded_reason:
+            clusters.require_reachable(self.question.principal, self.target.cluster)
+
     def _build_change_offers(self, reply: CheckedReply) -> list[Offer]:
         """Return the redacted offers for a reply: change requests that one button press submits.
 
@@ -271,6 +282,11 @@ class _ActiveTurn:
         self.notices += map(self.runtime.redactor.clean_text, refusals)
         redact = self.runtime.redactor.clean_value
         return [Offer.model_validate(redact(offer.model_dump(mode="json"))[0]) for offer in offers]
+
+    def _limit_cluster_reads(self, time_share: float = 1.0) -> None:
+        """Let cluster reads use this share of the question's remaining time."""
+        reason = f"{self.runtime.limits.max_seconds * time_share:g} seconds were used up"
+        self.tool_runner.time_limits.limit_question(self.spend.get_remaining_seconds() * time_share, reason)
 
     def _record_evidence(self, evidence: Evidence) -> None:
         self.origin_tracker.add_evidence_origins(evidence)
@@ -315,7 +331,9 @@ class _ActiveTurn:
         from interlock.agent.llm.model_calls import ModelCallContext, ModelCalls, ModelFallbacks
 
         runtime, redact = self.runtime, self.runtime.redactor.clean_text
+        self._limit_cluster_reads(INITIAL_CONTEXT_TIME_SHARE)
         initial_context = yield from stream_events_from_thread(self._gather_initial_context)
+        self._limit_cluster_reads()
         if previous_evidence := load_earlier_evidence(
             self.previous_turns, runtime.evidence, self.question.principal, self.evidence
         ):
@@ -463,6 +481,9 @@ class _ActiveTurn:
         quoted_subject = select_referenced_alert(self.quoted_evidence, reader) if refers_to_quotes else None
         alert = self.alert or (quoted_subject[1] if quoted_subject and quoted_subject[1]["labels"] else None)
         context_text = build_initial_context(reader, text, redact, alert=alert, has_monitoring=has_monitoring)
+        if failed_call := reader.names.find_missing_namespace(self.question_text):
+            self.notices.append(f"there is {failed_call.error}")
+            context_text += f"\n\nThe question has a false premise: there is {failed_call.error}"
         extra_evidence = (
             *build_connected_platforms_evidence(self.tool_runner),
             *self.quoted_evidence.values(),
@@ -487,6 +508,7 @@ class _ActiveTurn:
         )
 
     def _stream_built_in_reply(self) -> Iterator[Event | CheckedReply]:
+        self._limit_cluster_reads()
         reply = yield from stream_events_from_thread(self._run_built_in_model)
         self._audit_built_in_model_call(reply)
         yield reply

@@ -20,7 +20,7 @@ the same questions.
 """
 _RARELY_USED_ARGUMENTS: Mapping[str, tuple[str, ...]] = {
     "diagnose": ("alert",),
-    "kubernetes_list": ("names_only",),
+    "kubernetes_list": ("names_only", "names"),
     "kubernetes_query": ("only_count",),
     "kubernetes_search": ("logs", "notes", "settings"),
     "log_search": ("until_minutes", "count_by"),

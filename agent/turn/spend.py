@@ -60,6 +60,10 @@ class Spend:
             self.set_stop_reason(reason)
         return not self.stop_reason
 
+    def get_remaining_seconds(self) -> float:
+        """Return the number of seconds until the question's time limit."""
+        return self._limits.max_seconds - (self._timer() - self._started_at)
+
     def get_remaining_model_seconds(self) -> float:
         """Return the number of seconds that remain for language model calls."""
         max_seconds = self._limits.max_seconds

@@ -19,6 +19,7 @@ from interlock.core.clusters.namespace_fallback import PermittedTransport
 from interlock.core.clusters.policy_transport import TransportWrapper, leave_transport_unwrapped
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
+from interlock.core.clusters.time_limits import TimeLimitedTransport
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.identity import Principal
 
@@ -65,7 +66,9 @@ def build_cluster_reader(
         name, cluster_settings, settings, principal, environment
     )
     namespaces = [*cluster_settings.namespaces, *([default_namespace] if default_namespace else [])]
-    return ClusterReader(name, PermittedTransport(wrap_transport(transport), namespaces))
+    return ClusterReader(
+        name, TimeLimitedTransport(PermittedTransport(wrap_transport(transport), namespaces), name)
+    )
 
 
 def build_cluster_transport(
@@ -101,12 +104,8 @@ def build_cluster_reader_from_url(
     wrap_transport: TransportWrapper = leave_transport_unwrapped,
 ) -> ClusterReader:
     """Build a reader without credentials for the Kubernetes API at `url`, such as a replay or a local proxy."""
-    return ClusterReader(
-        name,
-        PermittedTransport(
-            wrap_transport(HttpTransport(_build_anonymous_endpoint(url), seconds=timeout_seconds))
-        ),
-    )
+    transport = HttpTransport(_build_anonymous_endpoint(url), seconds=timeout_seconds)
+    return ClusterReader(name, TimeLimitedTransport(PermittedTransport(wrap_transport(transport)), name))
 
 
 def build_unknown_cluster_error(name: str, known_names: Collection[str]) -> UnknownName:

@@ -24,6 +24,7 @@ from interlock.core.clusters.transport import (
     JSON_MEDIA_TYPE,
     TOO_MANY_REQUESTS,
     UNAUTHORIZED,
+    NoResponse,
     Reply,
     raise_for_status,
     require_read_request,
@@ -150,12 +151,12 @@ class HttpTransport:
         try:
             return self._send_with_credentials(partial(self._send_get_once, path, dict(params or {}), accept))
         except httpx.TimeoutException:
-            raise Unreachable(
+            raise NoResponse(
                 f"the cluster at {self._url} did not answer in time", hint="is it up? see `interlock doctor`"
             ) from None
         except (httpx.HTTPError, httpx.InvalidURL) as error:
             raise_if_stopped()  # A connection that we aborted raises the same error as one that the server closed.
-            raise Unreachable(
+            raise NoResponse(
                 f"cannot reach the cluster at {self._url}: {error}", hint="is it up? see `interlock doctor`"
             ) from None
 

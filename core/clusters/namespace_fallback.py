@@ -3,44 +3,69 @@
 Threat: a partial list looks complete, or the whole list is refused although the user may see part of it.
 
 Mechanism: when the cluster refuses a list of all namespaces, the transport reads each namespace with the same
-credential. A Warning header reports the namespaces that were refused or not queried, and readers pass the
-warning on with the list.
+credential, several at a time. A Warning header reports the namespaces that were refused or not queried, and
+readers pass the warning on with the list.
 
 Guarantee: nothing is read that the cluster does not grant to this credential, and every refusal is reported.
 """
 
 from __future__ import annotations
 
-import json
 import re
 import threading
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from pydantic import JsonValue
 
+from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.objects import JsonView
+from interlock.core.clusters.reader import MAX_PAGE_SIZE, PAGE_SIZE, WITHHELD_NAMESPACES_HEADER
+from interlock.core.clusters.tables import METADATA_MEDIA_TYPE
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Reply, Transport, encode_path_segment
-from interlock.core.errors import Forbidden, InterlockError, NotServed
+from interlock.core.errors import Forbidden, InterlockError, NotFound, NotServed
+from interlock.core.formats.large_json import encode_compact_json
 
 CONTINUE_TOKEN_PREFIX = "by-namespace:"  # noqa: S105 - not a credential
 """Prefix of our own continue tokens, which have the form `by-namespace:NAMESPACE:SERVER_TOKEN`."""
-MAX_NAMESPACES = 100
 MAX_NAMES_IN_WARNING = 10
 NAMESPACE_CACHE_SECONDS = 60.0
 _COLLECTION_PATH_PATTERN = re.compile(r"^(?P<base>/api/[^/]+|/apis/[^/]+/[^/]+)/(?P<plural>[^/]+)$")
-_PAGE_SIZE = 500
-_FORBIDDEN_PREFIX, _OMITTED_PREFIX = "you may not", "not listed: objects"
+_MAX_PARALLEL_NAMESPACES = 16
+_FORBIDDEN_PREFIX = "you may not"
+_PageFetcher = Callable[[str, str], JsonView | Forbidden | NotServed]
 
 
-@dataclass(frozen=True)
-class NamespaceList:
-    """The namespaces to query. If `listed_by_server` is False, they are the configured fallback namespaces."""
+class NamespaceCache:
+    """The names of a cluster's namespaces, read at most once in `NAMESPACE_CACHE_SECONDS`. Thread-safe."""
 
-    names: tuple[str, ...]
-    listed_by_server: bool
-    omitted_count: int = 0
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+        self._lock = threading.Lock()
+        self._read_at: float | None = None
+        self._names: tuple[str, ...] | None = None
+
+    def get_names(self) -> tuple[str, ...] | None:
+        """Return the sorted names, or None if the credential may not list them or the server has no list."""
+        with self._lock:
+            if self._read_at is None or time.monotonic() - self._read_at > NAMESPACE_CACHE_SECONDS:
+                self._names, self._read_at = self._fetch_names(), time.monotonic()
+            return self._names
+
+    def _fetch_names(self) -> tuple[str, ...] | None:
+        names: list[str] = []
+        params = {"limit": str(MAX_PAGE_SIZE)}
+        try:
+            while True:
+                reply = self._transport.get("/api/v1/namespaces", params, accept=METADATA_MEDIA_TYPE)
+                page = JsonView(reply.parse_json())
+                names += [namespace.get_text("metadata", "name") for namespace in page.get_children("items")]
+                params["continue"] = page.get_text("metadata", "continue")
+                if not params["continue"]:
+                    return tuple(sorted(names))
+        except (Forbidden, NotServed, NotFound):
+            return None
 
 
 @dataclass
@@ -55,25 +80,31 @@ class _MergedPage:
     continue_token: str = ""
     status: int = 0
 
-    def add_namespace_page(self, reply: Reply) -> str:
-        """Add the entries of one namespace's page and return that page's continue token."""
-        page = reply.parse_json()
-        key = "rows" if page.get("kind") == "Table" else "items"
-        page_entries = page.get(key)
-        self.entries += page_entries if isinstance(page_entries, list) else []
-        self.document = {**page, key: self.entries, "metadata": {"resourceVersion": "", "continue": ""}}
-        self.status = reply.status
-        return JsonView(page).get_text("metadata", "continue")
+    @property
+    def free_count(self) -> int:
+        """The number of entries that the page still has room for."""
+        return self.limit - len(self.entries)
 
-    def build_reply(self, warnings: Sequence[str]) -> Reply:
+    def add_namespace_page(self, page: JsonView) -> str:
+        """Add the entries of one namespace's page and return that page's continue token."""
+        self.entries += _get_page_entries(page)
+        self.document = {**page.raw, _get_entries_key(page): self.entries}
+        self.status = 200
+        return page.get_text("metadata", "continue")
+
+    def build_reply(self, warnings: Sequence[str], *, names_all_withheld: bool) -> Reply:
         """Build the reply as the server would send it.
 
         It has no count of remaining items, because that count is unknown.
         """
         metadata: JsonValue = {"resourceVersion": "", "continue": self.continue_token}
-        body = json.dumps({**self.document, "metadata": metadata}).encode()
-        warning_header = ", ".join(f'299 interlock "{warning}"' for warning in warnings)
-        return Reply(self.status, body, {"warning": warning_header} if warning_header else {})
+        headers = {}
+        if warnings:
+            headers["warning"] = ", ".join(f'299 interlock "{warning}"' for warning in warnings)
+        if warnings and names_all_withheld:
+            withheld = [*self.forbidden_namespaces, *self.unrecorded_namespaces]
+            headers[WITHHELD_NAMESPACES_HEADER] = ",".join(withheld)
+        return Reply(self.status, encode_compact_json({**self.document, "metadata": metadata}), headers)
 
 
 class PermittedTransport:
@@ -84,9 +115,8 @@ class PermittedTransport:
 
     def __init__(self, inner: Transport, namespaces: Sequence[str] = ()) -> None:
         self._inner = inner
-        self._fallback_namespaces = tuple(dict.fromkeys(namespaces))
-        self._lock = threading.Lock()
-        self._namespace_cache: tuple[float, NamespaceList] | None = None
+        self._fallback_namespaces = tuple(sorted(set(namespaces)))
+        self._namespaces = NamespaceCache(inner)
         self._namespaced_resources: dict[str, frozenset[str]] = {}
 
     def get(
@@ -124,62 +154,35 @@ class PermittedTransport:
 
         The response's status is 0 if this is the first page and no namespace could be read.
         """
-        namespaces = self._get_cached_namespaces()
-        page = _MergedPage(int(request_params.get("limit", _PAGE_SIZE)))
-        for namespace in (candidate for candidate in namespaces.names if candidate >= start_namespace):
-            if page.limit <= len(page.entries):
-                page.continue_token = f"{CONTINUE_TOKEN_PREFIX}{namespace}:"
-                break
-            token = self._read_namespace_into_page(
-                path, request_params, accept, page, namespace, token if namespace == start_namespace else ""
-            )
-            if token:
-                page.continue_token = f"{CONTINUE_TOKEN_PREFIX}{namespace}:{token}"
-                break
-        if start_namespace and not page.status:
-            page.document, page.status = {"kind": "List", "items": [], "rows": []}, 200
-        return page.build_reply(
-            _build_page_warnings(path, namespaces, page, is_first_page=not start_namespace)
-        )
-
-    def _read_namespace_into_page(
-        self,
-        path: str,
-        request_params: Mapping[str, str],
-        accept: str,
-        page: _MergedPage,
-        namespace: str,
-        token: str,
-    ) -> str:
-        """Add the objects of one namespace to the page, until the page is full.
-
-        Return the continue token for the rest of that namespace, or '' if nothing is left. A namespace that
-        is refused or missing from a recording is noted on the page and also gives ''.
-        """
+        listed_names = self._namespaces.get_names()
+        names = self._fallback_namespaces if listed_names is None else listed_names
+        page = _MergedPage(int(request_params.get("limit", PAGE_SIZE)))
         params = {key: value for key, value in request_params.items() if key != "continue"}
         if params.get("includeObject") == "None":
             # A row without metadata would count as data from every namespace, and this credential may not
             # read every namespace.
             params["includeObject"] = "Metadata"
-        while True:
-            params["limit"] = str(page.limit - len(page.entries))
+
+        def fetch_page(namespace: str, namespace_token: str) -> JsonView | Forbidden | NotServed:
+            page_params = {**params, "limit": str(page.free_count)}
+            if namespace_token:
+                page_params["continue"] = namespace_token
             try:
-                reply = self._inner.get(
-                    _add_namespace_to_path(path, namespace),
-                    params | ({"continue": token} if token else {}),
-                    accept=accept,
-                )
-            except Forbidden:
-                page.forbidden_namespaces.append(namespace)
-                return ""
-            except NotServed:
-                # A recording may lack some namespaces. Report them as missing instead of treating them as
-                # empty.
-                page.unrecorded_namespaces.append(namespace)
-                return ""
-            token = page.add_namespace_page(reply)
-            if not token or page.limit <= len(page.entries):
-                return token
+                reply = self._inner.get(_add_namespace_to_path(path, namespace), page_params, accept=accept)
+            except (Forbidden, NotServed) as error:
+                return error
+            return JsonView(reply.parse_json())
+
+        tokens_by_namespace = {name: "" for name in names if name >= start_namespace}
+        if start_namespace in tokens_by_namespace:
+            tokens_by_namespace[start_namespace] = token
+        _fill_merged_page(page, list(tokens_by_namespace.items()), fetch_page)
+        if start_namespace and not page.status:
+            page.document, page.status = {"kind": "List", "items": [], "rows": []}, 200
+        warnings = _build_page_warnings(path, page)
+        if listed_names is None and not start_namespace:
+            warnings.append(_format_fallback_warning(path, names, page))
+        return page.build_reply(warnings, names_all_withheld=listed_names is not None)
 
     def _can_list_per_namespace(self, path: str) -> bool:
         match = _COLLECTION_PATH_PATTERN.match(path)
@@ -204,31 +207,62 @@ class PermittedTransport:
             )
         return self._namespaced_resources[api_path]
 
-    def _get_cached_namespaces(self) -> NamespaceList:
-        with self._lock:
-            if (
-                self._namespace_cache is None
-                or time.monotonic() - self._namespace_cache[0] > NAMESPACE_CACHE_SECONDS
-            ):
-                self._namespace_cache = (time.monotonic(), self._fetch_namespaces())
-            return self._namespace_cache[1]
 
-    def _fetch_namespaces(self) -> NamespaceList:
-        names: list[str] = []
-        params = {"limit": str(_PAGE_SIZE)}
-        try:
-            while True:
-                page = JsonView(self._inner.get("/api/v1/namespaces", params).parse_json())
-                names += [namespace.get_text("metadata", "name") for namespace in page.get_children("items")]
-                params["continue"] = page.get_text("metadata", "continue")
-                if not params["continue"]:
-                    break
-        except InterlockError:
-            return NamespaceList(tuple(sorted(self._fallback_namespaces)), listed_by_server=False)
-        selected_names = sorted(names)[:MAX_NAMESPACES]
-        return NamespaceList(
-            tuple(selected_names), listed_by_server=True, omitted_count=len(names) - len(selected_names)
-        )
+def _fill_merged_page(page: _MergedPage, starts: Sequence[tuple[str, str]], fetch_page: _PageFetcher) -> None:
+    """Fill the page from `starts`, which are namespaces in order, each with its continue token.
+
+    The batches of parallel requests grow, so that a page that the first namespaces fill costs few requests.
+    """
+    index, batch_size = 0, 1
+    while index < len(starts) and page.free_count > 0:
+        batch = starts[index : index + batch_size]
+        requested_count = page.free_count
+        results = map_in_threads(lambda start: fetch_page(*start), batch, len(batch))
+        for (namespace, token), first_result in zip(batch, results, strict=True):
+            if page.free_count <= 0:
+                break
+            result = first_result
+            if (
+                isinstance(result, JsonView)
+                and requested_count >= len(_get_page_entries(result)) > page.free_count
+            ):
+                result = fetch_page(namespace, token)  # a continue token cannot point into a page
+            if next_token := _add_namespace_to_page(page, namespace, result, fetch_page):
+                page.continue_token = f"{CONTINUE_TOKEN_PREFIX}{namespace}:{next_token}"
+                return
+            index += 1
+        batch_size = min(2 * batch_size, _MAX_PARALLEL_NAMESPACES)
+    if index < len(starts):
+        page.continue_token = f"{CONTINUE_TOKEN_PREFIX}{starts[index][0]}:"
+
+
+def _add_namespace_to_page(
+    page: _MergedPage, namespace: str, result: JsonView | Forbidden | NotServed, fetch_page: _PageFetcher
+) -> str:
+    """Add the objects of one namespace to the page, beginning with `result`, until the page is full.
+
+    Return the continue token for the rest of that namespace, or '' if nothing is left. A namespace that is
+    refused or missing from a recording is noted on the page and also gives ''.
+    """
+    while isinstance(result, JsonView):
+        token = page.add_namespace_page(result)
+        if not token or page.free_count <= 0:
+            return token
+        result = fetch_page(namespace, token)
+    if isinstance(result, Forbidden):
+        page.forbidden_namespaces.append(namespace)
+    else:
+        page.unrecorded_namespaces.append(namespace)
+    return ""
+
+
+def _get_entries_key(page: JsonView) -> str:
+    return "rows" if page.get_text("kind") == "Table" else "items"
+
+
+def _get_page_entries(page: JsonView) -> list[JsonValue]:
+    entries = page.get_value(_get_entries_key(page))
+    return entries if isinstance(entries, list) else []
 
 
 def format_forbidden_message(
@@ -247,34 +281,30 @@ def format_forbidden_message(
 
 def is_partial_listing(warnings: Iterable[str]) -> bool:
     """Return whether a list's warnings say that objects are missing because of the user's limited access."""
-    return any(warning.startswith((_FORBIDDEN_PREFIX, _OMITTED_PREFIX)) for warning in warnings)
+    return any(warning.startswith(_FORBIDDEN_PREFIX) for warning in warnings)
 
 
-def _build_page_warnings(
-    path: str, namespaces: NamespaceList, page: _MergedPage, *, is_first_page: bool
-) -> list[str]:
+def format_forbidden_namespaces(plural: str, namespaces: Sequence[str]) -> str:
+    """Format the warning of a list that leaves out these namespaces."""
+    return f"{format_forbidden_message('list', plural)} in {_format_namespace_names(namespaces)}"
+
+
+def _build_page_warnings(path: str, page: _MergedPage) -> list[str]:
     plural = path.rpartition("/")[2]
-    warnings = (
-        [
-            f"{format_forbidden_message('list', plural)} in {_format_namespace_names(page.forbidden_namespaces)}"
-        ]
-        if page.forbidden_namespaces
-        else []
-    )
+    warnings = []
+    if page.forbidden_namespaces:
+        warnings.append(format_forbidden_namespaces(plural, page.forbidden_namespaces))
     if page.unrecorded_namespaces:
         warnings.append(
             f"{plural} in {_format_namespace_names(page.unrecorded_namespaces)} were not recorded"
         )
-    if is_first_page and not namespaces.listed_by_server:
-        queried_names = [name for name in namespaces.names if name not in page.forbidden_namespaces]
-        warnings.append(
-            f"{format_forbidden_message('list', plural, all_namespaces=True)}; only {_format_namespace_names(queried_names)} was asked"
-        )
-    if is_first_page and namespaces.omitted_count:
-        warnings.append(
-            f"{_OMITTED_PREFIX} of {namespaces.omitted_count} more namespaces; name one to look at it"
-        )
     return warnings
+
+
+def _format_fallback_warning(path: str, fallback_names: Sequence[str], page: _MergedPage) -> str:
+    refusal = format_forbidden_message("list", path.rpartition("/")[2], all_namespaces=True)
+    queried_names = [name for name in fallback_names if name not in page.forbidden_namespaces]
+    return f"{refusal}; only {_format_namespace_names(queried_names)} was asked"
 
 
 def _format_namespace_names(names: Sequence[str]) -> str:

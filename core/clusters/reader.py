@@ -38,6 +38,10 @@ CELLS_ONLY_PAGE_SIZE = 5000
 
 Servers compress responses of 128 KB or more, so a larger page is cheaper.
 """
+MAX_PAGE_SIZE, _TARGET_PAGE_BYTES = 5000, 4_000_000
+"""After the first page, a list of small objects is read in larger pages of about `_TARGET_PAGE_BYTES`."""
+WITHHELD_NAMESPACES_HEADER = "interlock-withheld-namespaces"
+"""Our own transports name in this header all the namespaces that they left out of a page."""
 _WARNING_HEADER_PATTERN = re.compile(r'299 \S+ "((?:[^"\\]|\\.)*)"')
 _Read = TypeVar("_Read")
 
@@ -48,6 +52,7 @@ class Listing:
 
     `complete` is False if a limit truncated the list. `remaining_count` is the number of omitted objects, if
     the server reported it. `warnings` are the server's messages about objects that are missing from the list.
+    `withheld_namespaces` are all the namespaces that were left out, or None if the warnings may be about others.
     """
 
     type: ResourceType
@@ -56,6 +61,13 @@ class Listing:
     complete: bool = True
     remaining_count: int | None = None
     warnings: tuple[str, ...] = ()
+    withheld_namespaces: frozenset[str] | None = None
+
+    def covers_namespace(self, namespace: str) -> bool:
+        """Return whether this list of all namespaces certainly has every object of the namespace."""
+        if self.withheld_namespaces is None:
+            return self.complete and not self.warnings
+        return self.complete and namespace not in self.withheld_namespaces
 
 
 class ClusterReads(Protocol):
@@ -232,11 +244,13 @@ class ClusterReader:
     ) -> Listing:
         objects: list[KubeObject] = []
         warnings: dict[str, None] = {}
+        withheld_namespaces: frozenset[str] | None = frozenset()
+        page_size = PAGE_SIZE
 
         def build_page_params() -> dict[str, str]:
             return {
                 **selectors,
-                "limit": str(PAGE_SIZE if limit is None else min(PAGE_SIZE, limit - len(objects))),
+                "limit": str(page_size if limit is None else min(page_size, limit - len(objects))),
             }
 
         page = JsonView({})
@@ -244,10 +258,13 @@ class ClusterReader:
             _build_collection_path(resource_type, namespace), build_page_params, accept
         ):
             previous_object: dict[str, JsonValue] = {}
-            for raw_object in page.get_children("items"):
+            raw_objects = page.get_children("items")
+            for raw_object in raw_objects:
                 previous_object = share_equal_subtrees(previous_object, dict(raw_object.raw))
                 objects.append(_build_sanitized_object(resource_type, previous_object))
             warnings |= dict.fromkeys(_parse_warning_header(reply))
+            withheld_namespaces = _merge_withheld_namespaces(withheld_namespaces, reply)
+            page_size = _choose_next_page_size(len(raw_objects), len(reply.body))
             if limit is not None and len(objects) >= limit:
                 break
         meta = page.get_child("metadata")
@@ -258,6 +275,7 @@ class ClusterReader:
             not meta.get_text("continue"),
             meta.get_int("remainingItemCount"),
             tuple(warnings),
+            withheld_namespaces if warnings else None,
         )
 
     def _fetch_table(
@@ -367,6 +385,18 @@ class ClusterReader:
 def _parse_warning_header(reply: Reply) -> tuple[str, ...]:
     # RFC 7234 section 5.5: `299 agent "text"`, as API servers send it.
     return tuple(_WARNING_HEADER_PATTERN.findall(reply.headers.get("warning", "")))
+
+
+def _merge_withheld_namespaces(namespaces: frozenset[str] | None, reply: Reply) -> frozenset[str] | None:
+    """Add the namespaces that a page leaves out. Return None once a page warns without naming them all."""
+    if namespaces is None or not reply.headers.get("warning"):
+        return namespaces
+    header = reply.headers.get(WITHHELD_NAMESPACES_HEADER)
+    return namespaces.union(header.split(",")) if header else None
+
+
+def _choose_next_page_size(object_count: int, byte_count: int) -> int:
+    return min(max(_TARGET_PAGE_BYTES * object_count // max(byte_count, 1), PAGE_SIZE), MAX_PAGE_SIZE)
 
 
 def _build_collection_path(resource_type: ResourceType, namespace: str | None) -> str:

@@ -71,6 +71,11 @@ def get_container_images(template: JsonView) -> dict[str, str]:
     }
 
 
+def get_last_rollout_activity(deployment: KubeObject) -> datetime | None:
+    """Return when a Deployment's last rollout last made progress, or None if its status does not say."""
+    return deployment.get_condition("Progressing").get_time("lastUpdateTime")
+
+
 def list_revisions(holders: Iterable[KubeObject]) -> tuple[Revision, ...]:
     """Return the revisions stored in these objects, oldest first.
 

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import cached_property
 from typing import TypeVar
 
 from interlock.core.clusters.discovery import ResourceType
@@ -25,6 +26,20 @@ _NAME_SELECTOR_PREFIX = "metadata.name="
 _EQUALITY_TERM_PATTERN = re.compile(r"[\w./-]+=[\w.-]*")
 
 
+@dataclass
+class _IndexedListing:
+    """A cached list. Its index keeps a read of one namespace from scanning all namespaces."""
+
+    listing: Listing
+
+    @cached_property
+    def objects_by_namespace(self) -> dict[str, list[KubeObject]]:
+        index: dict[str, list[KubeObject]] = {}
+        for kube_object in self.listing.objects:
+            index.setdefault(kube_object.namespace, []).append(kube_object)
+        return index
+
+
 class SnapshotReader:
     """A cluster reader that caches results and refusals."""
 
@@ -32,8 +47,8 @@ class SnapshotReader:
         self._reader = reader
         self.name = reader.name
         self.discovery = reader.discovery
-        self._full_listings: dict[_ListKey, Listing] = {}
-        self._metadata_listings: dict[_ListKey, Listing] = {}
+        self._full_listings: dict[_ListKey, _IndexedListing] = {}
+        self._metadata_listings: dict[_ListKey, _IndexedListing] = {}
         self._tables: dict[tuple[_ListKey, int | None], Table | None] = {}
         self._refusals: dict[_ListKey, InterlockError] = {}
         self._objects: dict[tuple[str, str | None, str], KubeObject] = {}
@@ -176,7 +191,7 @@ class SnapshotReader:
         for kube_object in listing.objects:
             self._objects[(resource, kube_object.namespace or None, kube_object.name)] = kube_object
         if listing.complete:
-            self._full_listings[key] = listing
+            self._full_listings[key] = _IndexedListing(listing)
         return listing
 
     def _fetch_and_cache_metadata(self, key: _ListKey, limit: int | None) -> Listing:
@@ -185,7 +200,7 @@ class SnapshotReader:
             resource, namespace, label_selector=label_selector, field_selector=field_selector, limit=limit
         )
         if listing.complete:
-            self._metadata_listings[key] = listing
+            self._metadata_listings[key] = _IndexedListing(listing)
         return listing
 
     def _fetch_table(self, key: _ListKey, min_metadata_rows: int | None) -> Table | None:
@@ -199,14 +214,14 @@ class SnapshotReader:
         )
 
 
-def _find_cached_listing(key: _ListKey, cached_listings: dict[_ListKey, Listing]) -> Listing | None:
+def _find_cached_listing(key: _ListKey, cached_listings: dict[_ListKey, _IndexedListing]) -> Listing | None:
     """Return the cached list for `key`, or select its objects from a broader cached list.
 
-    Return None if there is neither, or if the broader list omits objects that the user may not read.
+    Return None if there is neither, or if the broader list may omit some of the requested objects.
     """
     if key in cached_listings:
-        return cached_listings[key]
-    broader_listing = next(
+        return cached_listings[key].listing
+    broader = next(
         (
             cached_listings[broader_key]
             for broader_key in _iter_broader_cache_keys(key)
@@ -214,10 +229,16 @@ def _find_cached_listing(key: _ListKey, cached_listings: dict[_ListKey, Listing]
         ),
         None,
     )
-    # A list that omits forbidden objects cannot show whether the requested part is empty or forbidden.
-    if broader_listing is None or is_partial_listing(broader_listing.warnings):
+    if broader is None:
         return None
     _, namespace, label_selector, field_selector = key
+    listing = broader.listing
+    if listing.withheld_namespaces is not None and namespace:
+        if not listing.covers_namespace(namespace):
+            return None
+        listing = replace(listing, warnings=(), withheld_namespaces=None)
+    elif listing.withheld_namespaces is None and is_partial_listing(listing.warnings):
+        return None  # the list cannot show whether the requested part is empty or forbidden
     name = (
         re.sub(r"\\(.)", r"\1", field_selector.removeprefix(_NAME_SELECTOR_PREFIX))
         if field_selector.startswith(_NAME_SELECTOR_PREFIX)
@@ -226,12 +247,10 @@ def _find_cached_listing(key: _ListKey, cached_listings: dict[_ListKey, Listing]
     required_labels = _parse_equality_selector(label_selector) or set()
     objects = tuple(
         kube_object
-        for kube_object in broader_listing.objects
-        if namespace in (None, kube_object.namespace)
-        and (name is None or kube_object.name == name)
-        and required_labels <= set(kube_object.labels.items())
+        for kube_object in (broader.objects_by_namespace.get(namespace, ()) if namespace else listing.objects)
+        if (name is None or kube_object.name == name) and required_labels <= kube_object.labels.items()
     )
-    return replace(broader_listing, objects=objects)
+    return replace(listing, objects=objects)
 
 
 def _iter_broader_cache_keys(key: _ListKey) -> Iterator[_ListKey]:

@@ -68,6 +68,10 @@ class Expired(InterlockError):
     """A continue token or resourceVersion is too old (HTTP 410). The list must be read again from the start."""
 
 
+class NoResponse(Unreachable):
+    """The server did not accept the connection, or sent no complete response in time."""
+
+
 class Transport(Protocol):
     """Reads paths of one cluster's API."""
 

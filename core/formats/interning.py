@@ -17,6 +17,7 @@ _MAX_SHARING_DEPTH = 6
 
 Deeper parts are small, so comparing them one by one costs more than it saves.
 """
+_CONTAINER_TYPES = (dict, list)
 
 
 def share_equal_subtrees(previous: Any, value: Any, depth: int = _MAX_SHARING_DEPTH) -> Any:  # noqa: ANN401 - JSON of any shape
@@ -28,11 +29,25 @@ def share_equal_subtrees(previous: Any, value: Any, depth: int = _MAX_SHARING_DE
         return value
     if value == previous:
         return previous
-    if depth and isinstance(value, dict):
-        for key, child in value.items():
-            if key in previous:
-                value[key] = share_equal_subtrees(previous[key], child, depth - 1)
-    elif depth and isinstance(value, list):
-        for index, (previous_child, child) in enumerate(zip(previous, value, strict=False)):
-            value[index] = share_equal_subtrees(previous_child, child, depth - 1)
+    if depth and isinstance(value, dict | list):
+        _share_children(previous, value, depth - 1)
     return value
+
+
+def _share_children(previous: Any, value: Any, depth: int) -> None:  # noqa: ANN401 - two dicts or two lists
+    # This loop runs for every field of every listed object, so it calls a function only to descend.
+    if type(value) is dict:
+        for key, child in value.items():
+            previous_child = previous.get(key)
+            if type(child) is type(previous_child):
+                if child == previous_child:
+                    value[key] = previous_child
+                elif depth and type(child) in _CONTAINER_TYPES:
+                    _share_children(previous_child, child, depth - 1)
+    else:
+        for index, (previous_child, child) in enumerate(zip(previous, value, strict=False)):
+            if type(child) is type(previous_child):
+                if child == previous_child:
+                    value[index] = previous_child
+                elif depth and type(child) in _CONTAINER_TYPES:
+                    _share_children(previous_child, child, depth - 1)

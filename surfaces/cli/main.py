@@ -27,7 +27,7 @@ _DEFAULT_GC_THRESHOLD = 50_000
 
 With Python's default of 700, a tenth of the startup time is spent scanning modules, which leave no garbage.
 """
-_GC_THRESHOLDS_BY_COMMAND = {"ask": 1_000_000, "triage": 1_000_000}
+_GC_THRESHOLDS_BY_COMMAND = {"ask": 5_000_000, "triage": 5_000_000}
 """Higher thresholds for commands that exit soon and use nearly everything that they load until then."""
 
 

@@ -9,7 +9,6 @@ from typing import Any
 import pytest
 
 from interlock.core.clusters.namespace_fallback import (
-    MAX_NAMESPACES,
     PermittedTransport,
     format_forbidden_message,
     is_partial_listing,
@@ -117,12 +116,15 @@ def test_a_kind_without_namespaces_is_refused_as_it_is() -> None:
     assert not any(path.startswith("/api/v1/namespaces/") for path in server.asked)
 
 
-def test_of_very_many_namespaces_the_rest_is_counted() -> None:
-    pods = {f"n{number:04}": 1 for number in range(MAX_NAMESPACES + 20)}
-    found = reader(Server(pods, tuple(pods))).list_objects("pods")
-    assert len(found.objects) == MAX_NAMESPACES
-    assert any("20 more namespaces" in warning for warning in found.warnings)
-    assert is_partial_listing(found.warnings)
+def test_no_namespace_is_lost_among_very_many() -> None:
+    pods = {f"n{number:04}": number % 7 for number in range(400)}
+    allowed = tuple(name for name in pods if name != "n0350")
+    listing = reader(Server(pods, allowed)).list_objects("pods")
+    names = [(pod.namespace, pod.name) for pod in listing.objects]
+    assert names == [(name, f"p{number}") for name in allowed for number in range(pods[name])]
+    assert listing.warnings == ("you may not list pods in namespace n0350",)
+    assert listing.covers_namespace("n0399")
+    assert not listing.covers_namespace("n0350")
 
 
 def test_a_refusal_reads_like_a_sentence() -> None:

@@ -9,10 +9,16 @@ from datetime import datetime, timedelta
 from itertools import pairwise
 from typing import Literal
 
+from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.object_diff import TextChange
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
-from interlock.core.clusters.revisions import REVISION_RESOURCES, Revision, list_revisions
+from interlock.core.clusters.revisions import (
+    REVISION_RESOURCES,
+    Revision,
+    get_last_rollout_activity,
+    list_revisions,
+)
 from interlock.core.errors import Forbidden, InterlockError, NotServed
 from interlock.core.history.records import RESOURCE_BY_VERSIONED_KIND
 from interlock.core.history.versions import ObjectVersion
@@ -28,7 +34,7 @@ from interlock.tools.changes.fields import build_template_field_changes
 from interlock.tools.changes.model import Change, FieldChange
 from interlock.tools.changes.recorded_changes import merge_recorded_changes
 from interlock.tools.changes.template_diffs import diff_pod_templates
-from interlock.tools.kubernetes.eventlines import KubeEvent, list_events
+from interlock.tools.kubernetes.eventlines import KubeEvent, list_events, parse_kube_event
 
 ChangeCategory = Literal["rollout", "scaling", "creation", "edit", "node"]
 ALL_CHANGE_CATEGORIES: tuple[ChangeCategory, ...] = ("rollout", "scaling", "creation", "edit", "node")
@@ -56,6 +62,8 @@ _SCALING_EVENT_PATTERN = compile_linear(
     r"(?: from (?P<before>\d+))? to (?P<new>\d+)(?: from (?P<old>\d+))?$|^New size: (?P<size>\d+)"
 )
 _REPLICA_SET_PATTERN = compile_linear(r"replica set (\S+)")
+_SCALING_REASONS = ("ScalingReplicaSet", "SuccessfulRescale")
+_MIN_LARGE_CLUSTER_DEPLOYMENTS, _MAX_CONCURRENT_READS = 300, 8
 _ROLLOUT_WINDOW = timedelta(minutes=15)
 _REVISION_HASH_LABEL = "controller-revision-hash"
 
@@ -80,6 +88,36 @@ class ChangeReader:
             target_refs,
         )
         self._target_resources = {pluralize_kind(ref.kind) for ref in target_refs or ()}
+        self.window_start: datetime | None = None
+
+    @property
+    def is_large_cluster_scan(self) -> bool:
+        """Whether the changes of a whole cluster with many Deployments are requested."""
+        if self.namespace or self.target_refs is not None:
+            return False
+        return len(self.list_objects("deployments.apps")) >= _MIN_LARGE_CLUSTER_DEPLOYMENTS
+
+    def list_replicasets(self) -> Sequence[KubeObject]:
+        """List the ReplicaSets. In a large cluster, skip the namespaces without a rollout in the window."""
+        window_start = self.window_start
+        if window_start is None or not self.is_large_cluster_scan:
+            return self.list_objects("replicasets.apps")
+        deployments = self.list_objects("deployments.apps")
+        active_namespaces = {
+            deployment.namespace
+            for deployment in deployments
+            if (get_last_rollout_activity(deployment) or window_start) >= window_start
+        }
+        if 4 * len(active_namespaces) > len({deployment.namespace for deployment in deployments}):
+            return self.list_objects("replicasets.apps")
+        replicaset_lists = map_in_threads(
+            lambda namespace: ChangeReader(self.cluster, namespace, self.limits).list_objects(
+                "replicasets.apps"
+            ),
+            sorted(active_namespaces),
+            _MAX_CONCURRENT_READS,
+        )
+        return [replicaset for replicasets in replicaset_lists for replicaset in replicasets]
 
     def list_objects(self, kind: str, *, in_full: bool = True) -> Sequence[KubeObject]:
         """List the objects of a kind.
@@ -159,6 +197,7 @@ def find_changes_in_window(
     categories: Sequence[ChangeCategory] = ALL_CHANGE_CATEGORIES,
 ) -> list[Change]:
     """Return the changes between `since` and `now`, newest first."""
+    reader.window_start = since
     changes = [
         change
         for category in categories
@@ -189,7 +228,7 @@ def _find_rollouts(reader: ChangeReader) -> Iterator[Change]:
     If the reader has target objects, yield only their rollouts, including earlier ones. A rollout is skipped
     if its time or the revision before it is unknown.
     """
-    revision_objects = [*reader.list_objects("replicasets.apps")]
+    revision_objects = [*reader.list_replicasets()]
     # Read each kind in the same way as the other finders, so that no list is requested twice.
     if any(
         reader.list_objects(kind, in_full=kind in SCALABLE_RESOURCES)
@@ -299,13 +338,13 @@ def _find_scalings(reader: ChangeReader) -> Iterator[Change]:
     if reader.target_refs is not None and not reader.namespace:  # only nodes were requested
         return
     try:
-        _, events = list_events(reader.cluster, reader.namespace, with_expired=True)
+        events = _list_possible_scaling_events(reader)
     except InterlockError as error:
         reader.record_read_failure(error)
         return
     events_by_subject: dict[ObjectRef, list[KubeEvent]] = {}
     for event in events:
-        if event.reason in ("ScalingReplicaSet", "SuccessfulRescale") and event.last:
+        if event.reason in _SCALING_REASONS and event.last:
             events_by_subject.setdefault(ObjectRef(event.kind, event.namespace, event.name), []).append(event)
     for subject, subject_events in events_by_subject.items():
         for event in subject_events:
@@ -315,6 +354,18 @@ def _find_scalings(reader: ChangeReader) -> Iterator[Change]:
                 automatic=event.reason == "SuccessfulRescale" or _is_scaling_part_of_rollout(event, subject_events),
                 fields=build_replica_field_changes(size_match["old"] or size_match["before"] or None, size_match["new"] or size_match["size"]) if size_match else (),
             )  # fmt: skip
+
+
+def _list_possible_scaling_events(reader: ChangeReader) -> list[KubeEvent]:
+    """List events, oldest first. The server of a large cluster selects them by reason."""
+    if not reader.is_large_cluster_scan:
+        return list_events(reader.cluster, reader.namespace, with_expired=True)[1]
+    events = (
+        parse_kube_event(raw_event)
+        for reason in _SCALING_REASONS
+        for raw_event in reader.cluster.list_objects("events", field_selector=f"reason={reason}").objects
+    )
+    return sorted(events, key=lambda event: (event.at, event.raw.name))
 
 
 def _is_scaling_part_of_rollout(event: KubeEvent, deployment_events: Sequence[KubeEvent]) -> bool:

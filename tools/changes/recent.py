@@ -1,11 +1,12 @@
 """The `recent_changes` tool, which lists the changes in a time window.
 
-It lists the changes of one or all namespaces, newest first, or builds the timeline of one workload.
+It lists the changes of one or all namespaces, harmful ones first and then the newest, or builds the timeline
+of one workload.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 
 from pydantic import Field, JsonValue
@@ -22,6 +23,7 @@ from interlock.tools.changes.finders import (
     ChangeReader,
     find_changes_in_window,
 )
+from interlock.tools.changes.harm import find_harmful_changes
 from interlock.tools.changes.model import Change
 from interlock.tools.changes.plans import attach_terraform_plans
 from interlock.tools.changes.recorded_changes import describe_history_gaps
@@ -94,14 +96,29 @@ class RecentChanges(Tool[RecentArgs]):
         ]
         if args.name and not changes:
             return _build_cloud_resource_events_result(args, since, change_reader.limits, context)
-        lines = [line for change in changes for line in change.lines]
+        harm_by_index = find_harmful_changes(change_reader, changes) if len(changes) > 1 else {}
         return _build_changes_result(
-            _format_changes_heading(args, since, len(changes)), lines, changes, change_reader.limits
+            _format_changes_heading(args, since, len(changes)),
+            _list_lines_harmful_first(changes, harm_by_index),
+            changes,
+            change_reader.limits,
+            harmed=[str(changes[index].subject) for index in harm_by_index],
         )
 
     def render_text(self, data: JsonValue) -> str:
         """Render one change per line."""
         return "\n".join(JsonView(data if isinstance(data, dict) else {}).get_string_list("lines"))
+
+
+def _list_lines_harmful_first(changes: Sequence[Change], harm_by_index: Mapping[int, str]) -> list[str]:
+    lines = []
+    for index, harm in harm_by_index.items():
+        first_line, *other_lines = changes[index].lines
+        lines += [f"{first_line} ({harm})", *other_lines]
+    for index, change in enumerate(changes):
+        if index not in harm_by_index:
+            lines += change.lines
+    return lines
 
 
 def _build_workload_timeline_result(

@@ -6,13 +6,12 @@ platform is skipped for a minute. A question about the platform itself can still
 
 from __future__ import annotations
 
-import threading
 import time
 from collections.abc import Callable, Hashable
 from typing import Any, TypeVar, cast
 from weakref import WeakKeyDictionary
 
-from interlock.core.cancellation import Stop, Stopped, get_current_stop_signal, use_stop_signal
+from interlock.core.cancellation import call_with_timeout
 from interlock.core.errors import InterlockError
 from interlock.tools.platforms.platform import Platform
 from interlock.tools.platforms.sources import Platforms
@@ -50,7 +49,7 @@ class PlatformTimeBudget:
         ):
             try:
                 return self.platforms.query_platform(
-                    platform, lambda _: _call_with_timeout(remaining_seconds, read)
+                    platform, lambda _: call_with_timeout(remaining_seconds, read)
                 )
             except TimeoutError:
                 _LAST_TIMEOUT_AT[platform] = time.monotonic()
@@ -78,18 +77,3 @@ def read_with_cache(
             platform_cache.clear()
         cached = platform_cache[key] = time.monotonic(), read()
     return cast("T", cached[1])
-
-
-def _call_with_timeout(seconds: float, read: Callable[[], T]) -> T:
-    question_stop, read_stop = get_current_stop_signal() or Stop(), Stop()
-    timer = threading.Timer(seconds, read_stop.set)
-    timer.daemon = True
-    timer.start()
-    try:
-        with question_stop.register_abort_callback(read_stop.set), use_stop_signal(read_stop):
-            return read()
-    except Stopped:
-        question_stop.raise_if_set()
-        raise TimeoutError from None
-    finally:
-        timer.cancel()

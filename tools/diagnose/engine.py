@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 from itertools import pairwise
 
+from interlock.core.cancellation import iter_until_stopped
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Pattern, compile_linear
 from interlock.tools.diagnose.causes.explain import apply_cause_rules
@@ -117,7 +118,7 @@ def run_diagnosis_checks(context: DiagnosisContext) -> CheckedDiagnosis:
             ),
             registered.check.describe_healthy(context),
         )
-        for registered in checks
+        for registered in iter_until_stopped(checks)
     )
     check_results = _reweigh_last_resort_findings(context, check_results)
     findings = [finding for check_result in check_results for finding in check_result.findings]

@@ -98,6 +98,7 @@ def load_diagnosis_context(args: DiagnoseArgs, context: Context) -> DiagnosisCon
         context, diagnosis_context.limits, args.cluster, diagnosis_context.scope.namespaces
     )
     collect_diagnosis_logs(diagnosis_context, context)
+    diagnosis_context.read_skipped_history({line.namespace for line in diagnosis_context.lines if line.warns})
     load_log_histories(diagnosis_context)
     diagnosis_context.measures = read_high_workload_metrics(diagnosis_context, context, args.cluster)
     return diagnosis_context

@@ -5,7 +5,8 @@ from __future__ import annotations
 from pydantic import Field, JsonValue
 
 from interlock.core.clusters.namespace_fallback import is_partial_listing
-from interlock.core.clusters.reader import Listing
+from interlock.core.clusters.reader import ClusterReads, Listing
+from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.evidence.model import QueryLocator
 from interlock.tools.kubernetes.columns import build_table_columns_and_rows
 from interlock.tools.kubernetes.names import find_missing_namespace_error
@@ -29,6 +30,7 @@ class ListArgs(Args):
     labels: str = Field("", description="label selector, such as app=api,tier!=cache")
     fields: str = Field("", description="field selector, such as status.phase=Pending")
     names_only: bool = Field(False, description="only names and ages; far cheaper")
+    names: tuple[str, ...] = Field((), max_length=20, description="only the objects with these names")
     wide: bool = Field(
         False,
         description="also labels, room on nodes, volumes for claims",
@@ -50,10 +52,7 @@ class KubernetesList(Tool[ListArgs]):
         """List the objects and build their table."""
         cluster = context.get_cluster_reader(args.cluster)
         namespace = args.namespace or None
-        list_objects = cluster.list_metadata if args.names_only else cluster.list_objects
-        listing = list_objects(
-            args.kind, namespace, label_selector=args.labels, field_selector=args.fields, limit=args.limit
-        )
+        listing = _list_requested_objects(cluster, args)
         if (
             not listing.objects
             and namespace
@@ -96,6 +95,31 @@ class KubernetesList(Tool[ListArgs]):
         return render_table(data)
 
 
+def _list_requested_objects(cluster: ClusterReads, args: ListArgs) -> Listing:
+    """List the objects. A field selector cannot match several names, so each name costs one request."""
+    list_objects = cluster.list_metadata if args.names_only else cluster.list_objects
+    name_selectors = [build_name_field_selector(name) for name in dict.fromkeys(args.names)]
+    listings = [
+        list_objects(
+            args.kind,
+            args.namespace or None,
+            label_selector=args.labels,
+            field_selector=",".join(filter(None, [args.fields, name_selector])),
+            limit=args.limit,
+        )
+        for name_selector in name_selectors or [""]
+    ]
+    if len(listings) == 1:
+        return listings[0]
+    objects = [kube_object for listing in listings for kube_object in listing.objects]
+    return Listing(
+        listings[0].type,
+        tuple(objects[: args.limit]),
+        complete=len(objects) <= args.limit and all(listing.complete for listing in listings),
+        warnings=tuple(dict.fromkeys(warning for listing in listings for warning in listing.warnings)),
+    )
+
+
 def describe_incomplete_listing(listing: Listing) -> tuple[str, ...]:
     """Return messages about a listing that a limit truncated, or that the server reports as incomplete."""
     warning_notes = tuple(f"not looked at: {warning}" for warning in listing.warnings)
@@ -114,7 +138,8 @@ def _describe_list_query(args: ListArgs, listing: Listing) -> str:
     namespace_suffix = f" in namespace {args.namespace}" if args.namespace and listing.type.namespaced else ""
     labels_suffix = f" with labels {args.labels}" if args.labels else ""
     fields_suffix = f" with fields {args.fields}" if args.fields else ""
-    return f"{listing.type.full_name}{namespace_suffix}{labels_suffix}{fields_suffix}"
+    names_suffix = f" named {' or '.join(args.names)}" if args.names else ""
+    return f"{listing.type.full_name}{names_suffix}{namespace_suffix}{labels_suffix}{fields_suffix}"
 
 
 TOOL = KubernetesList()

@@ -76,12 +76,17 @@ def find_missing_namespace_error(cluster: ClusterReads, namespace: str) -> NoNam
     Return None if it exists or if that cannot be determined.
     """
     try:
-        known_names = [
-            kube_object.name
-            for kube_object in cluster.list_metadata("namespaces", limit=_MAX_LISTED_NAMES).objects
-        ]
+        listing = cluster.list_metadata("namespaces", limit=_MAX_LISTED_NAMES)
+        if (
+            not listing.complete
+            and cluster.list_metadata(
+                "namespaces", field_selector=build_name_field_selector(namespace)
+            ).objects
+        ):
+            return None
     except InterlockError:
         return None
+    known_names = [kube_object.name for kube_object in listing.objects]
     if namespace in known_names or not known_names:
         return None
     return NoNamespace(namespace, suggest_similar_object_names(namespace, known_names))

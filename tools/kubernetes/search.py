@@ -279,9 +279,9 @@ class _ClusterTextCollector:
             self.limits.append(
                 f"logs of {len(sampled_pods) - MAX_LOG_PODS} more pods were not read; name a namespace or workload"
             )
-        self.unread_pods = [(pod, workload_by_object) for pod in pods if pod not in sampled_pods][
-            :MAX_LOG_PODS
-        ]
+        sampled_names = {(pod.namespace, pod.name) for pod in sampled_pods}
+        unsampled_pods = [pod for pod in pods if (pod.namespace, pod.name) not in sampled_names]
+        self.unread_pods = [(pod, workload_by_object) for pod in unsampled_pods[:MAX_LOG_PODS]]
         yield from self._read_pod_log_texts(sampled_pods[:MAX_LOG_PODS], workload_by_object)
 
     def iter_unread_pod_log_texts(self) -> Iterator[TextStatement]:

@@ -136,7 +136,7 @@ def build_recent_changes_overview(
 ) -> Reply:
     """Build a reply about the changes in a time window.
 
-    Sentences describe the newest changes, and a table lists the changes. `count_fact` is the fact that gives
+    Sentences describe the first changes, and a table lists the changes. `count_fact` is the fact that gives
     their number.
     """
     if not changes:
@@ -359,6 +359,8 @@ def _answer_namespace_or_cluster_changes(question: ParsedQuestion, reader: Reade
         if not question.lookback_minutes or question.label != "changed":
             topic_text = format_name_list([f"“{word}”" for word in question.topic_words[:3]])
             return build_cannot_tell_reply(f"no recorded change speaks of {topic_text}")
+    harmed_subjects = call.data.get_string_list("harmed")
+    changes.sort(key=lambda cited_change: str(cited_change.change.subject) not in harmed_subjects)
     return build_recent_changes_overview(
         [reader.add_edited_value_facts(cited_change) for cited_change in changes],
         question.namespace or "the cluster",

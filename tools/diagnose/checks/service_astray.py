@@ -32,17 +32,13 @@ def find_services_selecting_wrong_workload(context: DiagnosisContext) -> Iterato
     A Service is skipped if the name of the selected workload, such as `canary` or `proxy`, shows that this is
     intended.
     """
+    workload_by_name = {
+        (workload.namespace, workload.name): workload for workload in reversed(context.workloads)
+    }
     for ref in context.services:
         ready_pods = [pod for pod in context.list_service_pods(ref) if pod.ready]
         selected_workloads = sorted({pod.workload for pod in ready_pods})
-        same_name_workload = next(
-            (
-                workload
-                for workload in context.workloads
-                if (workload.namespace, workload.name) == (ref.namespace, ref.name)
-            ),
-            None,
-        )
+        same_name_workload = workload_by_name.get((ref.namespace, ref.name))
         if (
             not selected_workloads
             or same_name_workload is None
@@ -72,7 +68,8 @@ def find_services_selecting_wrong_workload(context: DiagnosisContext) -> Iterato
 
 def _is_workload_behind_any_service(context: DiagnosisContext, workload: ObjectRef) -> bool:
     """Return whether any Service routes to the workload."""
-    return any(workload in context.list_service_workloads(service) for service in context.services)
+    local_services = (service for service in context.services if service.namespace == workload.namespace)
+    return any(workload in context.list_service_workloads(service) for service in local_services)
 
 
 CHECK = Check(

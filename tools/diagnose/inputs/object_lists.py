@@ -6,14 +6,17 @@ return no objects, so checks use `can_read_kind` to tell it from an empty list.
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from functools import cached_property
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.reader import ClusterReads
+from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.errors import Forbidden, InterlockError, NotServed, UnknownName
+from interlock.tools.diagnose.inputs import large_cluster
 from interlock.tools.diagnose.inputs.scope import Scope
 
 MAX_SMALL_CLUSTER_NODES = 50
@@ -28,10 +31,14 @@ BULK_READ_KINDS = frozenset({
     "cronjobs", "daemonsets", "horizontalpodautoscalers", "jobs", "persistentvolumeclaims", "replicasets", "statefulsets",
     "ingresses", "poddisruptionbudgets",
 })  # fmt: skip
-"""Kinds that are read for many namespaces in one call.
+"""Kinds that are read for all namespaces in one call, from `MIN_NAMESPACES_FOR_BULK_READ` namespaces on.
 
-For other kinds, checks report that an object is missing, which is valid only if each namespace was read.
+For other kinds, checks report that an object is missing. A list of all namespaces replaces their reads only in
+a large cluster, and only for the namespaces that it certainly covers.
 """
+MIN_LARGE_CLUSTER_NAMESPACES = 20
+_MAX_SINGLE_READS = 4
+"""In a large cluster, a kind is listed for all namespaces once checks have needed it in this many."""
 OPTIONAL_KINDS = frozenset({"ingresses", "poddisruptionbudgets"})
 """Kinds that only add detail to an answer."""
 PREFETCH_KINDS = (
@@ -63,7 +70,16 @@ class ObjectLists:
     """Whether only the nodes of the relevant pods were read."""
     _lists: dict[tuple[str, str | None], tuple[KubeObject, ...] | None] = field(default_factory=dict)
     _bulk_attempted_kinds: set[str] = field(default_factory=set)
+    namespaces_without_history: set[str] = field(default_factory=set)
+    """The healthy namespaces of a large cluster whose ReplicaSets were not read."""
+    _covering_kinds: set[str] = field(default_factory=set)
+    _single_read_counts: Counter[str] = field(default_factory=Counter)
     _objects_by_name: dict[tuple[str, str | None], dict[str, KubeObject]] = field(default_factory=dict)
+
+    @property
+    def is_large_cluster_scan(self) -> bool:
+        """Whether the diagnosis covers a whole cluster with many namespaces."""
+        return not self.scope.namespaces and len(self.namespaces) >= MIN_LARGE_CLUSTER_NAMESPACES
 
     def select_namespaces(self) -> None:
         """Select the namespaces to examine: those in the scope, or else all that can be listed."""
@@ -84,12 +100,15 @@ class ObjectLists:
         )
         # Run API discovery first. Otherwise every thread would request it.
         kinds = [kind for kind in PREFETCH_KINDS if kind not in bulk_kinds and _is_kind_served(cluster, kind)]
-        keys = [
-            (kind, namespace)
-            for namespace in namespaces
-            for kind in kinds
-            if (kind, namespace) not in self._lists
-        ]
+        if self.is_large_cluster_scan:
+            self._prefetch_large_cluster(kinds)
+        self._prefetch_lists([(kind, namespace) for namespace in namespaces for kind in kinds])
+
+    def _prefetch_lists(self, requested_keys: list[tuple[str, str]]) -> None:
+        cluster = self.cluster
+        if cluster is None:
+            return
+        keys = [key for key in requested_keys if key not in self._lists]
 
         def try_list_objects(key: tuple[str, str]) -> tuple[KubeObject, ...] | None:
             try:
@@ -102,6 +121,45 @@ class ObjectLists:
         ):
             if objects is not None:
                 self._lists[key] = _sort_by_namespace_and_name(objects)
+
+    def read_skipped_history(self, namespaces: Collection[str]) -> None:
+        """Read the ReplicaSets of those namespaces that are in `namespaces_without_history`."""
+        if skipped_namespaces := self.namespaces_without_history.intersection(namespaces):
+            self.namespaces_without_history -= skipped_namespaces
+            for namespace in skipped_namespaces:
+                del self._lists["replicasets", namespace]
+            self._prefetch_lists([("replicasets", namespace) for namespace in sorted(skipped_namespaces)])
+            self.clear_cached_indexes()
+
+    def _prefetch_large_cluster(self, kinds: list[str]) -> None:
+        """List each kind once for all namespaces. Among many Deployments, read history only where it matters."""
+        state_kinds = [kind for kind in kinds if kind != "events"]
+        map_in_threads(self._read_covered_namespaces, state_kinds, _MAX_CONCURRENT_READS)
+        if "events" in self._covering_kinds:
+            return
+        deployments = self.list_objects("deployments")
+        if len(deployments) < large_cluster.MIN_DEPLOYMENTS_FOR_SELECTED_HISTORY:
+            self._read_covered_namespaces("events")
+            return
+        unhealthy = large_cluster.find_unhealthy_namespaces(self.list_objects("pods"), deployments)
+        if 2 * len(unhealthy) > len(self.namespaces):
+            self._read_covered_namespaces("events")
+            return
+        selected = unhealthy | large_cluster.find_recent_rollout_namespaces(deployments)
+        self._bulk_attempted_kinds.add("replicasets")
+        self._prefetch_lists(
+            [
+                *(("events", name) for name in sorted(unhealthy)),
+                *(("replicasets", name) for name in sorted(selected)),
+            ]
+        )
+        self._read_covered_namespaces("events", large_cluster.NON_ROUTINE_EVENTS_SELECTOR)
+        self.namespaces_without_history = {deployment.namespace for deployment in deployments} - selected
+        for namespace in self.namespaces:
+            if namespace not in selected:
+                self._lists["replicasets", namespace] = (
+                    None if namespace in self.namespaces_without_history else ()
+                )
 
     def _discover_namespaces(self) -> list[str]:
         namespace_objects = self._read_cached_objects("namespaces", None, quiet=True)
@@ -144,6 +202,11 @@ class ObjectLists:
             f"not looked at{f' in namespace {namespace}' if namespace else ''}: {', '.join(unread_kinds)} ({reason})"
             for (namespace, reason), unread_kinds in self.unreadable_kinds.items()
         ]
+        if self.namespaces_without_history:
+            kind_messages.append(
+                f"not looked at: earlier revisions in {len(self.namespaces_without_history)} namespaces whose "
+                "pods are all healthy; name one to read them"
+            )
         return [*self.limits, *kind_messages]
 
     def clear_cached_indexes(self) -> None:
@@ -239,11 +302,32 @@ class ObjectLists:
         self, kind: str, namespace: str | None, *, quiet: bool = False
     ) -> tuple[KubeObject, ...] | None:
         key = (kind, namespace)
-        if key not in self._lists and namespace and self._ensure_cluster_wide_list(kind):
+        if key in self._lists:
+            return self._lists[key]
+        if namespace and self.is_large_cluster_scan and kind not in BULK_READ_KINDS:
+            self._single_read_counts[kind] += 1
+            # Secrets hold Helm releases, so those of a whole cluster can be gigabytes.
+            if self._single_read_counts[kind] > _MAX_SINGLE_READS and kind != "secrets":
+                self._read_covered_namespaces(kind)
+        elif namespace and self._ensure_cluster_wide_list(kind):
             self._split_list_by_namespace(kind)
         if key not in self._lists:
             self._lists[key] = self._fetch_objects(kind, namespace, quiet)
         return self._lists[key]
+
+    def _read_covered_namespaces(self, kind: str, field_selector: str = "") -> None:
+        """List a kind across all namespaces once, and cache the namespaces that the list certainly covers."""
+        if self.cluster is None or kind in self._covering_kinds:
+            return
+        self._covering_kinds.add(kind)
+        try:
+            listing = self.cluster.list_objects(kind, field_selector=field_selector)
+        except InterlockError:
+            return  # each namespace is read, and reported, when a check needs it
+        objects_by_namespace = _group_by_namespace(listing)
+        for namespace in self.namespaces:
+            if namespace in objects_by_namespace or listing.covers_namespace(namespace):
+                self._lists.setdefault((kind, namespace), tuple(objects_by_namespace.get(namespace, ())))
 
     def _ensure_cluster_wide_list(self, kind: str) -> bool:
         """Return whether the list of a kind across all namespaces is cached.
@@ -343,6 +427,13 @@ class ObjectLists:
 def _sort_by_namespace_and_name(objects: tuple[KubeObject, ...]) -> tuple[KubeObject, ...]:
     """Sort the objects, because the API server guarantees no order and a verdict must not depend on it."""
     return tuple(sorted(objects, key=lambda kube_object: (kube_object.namespace, kube_object.name)))
+
+
+def _group_by_namespace(listing: Listing) -> dict[str, list[KubeObject]]:
+    objects_by_namespace: dict[str, list[KubeObject]] = {}
+    for kube_object in _sort_by_namespace_and_name(listing.objects):
+        objects_by_namespace.setdefault(kube_object.namespace, []).append(kube_object)
+    return objects_by_namespace
 
 
 def _is_kind_served(cluster: ClusterReads, kind: str) -> bool:

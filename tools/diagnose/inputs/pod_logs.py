@@ -31,7 +31,7 @@ _MAX_HEALTHY_PODS = 40
 A ready pod may still fail at its work.
 """
 _MAX_PODS_WITH_VISIBLE_PROBLEM = 22
-"""Maximum number of pods read in a namespace where some pods are visibly unhealthy.
+"""Maximum number of pods read in a namespace, or in a large cluster, where some pods are visibly unhealthy.
 
 The first answer is about those pods.
 """
@@ -91,7 +91,7 @@ def _select_pods_for_log_reading(context: DiagnosisContext) -> list[Pod]:
     has_unready_pod = any(not pod.ready for pod in priority_pods)
     healthy_pod_budget = (
         _MAX_PODS_WITH_VISIBLE_PROBLEM - len(priority_pods)
-        if has_unready_pod and context.scope.namespaces
+        if has_unready_pod and (context.scope.namespaces or context.namespaces_without_history)
         else _MAX_HEALTHY_PODS
     )
     return [*priority_pods, *_sample_healthy_pods(context, set(unhealthy_counts), max(healthy_pod_budget, 0))]

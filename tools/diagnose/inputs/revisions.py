@@ -112,6 +112,8 @@ def find_last_rollout(context: DiagnosisContext, ref: ObjectRef) -> RolloutChang
     """
     if ref.kind == "Deployment" and len(context.list_workload_replicasets(ref)) == 1:
         return None
+    if ref.kind == "Deployment" and ref.namespace in context.namespaces_without_history:
+        return None
     revisions = list_workload_revisions(context, ref)
     if len(revisions) < 2:
         return None if revisions else _infer_rollout_from_pods(context, ref)
