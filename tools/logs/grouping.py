@@ -77,7 +77,7 @@ def describe_log_groups(
     time buckets may precede them, and statements about keys that no line has follow.
     """
     records = list(
-        parse_log_records(_merge_stack_trace_lines(redacted_lines) if MESSAGE_KEY in keys else redacted_lines)
+        parse_log_records(merge_stack_trace_lines(redacted_lines) if MESSAGE_KEY in keys else redacted_lines)
     )
     fingerprints = Fingerprints()
     groups: dict[tuple[str, ...], list[LogRecord]] = defaultdict(list)
@@ -116,7 +116,7 @@ def describe_log_groups(
     return [*statements, *_describe_absent_fields(records, keys)], len(groups) - len(selected)
 
 
-def _merge_stack_trace_lines(lines: Sequence[LogLine]) -> list[LogLine]:
+def merge_stack_trace_lines(lines: Sequence[LogLine]) -> list[LogLine]:
     """Merge each stack trace into one line and return all lines in time order.
 
     Structured lines are already complete.

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
+from itertools import product
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clock import format_time
@@ -22,7 +23,7 @@ from interlock.core.text.wording import format_name_list
 from interlock.tools.kubernetes.attributes import get_owning_workload_name
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
 from interlock.tools.kubernetes.names import build_object_not_found_error
-from interlock.tools.kubernetes.podlogs import list_failing_containers, parse_log_lines
+from interlock.tools.kubernetes.podlogs import MAX_LOG_BYTES, list_failing_containers, parse_log_lines
 from interlock.tools.kubernetes.retained_logs import MAX_RETAINED_LOGS, list_retained_logs
 from interlock.tools.kubernetes.workload_pods import find_workload_pods, sort_pods_failing_first
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
@@ -34,6 +35,7 @@ _MAX_PODS = 40
 _MAX_LISTED_NAMES = 12
 _TAIL_LINES = 1_000
 _MAX_CONCURRENT_READS = 8
+_EXCERPT_BYTES, _MAX_EXCERPT_RUNS = 20_000, 3
 _SHORT_WINDOW = timedelta(minutes=5)
 """For a window up to this length, only the window's lines are requested from the server.
 
@@ -77,6 +79,10 @@ class PodLogStore:
     cluster: ClusterReads
     now: datetime
     log_source: str = "the pods' own logs"
+    tail_lines: int = _TAIL_LINES
+    _cut_runs: dict[str, tuple[_ContainerRun, datetime]] = field(default_factory=dict)
+    """The runs of the last search whose older lines were not read, with the time of the oldest line read."""
+    _cut_history_times: list[datetime] = field(default_factory=list)
     _notes: list[str] = field(default_factory=list)
     _missing_logs: list[str] = field(default_factory=list)
 
@@ -95,7 +101,7 @@ class PodLogStore:
                 raise
             pods = []
         runs = [run for pod in pods[:_MAX_PODS] for run in _iter_container_runs(pod)]
-        self._notes, self._missing_logs = [], []
+        self._notes, self._missing_logs, self._cut_runs = [], [], {}
         run_logs = list(
             map_in_threads(
                 lambda run: self._read_container_log(run, name, query), runs, _MAX_CONCURRENT_READS
@@ -108,7 +114,13 @@ class PodLogStore:
         # For a container that is gone, the kubelet answers with a message that has no timestamp.
         read_runs = [run for run, log in zip(runs, run_logs, strict=True) if log and log[0].native_id]
         retained_logs = _select_unread_logs(retained_logs, pods, read_runs)
-        logs += [_parse_retained_log(log, name) for log in retained_logs]
+        retained_lines = [_parse_retained_log(log, name) for log in retained_logs]
+        self._cut_history_times = [
+            lines[0].at
+            for log, lines in zip(retained_logs, retained_lines, strict=True)
+            if lines and lines[0].at and not log.has_first_line
+        ]
+        logs += retained_lines
         pods_read = tuple(dict.fromkeys((*pods_read, *(log.pod for log in retained_logs))))
         if has_older_logs:
             self._notes.append(
@@ -145,9 +157,37 @@ class PodLogStore:
         return LogPage(
             tuple(newest_lines), len(lines_in_window), sum(map(len, logs)), complete=not self._notes, outside_window_count=len(times_outside_window),
             newest_outside_window=max(times_outside_window, default=None), notes=tuple(self._notes),
-            has_more=any(_is_missing_window_start(log, query) for log in logs), pods_read=pods_read, remarks=(*(missing_log_notes if is_harmless else ()), *deletion_notes, *_describe_retained_logs(retained_logs)),
+            has_more=bool(self._cut_runs), pods_read=pods_read, remarks=(*(missing_log_notes if is_harmless else ()), *deletion_notes, *_describe_retained_logs(retained_logs)),
             logs_without_levels=tuple(log[0].path for log in logs if query.level and is_mostly_without_levels(log)),
         )  # fmt: skip
+
+    def find_complete_start(self) -> datetime | None:
+        """Return the time from which the last search read every line, or None if no log was too long."""
+        cut_times = [oldest_time for _, oldest_time in self._cut_runs.values()]
+        return max([*cut_times, *self._cut_history_times], default=None)
+
+    def read_excerpts(self, starts: Sequence[datetime], end: datetime) -> list[LogLine]:
+        """Return some lines from each of the `starts` on, for the logs that were too long for the last search.
+
+        The lines are older than `end`. An excerpt that cannot be read is left out.
+        """
+
+        def read_excerpt(request: tuple[_ContainerRun, datetime]) -> list[LogLine]:
+            run, start = request
+            try:
+                raw_log = self.cluster.logs(
+                    run.pod.namespace, run.pod.name, run.container, previous=run.previous,
+                    since_seconds=int((self.now - start).total_seconds()) + 1, limit_bytes=_EXCERPT_BYTES,
+                )  # fmt: skip
+            except InterlockError:
+                return []
+            # The byte limit may have cut the last line.
+            return _parse_run_log(run, "", raw_log.rpartition("\n")[0])
+
+        runs = [run for _, (run, _) in sorted(self._cut_runs.items())][:_MAX_EXCERPT_RUNS]
+        excerpts = map_in_threads(read_excerpt, list(product(runs, starts)), _MAX_CONCURRENT_READS)
+        lines = {(line.path, line.native_id, line.message): line for excerpt in excerpts for line in excerpt}
+        return [line for line in lines.values() if line.at and line.at < end]
 
     def _find_pods(self, name: str, namespace: str) -> Sequence[KubeObject]:
         if not name:
@@ -168,10 +208,7 @@ class PodLogStore:
         window = self.now - query.start if query.start else None
         since_seconds = int(window.total_seconds()) + 1 if window and window <= _SHORT_WINDOW else None
         try:
-            raw_log = self.cluster.logs(
-                run.pod.namespace, run.pod.name, run.container,
-                previous=run.previous, tail=_TAIL_LINES, since_seconds=since_seconds,
-            )  # fmt: skip
+            raw_log, tail_lines = self._fetch_newest_lines(run, since_seconds)
         except (
             BadInput,
             NotFound,
@@ -182,9 +219,33 @@ class PodLogStore:
         except InterlockError as error:
             self._notes.append(f"the log of {run.path} was not read: {error.message}")
             return None
-        workload = get_owning_workload_name(run.pod) or run.pod.name
-        tags = _build_tags(run.pod.namespace, run.pod.get_text("spec", "nodeName"), workload)
-        return _parse_container_log(raw_log, service, run.pod.name, run.path, tags)
+        lines = _parse_run_log(run, service, raw_log)
+        oldest_time = lines[0].at if len(lines) >= tail_lines else None
+        if oldest_time and (query.start is None or oldest_time > query.start):
+            self._cut_runs[run.path] = run, oldest_time
+        return lines
+
+    def _fetch_newest_lines(self, run: _ContainerRun, since_seconds: int | None) -> tuple[str, int]:
+        """Return the end of a log and the number of lines that was requested.
+
+        The server applies the byte limit by dropping the newest lines, so a log that reaches it is requested
+        again with fewer lines.
+        """
+        tail_lines = self.tail_lines
+        while True:
+            raw_log = self.cluster.logs(
+                run.pod.namespace, run.pod.name, run.container,
+                previous=run.previous, tail=tail_lines, since_seconds=since_seconds, limit_bytes=MAX_LOG_BYTES,
+            )  # fmt: skip
+            if tail_lines <= 1 or len(raw_log.encode(errors="replace")) < MAX_LOG_BYTES:
+                return raw_log, tail_lines
+            tail_lines = max(1, min(raw_log.count("\n"), tail_lines) * 3 // 4)
+
+
+def _parse_run_log(run: _ContainerRun, service: str, raw_log: str) -> list[LogLine]:
+    workload = get_owning_workload_name(run.pod) or run.pod.name
+    tags = _build_tags(run.pod.namespace, run.pod.get_text("spec", "nodeName"), workload)
+    return _parse_container_log(raw_log, service, run.pod.name, run.path, tags)
 
 
 def _build_tags(namespace: str, node: str, workload: str) -> tuple[str, ...]:
@@ -301,12 +362,6 @@ def _iter_container_runs(pod: KubeObject) -> Iterator[_ContainerRun]:
         if name in restarted_names:
             yield _ContainerRun(pod, name, previous=True)
         yield _ContainerRun(pod, name)
-
-
-def _is_missing_window_start(log: Sequence[LogLine], query: LogQuery) -> bool:
-    """Return whether the line limit cut a container's log off after the start of the window."""
-    oldest_time = log[0].at if len(log) >= _TAIL_LINES else None
-    return oldest_time is not None and (query.start is None or oldest_time > query.start)
 
 
 def _build_line_sort_key(line: LogLine) -> tuple[int, str, int]:

@@ -21,6 +21,7 @@ LOGFMT_PAIR_PATTERN = compile_linear(r'(?:^|\s)([A-Za-z_][\w.-]{0,60})=("[^"]*"|
 HTTP_REQUEST_PATTERN = compile_linear(
     r'\b(GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS) (/[^\s"?]*)[^\s"]*(?: HTTP/[\d.]+)?"? (?:-> )?([1-5]\d\d)\b'
 )
+_BOILERPLATE_PATTERN = compile_linear(r"(?:^|\s)(?:ts|time|timestamp|level|trace_?id|span_?id)=\S+")
 _STATUS_FIELDS = (
     "status",
     "status_code",
@@ -63,6 +64,14 @@ class LogRecord:
             case "status":
                 return next((self.fields[key] for key in _STATUS_FIELDS if key in self.fields), "")
         return self.fields.get(name) or next(iter(list_tag_values(line, (name,))), "")
+
+
+def format_compact_record(record: LogRecord) -> str:
+    """Format a record on one row, without its time and trace ids. A level is shown only for a problem."""
+    text = " ".join(_BOILERPLATE_PATTERN.sub("", record.text).split())
+    is_problem = record.line.level in ("warn", "error", "critical")
+    level = record.line.level.upper()
+    return f"{level} {text}" if is_problem and level[:4] not in text.upper()[:80] else text
 
 
 def redact_log_lines(lines: Sequence[LogLine], context: Context) -> list[LogLine]:

@@ -164,18 +164,19 @@ def _resolve_time_window(args: LogSearchArgs, now: datetime) -> tuple[datetime |
 
     With an `end` and no `start`, `since_minutes` counts back from that end.
     """
-    end = _parse_time_argument(args.end) or now - timedelta(minutes=args.until_minutes)
+    end = parse_time_argument(args.end) or now - timedelta(minutes=args.until_minutes)
     relative_start = (
         (end if args.end else now) - timedelta(minutes=args.since_minutes) if args.since_minutes else None
     )
-    start = _parse_time_argument(args.start) or relative_start
+    start = parse_time_argument(args.start) or relative_start
     if start and start >= end:
         hint = "until_minutes is the nearer end of the window: it has to be less than since_minutes"
         raise BadInput("the window ends before it begins", hint=None if args.start else hint)
     return start, end
 
 
-def _parse_time_argument(text: str) -> datetime | None:
+def parse_time_argument(text: str) -> datetime | None:
+    """Parse a tool's time argument. Return None if it is empty, and raise BadInput if it is not a time."""
     timestamp = parse_time_or_none(text)
     if text and (timestamp is None or timestamp.year < 1970):
         raise BadInput(f"{text!r} is no time of a log", hint="write it as 2026-03-02T10:00:00Z")

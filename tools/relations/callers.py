@@ -23,7 +23,7 @@ from interlock.tools.relations.namespace_context import NamespaceContext
 
 CALLER_KINDS = ("deployments", "statefulsets", "daemonsets", "cronjobs")
 # A bare Service name counts only if the variable's name suggests that it holds an address.
-_ADDRESS_VARIABLE_PATTERN = re.compile(
+ADDRESS_VARIABLE_PATTERN = re.compile(
     r"HOST|ADDR|URL|URI|SERVICE|SERVER|ENDPOINT|UPSTREAM|BROKER|DSN", re.IGNORECASE
 )
 
@@ -105,7 +105,7 @@ def _find_services_named_by_workload(
 ) -> Set[ObjectRef]:
     service_sets = [
         _parse_service_references(context, key, text, workload.namespace) & services
-        for key, text in _iter_env_vars_and_args(get_pod_spec(workload))
+        for key, text in iter_env_vars_and_args(get_pod_spec(workload))
     ]
     return frozenset[ObjectRef]().union(*service_sets)
 
@@ -114,7 +114,7 @@ def _parse_service_references(
     context: NamespaceContext, key: str, text: str, namespace: str
 ) -> Set[ObjectRef]:
     hosts = {host for host, _ in iter_hosts_in_text(text)}
-    if _ADDRESS_VARIABLE_PATTERN.search(key):
+    if ADDRESS_VARIABLE_PATTERN.search(key):
         hosts |= {text.strip()}
     return frozenset(
         ObjectRef("Service", *parse_service_host(host, namespace))
@@ -123,7 +123,7 @@ def _parse_service_references(
     )
 
 
-def _iter_env_vars_and_args(spec: JsonView) -> Iterator[tuple[str, str]]:
+def iter_env_vars_and_args(spec: JsonView) -> Iterator[tuple[str, str]]:
     """Yield the name and value of each environment variable in a pod spec.
 
     Commands and arguments are yielded with an empty name.
