@@ -1,0 +1,230 @@
+"""The `kubernetes_related` tool, which follows owners and references through custom resources of any kind."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+
+from pydantic import Field, JsonValue
+
+from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.errors import BadInput, Forbidden, NotServed
+from interlock.core.evidence.model import QueryLocator
+from interlock.core.text.wording import format_count, truncate_words_with_ellipsis
+from interlock.tools.kubernetes.eventlines import KubeEvent, list_events
+from interlock.tools.kubernetes.names import find_missing_namespace_error, find_object
+from interlock.tools.kubernetes.related.catalogue import Catalogue, is_custom_object
+from interlock.tools.kubernetes.related.walk import Step, walk_related_objects
+from interlock.tools.tool import Args, Context, Result, Tool
+
+_MAX_STARTS, _MAX_EVENTS, _MAX_CONDITIONS, _MAX_ANNOTATIONS, _MAX_MESSAGE_LENGTH = 6, 2, 3, 4, 260
+_NEGATIVE_CONDITION_WORDS = (
+    "Fail",
+    "Error",
+    "Degraded",
+    "Stalled",
+    "Suspended",
+    "Evicted",
+    "Pressure",
+    "Denied",
+)
+_IDLE_CONDITION_WORDS = (
+    "Progressing",
+    "Reconciling",
+    "Issuing",
+    "Running",
+    "Paused",
+    "Fallback",
+    "Restarting",
+)
+_GENERATED_ANNOTATION_PREFIXES = ("kubectl.kubernetes.io/", "deployment.kubernetes.io/", "meta.helm.sh/")
+
+
+class RelatedArgs(Args):
+    """The object that the walk starts from."""
+
+    kind: str = Field(
+        "", description="of any kind; empty: start from the custom resources that report a problem"
+    )
+    name: str = Field("", max_length=253)
+    namespace: str = Field("", description="empty: all namespaces")
+    cluster: str = Field("", description="empty: the default cluster")
+
+
+class RelatedObjects(Tool[RelatedArgs]):
+    """The tool that walks from an object to the objects that decide its state."""
+
+    name = "kubernetes_related"
+    title = "Follow owners and references"
+    description = (
+        "Follows owners, owned objects and references from an object through custom resources of any operator, "
+        "with the conditions and events of each. Says which references lead nowhere."
+    )
+    systems = ("kubernetes",)
+    cost = "moderate"
+    args = RelatedArgs
+
+    def run(self, args: RelatedArgs, context: Context) -> Result:
+        """Walk from the named object, or from the custom resources that report a problem."""
+        cluster = context.get_cluster_reader(args.cluster)
+        if args.name and not args.kind:
+            raise BadInput("a name needs its kind", hint="such as kind=certificate")
+        start = find_object(cluster, args.kind, args.name, args.namespace) if args.name else None
+        kind = cluster.discovery.resolve_resource_type(args.kind) if args.kind else None
+        catalogue = Catalogue(cluster, start.namespace if start else args.namespace)
+        if not start and args.namespace and (error := find_missing_namespace_error(cluster, args.namespace)):
+            raise error
+        hints = [kind.full_name if kind else "", *(_iter_kind_hints(start) if start else ())]
+        catalogue.load_custom_objects(hints)
+        starts = [start] if start else _select_start_objects(catalogue, kind.kind if kind else "")
+        steps = walk_related_objects(catalogue, starts)
+        events = _index_events(catalogue, steps)
+        objects: list[JsonValue] = [
+            _serialise_step(step, events[str(step.kube_object)]) for step in steps if _is_worth_showing(step)
+        ]
+        title = (
+            f"objects related to {start or 'the custom resources of ' + (args.namespace or 'the cluster')}"
+        )
+        return Result(
+            kind="report",
+            subject="",
+            data={
+                "title": f"{title}: {len(objects)}",
+                "has_custom_resources": any(is_custom_object(step.kube_object) for step in steps),
+                "objects": objects,
+            },
+            locators=(QueryLocator(system="kubernetes", query=title),),
+            limits=tuple(dict.fromkeys(catalogue.limits)),
+            summary=format_count(len(objects), "object"),
+        )
+
+    def render_text(self, data: JsonValue) -> str:
+        """Render one line for each object."""
+        report = JsonView(data if isinstance(data, dict) else {})
+        return "\n".join(
+            [report.get_text("title"), *map(render_related_object, report.get_children("objects"))]
+        )
+
+
+def render_related_object(entry: JsonView) -> str:
+    """Render an object, how it is related, and what it reports, as one line."""
+    relation = f" ({entry.get_text('relation')})" if entry.get_text("relation") else ""
+    annotations = [f"annotation {key}={value}" for key, value in entry.get_string_map("annotations").items()]
+    facts = [*entry.get_string_list("facts"), *annotations]
+    return f"{entry.get_text('object')}{relation}: {'; '.join(facts) or 'reports nothing'}"
+
+
+def _iter_kind_hints(start: KubeObject) -> Iterator[str]:
+    """Yield the texts of an object in which operators leave the name of their API group."""
+    yield from (*start.labels, *start.annotations, *start.get_string_list("metadata", "finalizers"))
+    yield from (owner.get_text("apiVersion") for owner in start.get_children("metadata", "ownerReferences"))
+
+
+def _select_start_objects(catalogue: Catalogue, kind: str) -> list[KubeObject]:
+    """Return the custom resources that report a problem. If there are only a few, return all."""
+    candidates = [
+        entry
+        for entry in catalogue.custom_objects
+        if kind in ("", entry.kind) and (entry.namespace or kind or not catalogue.namespace)
+    ]
+    troubled = [
+        entry
+        for entry in candidates
+        if any(map(_is_problem_condition, entry.get_children("status", "conditions")))
+    ]
+    starts = troubled or (candidates if kind or len(candidates) <= _MAX_STARTS else [])
+    if omitted_count := len(candidates) - len(starts[:_MAX_STARTS]):
+        catalogue.limits.append(
+            f"{omitted_count} more custom resources were not started from, {len(troubled[_MAX_STARTS:])} of them with a problem"
+        )
+    return starts[:_MAX_STARTS]
+
+
+def _is_problem_condition(condition: JsonView) -> bool:
+    condition_type, status = condition.get_text("type"), condition.get_text("status")
+    if any(word in condition_type for word in _NEGATIVE_CONDITION_WORDS):
+        return status == "True"
+    return status != "True" and not any(word in condition_type for word in _IDLE_CONDITION_WORDS)
+
+
+def _is_worth_showing(step: Step) -> bool:
+    return step.depth == 0 or step.kube_object.kind != "ReplicaSet"
+
+
+def _index_events(catalogue: Catalogue, steps: Sequence[Step]) -> dict[str, list[KubeEvent]]:
+    """Return the events of the reached objects, oldest first. Those of cluster-scoped objects are in `default`."""
+    events_by_object: dict[str, list[KubeEvent]] = defaultdict(list)
+    for namespace in sorted({step.kube_object.namespace or "default" for step in steps}):
+        try:
+            _, events = list_events(catalogue.cluster, namespace)
+        except (Forbidden, NotServed):
+            catalogue.limits.append(f"not looked at: events in {namespace}")
+            continue
+        keys = {
+            (step.kube_object.kind, step.kube_object.name): str(step.kube_object)
+            for step in steps
+            if (step.kube_object.namespace or "default") == namespace
+        }
+        for event in events:
+            if key := keys.get((event.kind, event.name)):
+                events_by_object[key].append(event)
+    return events_by_object
+
+
+def _serialise_step(step: Step, events: Sequence[KubeEvent]) -> dict[str, JsonValue]:
+    kube_object = step.kube_object
+    conditions = kube_object.get_children("status", "conditions")
+    shown_conditions = [*filter(_is_problem_condition, conditions)][:_MAX_CONDITIONS] or conditions[-1:]
+    state = list(_iter_container_states(kube_object)) or [
+        _describe_condition(entry) for entry in shown_conditions
+    ]
+    messages = {condition.get_text("message") for condition in shown_conditions}
+    is_custom = is_custom_object(kube_object)
+    new_events = [
+        event for event in events if event.message not in messages and (is_custom or event.type != "Normal")
+    ]
+    event_texts = [
+        f"event {event.reason}: {_shorten_message(event.message)}" for event in new_events[-_MAX_EVENTS:]
+    ]
+    annotations = [
+        entry
+        for entry in kube_object.annotations.items()
+        if not entry[0].startswith(_GENERATED_ANNOTATION_PREFIXES)
+    ]
+    facts: list[JsonValue] = [*state, *step.dangling_references, *event_texts]
+    if kube_object.kind == "Pod" and not annotations:
+        facts.append("no annotations")
+    return {
+        "object": str(kube_object),
+        "relation": step.relation,
+        "facts": facts,
+        "annotations": {
+            key: value for key, value in annotations[:_MAX_ANNOTATIONS] if len(value) <= _MAX_MESSAGE_LENGTH
+        },
+    }
+
+
+def _describe_condition(condition: JsonView) -> str:
+    explanation = ": ".join(
+        filter(None, (condition.get_text("reason"), _shorten_message(condition.get_text("message"))))
+    )
+    return f"{condition.get_text('type')} is {condition.get_text('status')}" + (
+        f" ({explanation})" if explanation else ""
+    )
+
+
+def _iter_container_states(pod: KubeObject) -> Iterator[str]:
+    for status in pod.get_children("status", "containerStatuses") if pod.kind == "Pod" else ():
+        state = "is running"
+        if termination := status.get_child("state", "terminated"):
+            state = f"ended with exit code {termination.get_int('exitCode')} at {termination.get_text('finishedAt')}"
+        elif waiting := status.get_child("state", "waiting"):
+            state = f"is waiting ({waiting.get_text('reason')})"
+        yield f"container {status.get_text('name')} {state}"
+
+
+def _shorten_message(message: str) -> str:
+    return truncate_words_with_ellipsis(" ".join(message.split()), _MAX_MESSAGE_LENGTH)
+
+
+TOOL = RelatedObjects()
