@@ -1,0 +1,175 @@
+"""Finds the addresses in a workload's settings, and resolves host names and IP addresses to objects."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
+from interlock.core.errors import BadInput, Forbidden, NotServed
+from interlock.tools.dependencies.inventory import Inventory, build_ref
+from interlock.tools.relations.callers import ADDRESS_VARIABLE_PATTERN, iter_env_vars_and_args
+
+HOST_KIND = "Host"
+"""The kind of a node outside the cluster, such as a managed database."""
+IP_PATTERN = re.compile(r"(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?![\d.])")
+_HOST_PATTERN = re.compile(r"(?<![\w.-])[a-z0-9][a-z0-9.-]{0,252}(?![\w.-])")
+_PORT_PATTERN = re.compile(r":\d{2,5}\b")
+_ADDRESS_KEY_END_PATTERN = re.compile(
+    r"(?:host|addr|address|server|endpoint|url)s?[\"']?\s?[=:]?\s?[\"']?$", re.I
+)
+_LOCAL_PREFIXES = ("127.", "0.0.0.0", "localhost")  # noqa: S104
+_MAX_SETTING_LENGTH, _MAX_POD_LOOKUPS, _KEY_CONTEXT_LENGTH = 20_000, 6, 24
+
+
+@dataclass(frozen=True)
+class Setting:
+    """An environment variable, argument or ConfigMap value. `place` says where a person finds it."""
+
+    key: str
+    value: str
+    place: str
+
+
+def iter_workload_settings(
+    inventory: Inventory, workload: KubeObject, *, with_config_maps: bool = True
+) -> Iterator[Setting]:
+    """Yield the settings of a workload, with those of the ConfigMaps that it uses. Secrets are not read."""
+    pod_spec = workload.get_child("spec") if workload.kind == "Pod" else get_pod_spec(workload)
+    for key, value in iter_env_vars_and_args(pod_spec):
+        if value:
+            yield Setting(key, value, key or "arguments")
+    for reference in list_config_references(pod_spec) if with_config_maps else ():
+        if reference.kind != "ConfigMap":
+            continue
+        config_map = inventory.find_object("configmaps", workload.namespace, reference.name)
+        for key, value in config_map.get_string_map("data").items() if config_map else ():
+            if reference.key in ("", key):
+                yield Setting(key, value, f"ConfigMap {reference.name}, {key}")
+
+
+def iter_setting_hosts(setting: Setting) -> Iterator[tuple[str, bool]]:
+    """Yield each word that may be a host, and whether it is written as an address.
+
+    An address follows `//`, `@` or a key such as `host=`, has a port, or is the value of a key such as
+    `DB_HOST`. Any other word counts only if it names a Service together with its namespace.
+    """
+    text = setting.value[:_MAX_SETTING_LENGTH]
+    has_address_key = bool(ADDRESS_VARIABLE_PATTERN.search(setting.key))
+    for match in _HOST_PATTERN.finditer(text):
+        host = match[0].rstrip(".")
+        text_before = text[max(match.start() - _KEY_CONTEXT_LENGTH, 0) : match.start()]
+        is_user_name = text_before.endswith("//") and "@" in text[match.end() :].partition("/")[0][:200]
+        if is_user_name or host.isdigit() or host.startswith(_LOCAL_PREFIXES):
+            continue
+        is_address = (
+            text_before.endswith(("//", "@"))
+            or _PORT_PATTERN.match(text, match.end()) is not None
+            or (has_address_key and host == text.strip())
+            or _ADDRESS_KEY_END_PATTERN.search(text_before) is not None
+        )
+        if is_address or "." in host:
+            yield host, is_address
+
+
+class AddressBook:
+    """Resolves hosts to Services, pods' workloads or outside hosts."""
+
+    def __init__(self, inventory: Inventory) -> None:
+        self._inventory = inventory
+        self._namespaces: frozenset[str] | None = None
+        self._owners_by_ip: dict[str, ObjectRef | None] = {}
+        self._has_service_ips = False
+        self._pod_lookup_count = 0
+
+    @property
+    def namespaces(self) -> frozenset[str]:
+        """The names of the readable namespaces."""
+        if self._namespaces is None:
+            try:
+                listing = self._inventory.cluster.list_metadata("namespaces")
+                self._namespaces = frozenset(namespace.name for namespace in listing.objects)
+            except (Forbidden, NotServed):
+                self._namespaces = frozenset()
+        return self._namespaces
+
+    def resolve_host(self, host: str, namespace: str, *, is_address: bool = True) -> ObjectRef | None:
+        """Return what a pod in `namespace` reaches under this host name or IP address, or None."""
+        if IP_PATTERN.fullmatch(host):
+            return (self.resolve_ip(host) or ObjectRef(HOST_KIND, "", host)) if is_address else None
+        labels = host.partition(".svc")[0].split(".")
+        for service_namespace, name in _iter_service_candidates(labels, namespace):
+            may_exist = service_namespace == namespace or service_namespace in (
+                self.namespaces or (service_namespace,)
+            )
+            if may_exist and (service := self._inventory.find_object("services", service_namespace, name)):
+                return build_ref(service)
+        is_outside = is_address and len(labels) > 2 and ".svc" not in host and labels[-1].isalpha()
+        return ObjectRef(HOST_KIND, "", host) if is_outside else None
+
+    def resolve_ip(self, ip: str) -> ObjectRef | None:
+        """Return the Service with this cluster IP, or the workload of the pod that has the address now."""
+        if not self._has_service_ips:
+            self._has_service_ips = True
+            for service in self._inventory.list_cluster_objects("services"):
+                self._owners_by_ip[service.get_text("spec", "clusterIP")] = build_ref(service)
+        if ip not in self._owners_by_ip and self._pod_lookup_count < _MAX_POD_LOOKUPS:
+            self._pod_lookup_count += 1
+            self._owners_by_ip[ip] = self._look_up_pod_owner(ip)
+        return self._owners_by_ip.get(ip)
+
+    def add_pod_addresses(self, namespace: str) -> None:
+        """Learn the addresses of a namespace's pods, so that resolving them needs no request."""
+        for pod in self._inventory.list_objects("pods", namespace):
+            if _has_own_address(pod):
+                self._owners_by_ip[pod.get_text("status", "podIP")] = self._inventory.find_pod_owner(pod)
+
+    def annotate_ips(self, text: str, writer: ObjectRef) -> str:
+        """Add the owner's name after the first occurrence of each IP address, unless `writer` owns it."""
+        annotated_ips = set[str]()
+
+        def annotate_ip(match: re.Match[str]) -> str:
+            ip = match[1]
+            owner = None if ip in annotated_ips or ip.startswith(_LOCAL_PREFIXES) else self.resolve_ip(ip)
+            annotated_ips.add(ip)
+            return f"{match[0]} ({format_node(owner)})" if owner and owner != writer else match[0]
+
+        return re.sub(rf"({IP_PATTERN.pattern})(?::\d{{1,5}})?", annotate_ip, text)
+
+    def _look_up_pod_owner(self, ip: str) -> ObjectRef | None:
+        try:
+            pods = self._inventory.cluster.list_objects("pods", field_selector=f"status.podIP={ip}").objects
+        except (BadInput, Forbidden, NotServed):
+            return None
+        matching_pods = [
+            pod for pod in pods if _has_own_address(pod) and pod.get_text("status", "podIP") == ip
+        ]
+        # A finished pod keeps its address in its status, although another pod may have it by now.
+        matching_pods.sort(key=lambda pod: pod.get_text("status", "phase") != "Running")
+        return self._inventory.find_pod_owner(matching_pods[0]) if matching_pods else None
+
+
+def format_node(ref: ObjectRef) -> str:
+    """Format a node of the map, such as `Service data/postgres`, `shop/api` or `db.example.com`."""
+    if ref.kind == HOST_KIND:
+        return ref.name
+    return f"{ref.namespace}/{ref.name}" if ref.kind == "Deployment" else str(ref)
+
+
+def _has_own_address(pod: KubeObject) -> bool:
+    return bool(pod.get_text("status", "podIP")) and not pod.get_bool("spec", "hostNetwork")
+
+
+def _iter_service_candidates(labels: list[str], namespace: str) -> Iterator[tuple[str, str]]:
+    """Yield the namespace and name of each Service that a host may mean.
+
+    The forms are `SERVICE`, `SERVICE.NAMESPACE`, `POD.SERVICE` and `POD.SERVICE.NAMESPACE`.
+    """
+    if len(labels) == 1:
+        yield namespace, labels[0]
+    elif len(labels) <= 3:
+        yield labels[-1], labels[-2]
+        if len(labels) == 2 and labels[0].startswith(f"{labels[1].removesuffix('-headless')}-"):
+            yield namespace, labels[1]

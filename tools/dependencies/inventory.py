@@ -1,0 +1,121 @@
+"""Lists the objects that the dependency map is built from, each kind and namespace at most once."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+from contextlib import suppress
+
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.reader import ClusterReads
+from interlock.core.clusters.transport import build_name_field_selector
+from interlock.core.errors import Forbidden, NotServed, UnknownName
+from interlock.tools.kubernetes.attributes import get_owning_workload_name
+from interlock.tools.kubernetes.names import find_missing_namespace_error
+
+WORKLOAD_RESOURCES = ("deployments", "statefulsets", "daemonsets", "cronjobs", "jobs")
+MAX_CLUSTER_OBJECTS = 3_000
+"""The most objects of one kind that are read from all namespaces together."""
+
+
+class Inventory:
+    """The objects of one cluster as the principal may see them. `limits` says what could not be read."""
+
+    def __init__(self, cluster: ClusterReads) -> None:
+        self.cluster = cluster
+        self.limits: list[str] = []
+        self._namespace_lists: dict[tuple[str, str], Sequence[KubeObject]] = {}
+        self._cluster_lists: dict[str, Sequence[KubeObject]] = {}
+        self._complete_resources: set[str] = set()
+
+    def list_objects(self, resource: str, namespace: str) -> Sequence[KubeObject]:
+        """List the objects of a kind in one namespace. The list is empty if it cannot be read."""
+        key = (resource, namespace)
+        if key not in self._namespace_lists and resource not in self._complete_resources:
+            self._namespace_lists[key], _ = self._fetch_objects(resource, namespace, None)
+        return self._namespace_lists.get(key, ())
+
+    def list_cluster_objects(self, resource: str) -> Sequence[KubeObject]:
+        """List the objects of a kind in all readable namespaces, up to `MAX_CLUSTER_OBJECTS`."""
+        if resource not in self._cluster_lists:
+            objects, is_complete = self._fetch_objects(resource, None, MAX_CLUSTER_OBJECTS)
+            self._cluster_lists[resource] = objects
+            if is_complete:
+                self._index_by_namespace(resource, objects)
+        return self._cluster_lists[resource]
+
+    def list_workloads(self, namespace: str) -> list[KubeObject]:
+        """List the workloads of a namespace. The runs of a CronJob are represented by the CronJob."""
+        return [
+            workload
+            for resource in WORKLOAD_RESOURCES
+            for workload in self.list_objects(resource, namespace)
+            if not is_cron_job_run(workload)
+        ]
+
+    def find_object(self, resource: str, namespace: str, name: str) -> KubeObject | None:
+        """Return the object with this name, or None if it does not exist or cannot be read."""
+        return next((entry for entry in self.list_objects(resource, namespace) if entry.name == name), None)
+
+    def has_listed(self, resource: str, namespace: str) -> bool:
+        """Return whether the objects of a kind in a namespace are known without another request."""
+        return resource in self._complete_resources or (resource, namespace) in self._namespace_lists
+
+    def find_namespaces_with_name(self, name: str) -> list[str]:
+        """Return the namespaces that have a workload or Service with this name."""
+        namespaces = set[str]()
+        for resource in (*WORKLOAD_RESOURCES, "services"):
+            with suppress(NotServed, UnknownName):
+                listing = self.cluster.list_metadata(resource, field_selector=build_name_field_selector(name))
+                namespaces.update(entry.namespace for entry in listing.objects if entry.name == name)
+        return sorted(namespaces)
+
+    def find_pod_owner(self, pod: KubeObject) -> ObjectRef:
+        """Return the workload that runs a pod, or the pod itself if it has no controller."""
+        if pod.controller is None:
+            return build_ref(pod)
+        kind, name = pod.controller
+        if kind == "ReplicaSet":
+            return ObjectRef("Deployment", pod.namespace, get_owning_workload_name(pod))
+        job = self.find_object("jobs", pod.namespace, name) if kind == "Job" else None
+        if job and job.controller and is_cron_job_run(job):
+            return ObjectRef("CronJob", pod.namespace, job.controller[1])
+        return ObjectRef(kind, pod.namespace, name)
+
+    def require_namespace(self, namespace: str) -> None:
+        """Raise NotFound, with similar names, if the namespace certainly does not exist."""
+        if error := find_missing_namespace_error(self.cluster, namespace):
+            raise error
+
+    def _index_by_namespace(self, resource: str, objects: Sequence[KubeObject]) -> None:
+        objects_by_namespace: dict[str, list[KubeObject]] = defaultdict(list)
+        for kube_object in objects:
+            objects_by_namespace[kube_object.namespace].append(kube_object)
+        for namespace, namespace_objects in objects_by_namespace.items():
+            self._namespace_lists[resource, namespace] = namespace_objects
+        self._complete_resources.add(resource)
+
+    def _fetch_objects(
+        self, resource: str, namespace: str | None, limit: int | None
+    ) -> tuple[Sequence[KubeObject], bool]:
+        """Return the objects, and whether they are all that the principal may read."""
+        try:
+            listing = self.cluster.list_objects(resource, namespace, limit=limit)
+        except UnknownName:
+            return (), True
+        except (NotServed, Forbidden) as error:
+            self.limits.append(f"not looked at: {error.message}")
+            return (), False
+        if not listing.complete:
+            self.limits.append(
+                f"only the first {len(listing.objects)} {resource} of the cluster were searched for other users"
+            )
+        return listing.objects, listing.complete
+
+
+def is_cron_job_run(workload: KubeObject) -> bool:
+    return workload.controller is not None and workload.controller[0] == "CronJob"
+
+
+def build_ref(kube_object: KubeObject) -> ObjectRef:
+    return ObjectRef(kube_object.kind, kube_object.namespace, kube_object.name)

@@ -1,0 +1,229 @@
+"""The `dependencies` tool, which maps a workload's neighbourhood and lists what happened there."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from datetime import datetime, timedelta
+
+from pydantic import Field, JsonValue
+
+from interlock.core.clock import format_time
+from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.evidence.model import QueryLocator
+from interlock.core.text.wording import format_count, format_name_list, truncate_words_with_ellipsis
+from interlock.tools.dependencies.activity import Activity, list_activities
+from interlock.tools.dependencies.addresses import format_node
+from interlock.tools.dependencies.graph import DependencyGraph, Edge, resolve_subject_namespace
+from interlock.tools.dependencies.inventory import Inventory
+from interlock.tools.dependencies.logged_calls import (
+    add_edges_from_error_lines,
+    build_error_query,
+    read_newest_distinct_lines,
+)
+from interlock.tools.dependencies.neighbourhood import Neighbourhood, build_neighbourhood
+from interlock.tools.logs.search import parse_time_argument
+from interlock.tools.tool import Args, Context, Result, Tool
+
+_MAX_ACTIVITIES, _MAX_ACTIVITIES_WITH_LOG, _MAX_NAMED_USERS, _MAX_EDGES = 25, 4, 5, 300
+_MAX_LISTED_OTHER_USERS, _MAX_COMMAND_LENGTH = 12, 180
+_MIN_RELEVANCE_FOR_LOG, _MIN_CLOSENESS_FOR_EVIDENCE = 0.17, 0.6
+
+
+class DependenciesArgs(Args):
+    """The subject of the map, and the time around which activities are ranked."""
+
+    name: str = Field("", max_length=253, description="a workload or Service; empty: the whole namespace")
+    namespace: str = Field("", description="empty: the only one that has the name")
+    at: str = Field("", description="when the symptom began, such as 2026-03-02T10:00:00Z")
+    minutes: int = Field(60, ge=1, le=10_080, description="how far back activities go, from `at` or from now")
+    cluster: str = Field("", description="empty: the default cluster")
+
+
+class Dependencies(Tool[DependenciesArgs]):
+    """The tool that builds the dependency map."""
+
+    name = "dependencies"
+    title = "Map what a workload depends on"
+    description = (
+        "What a workload calls, who calls it, and who else uses the same services in any namespace, each with its "
+        "evidence. Also the rollouts, scalings, Jobs, edits and restarts there, ranked by nearness to `at`."
+    )
+    systems = ("kubernetes",)
+    cost = "moderate"
+    args = DependenciesArgs
+
+    def run(self, args: DependenciesArgs, context: Context) -> Result:
+        """Build the map around the subject and list the activities in it."""
+        now, onset = context.clock.now(), parse_time_argument(args.at)
+        since = min(onset or now, now) - timedelta(minutes=args.minutes)
+        inventory = Inventory(context.get_cluster_reader(args.cluster))
+        namespace = resolve_subject_namespace(inventory, args.namespace, args.name)
+        graph = DependencyGraph(inventory)
+        graph.add_pod_edges(namespace)
+        graph.add_ingress_edges(namespace)
+        subjects = graph.find_subject_workloads(namespace, args.name)
+        graph.follow_calls(subjects)
+        error_query = build_error_query(namespace, subjects[0].name if args.name else "", since)
+        add_edges_from_error_lines(graph, subjects, error_query, context)
+        neighbourhood = build_neighbourhood(graph, subjects)
+        activities = list_activities(graph, neighbourhood, since, now, onset)
+        shown_activities = _attach_logs(graph, activities[:_MAX_ACTIVITIES], namespace, context)
+        if omitted_count := len(activities) - len(shown_activities):
+            inventory.limits.append(
+                f"{omitted_count} less relevant activities are left out; recent_changes lists them"
+            )
+        title = f"{namespace}/{args.name}" if args.name else f"namespace {namespace}"
+        edges = _list_edges(graph, neighbourhood)
+        if len(edges) > _MAX_EDGES:
+            inventory.limits.append(f"`edges` holds the closest {_MAX_EDGES} of {len(edges)} edges")
+        return Result(
+            kind="report",
+            subject="",
+            data={
+                "title": f"dependencies of {title}",
+                "map": list(_describe_map(graph, neighbourhood)),
+                "brief_map": list(_describe_map_briefly(graph, neighbourhood, namespace)),
+                "edges": [edge.model_dump(mode="json") for edge in edges[:_MAX_EDGES]],
+                "activity_title": _format_activity_title(len(activities), since, onset),
+                "activities": [activity.model_dump(mode="json") for activity in shown_activities],
+            },
+            locators=(
+                QueryLocator(system="kubernetes", query=f"dependencies of {title}", start=since, end=now),
+            ),
+            limits=tuple(dict.fromkeys(inventory.limits)),
+            summary=f"{len(edges)} edges, {len(activities)} activities",
+        )
+
+    def render_text(self, data: JsonValue) -> str:
+        """Render one line for each Service or host, and one for each activity."""
+        report = JsonView(data if isinstance(data, dict) else {})
+        map_lines = report.get_string_list("map") or ["no setting or error line names a Service or host"]
+        activity_lines = map(render_activity, report.get_children("activities"))
+        return "\n".join(
+            [report.get_text("title"), *map_lines, report.get_text("activity_title"), *activity_lines]
+        )
+
+
+def render_activity(activity: JsonView) -> str:
+    """Render an activity and its log lines as one line."""
+    parts = [activity.get_text("text")]
+    if command := activity.get_text("command"):
+        parts.append(f"it runs: {command}")
+    if log := activity.get_string_list("log"):
+        parts.append(f"its log ends: {' | '.join(log)}")
+    return "; ".join(parts)
+
+
+def _format_activity_title(count: int, since: datetime, onset: datetime | None) -> str:
+    order = f"nearest to {format_time(onset)} first" if onset else "closest and newest first"
+    return f"rollouts, scalings, Jobs, edits and restarts there since {format_time(since)}, {order}: {count}"
+
+
+def _attach_logs(
+    graph: DependencyGraph, activities: Sequence[Activity], namespace: str, context: Context
+) -> list[Activity]:
+    """Add the last log lines to the most relevant Jobs, and to changed workloads of other namespaces."""
+    workloads_with_log = set[ObjectRef]()
+    activities_with_logs = []
+    for activity in activities:
+        needs_log = (
+            activity.relevance >= _MIN_RELEVANCE_FOR_LOG
+            and activity.workload in graph.workloads
+            and (activity.kind in ("job", "creation") or activity.workload.namespace != namespace)
+            and activity.workload not in workloads_with_log
+            and len(workloads_with_log) < _MAX_ACTIVITIES_WITH_LOG
+        )
+        details: dict[str, object] = {}
+        if needs_log:
+            workloads_with_log.add(activity.workload)
+            source = activity.subject if activity.kind == "job" else activity.workload
+            details["log"] = read_newest_distinct_lines(graph, source, context)
+            if activity.kind in ("job", "creation"):
+                details["command"] = _describe_command(graph.workloads[activity.workload], context)
+        activities_with_logs.append(activity.model_copy(update=details))
+    return activities_with_logs
+
+
+def _describe_command(workload: KubeObject, context: Context) -> str:
+    """Return the command of a workload's first container. It is redacted before it is cut."""
+    containers = get_pod_spec(workload).get_children("containers")
+    words = [
+        word
+        for container in containers[:1]
+        for key in ("command", "args")
+        for word in container.get_string_list(key)
+    ]
+    redacted_command = str(context.redact_value(" ".join(words)))
+    return truncate_words_with_ellipsis(" ".join(redacted_command.split()), _MAX_COMMAND_LENGTH)
+
+
+def _list_targets(neighbourhood: Neighbourhood) -> list[ObjectRef]:
+    return list(dict.fromkeys([*neighbourhood.dependencies, *neighbourhood.own_services]))
+
+
+def _list_edges(graph: DependencyGraph, neighbourhood: Neighbourhood) -> list[Edge]:
+    edges = [
+        edge
+        for target in _list_targets(neighbourhood)
+        for edge in (*graph.list_edges_to(target), *graph.list_edges_from(target))
+    ]
+    return sorted(dict.fromkeys(edges), key=lambda edge: -_get_closeness(neighbourhood, edge.source))
+
+
+def _get_closeness(neighbourhood: Neighbourhood, ref: ObjectRef) -> float:
+    return neighbourhood.members[ref].closeness if ref in neighbourhood.members else 1
+
+
+def _list_users(
+    graph: DependencyGraph, neighbourhood: Neighbourhood, target: ObjectRef
+) -> tuple[list[Edge], list[ObjectRef]]:
+    """Return the edges of the closest users of a Service or host, and its other users."""
+    incoming = [edge for edge in graph.list_edges_to(target) if edge.kind != "served_by"]
+    incoming.sort(key=lambda edge: -_get_closeness(neighbourhood, edge.source))
+    close_edges = [
+        edge for edge in incoming if _get_closeness(neighbourhood, edge.source) >= _MIN_CLOSENESS_FOR_EVIDENCE
+    ]
+    close_edges = close_edges[:_MAX_NAMED_USERS]
+    return close_edges, [edge.source for edge in incoming[len(close_edges) :]]
+
+
+def _describe_target(graph: DependencyGraph, target: ObjectRef) -> str:
+    backends = [edge.target for edge in graph.list_edges_from(target)]
+    if target.kind != "Service" or [backend.name for backend in backends] == [target.name]:
+        return format_node(target)
+    return f"{format_node(target)} (served by {format_name_list([format_node(ref) for ref in backends]) or 'no workload'})"
+
+
+def _count_other_users(users: Sequence[ObjectRef]) -> str:
+    return f"{len(users)} more in {format_count(len({user.namespace for user in users}), 'namespace')}"
+
+
+def _describe_map(graph: DependencyGraph, neighbourhood: Neighbourhood) -> Iterator[JsonValue]:
+    """Yield a line for each Service or host: what serves it, who uses it, and the evidence for that."""
+    for target in _list_targets(neighbourhood):
+        close_edges, other_users = _list_users(graph, neighbourhood, target)
+        users = [f"{format_node(edge.source)} ({edge.evidence})" for edge in close_edges]
+        if other_users:
+            names = format_name_list([format_node(user) for user in other_users], _MAX_LISTED_OTHER_USERS)
+            users.append(f"{_count_other_users(other_users)}: {names}")
+        yield f"{_describe_target(graph, target)} is used by {', '.join(users) or 'no workload that names it in its settings'}"
+
+
+def _describe_map_briefly(
+    graph: DependencyGraph, neighbourhood: Neighbourhood, namespace: str
+) -> Iterator[JsonValue]:
+    """Yield the same lines without the evidence. Services with users in other namespaces come first."""
+    lines = []
+    for target in _list_targets(neighbourhood):
+        close_edges, other_users = _list_users(graph, neighbourhood, target)
+        refs = [edge.source for edge in close_edges]
+        users = [ref.name if ref.namespace == namespace else format_node(ref) for ref in refs]
+        users += [_count_other_users(other_users)] if len(other_users) > 2 else map(format_node, other_users)
+        if users:
+            is_local_only = all(ref.namespace == namespace for ref in refs)
+            lines.append((is_local_only, f"{_describe_target(graph, target)} is used by {', '.join(users)}"))
+    yield from (line for _, line in sorted(lines, key=lambda entry: entry[0]))
+
+
+TOOL = Dependencies()
