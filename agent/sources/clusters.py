@@ -46,7 +46,10 @@ class ClusterSource(Source):
     name = "clusters"
     systems = frozenset({"kubernetes"})
     prefix = CLUSTER_PREFIX
-    toolsets = {"kubernetes": ("kubernetes_",), "changes": ("recent_changes", "rollout_", "object_history")}  # noqa: RUF012
+    toolsets = {
+        "kubernetes": ("kubernetes_", "compare", "dependencies"),
+        "changes": ("recent_changes", "rollout_", "object_history"),
+    }
 
     def list_unavailable_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
         """Return the tools that need a cluster or a history, if there is none."""

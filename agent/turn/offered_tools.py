@@ -26,11 +26,14 @@ _RARELY_USED_ARGUMENTS: Mapping[str, tuple[str, ...]] = {
     "log_search": ("until_minutes", "count_by"),
 }
 _SHORT_DESCRIPTIONS = {
+    "compare": "What differs from before and between replicas, in logs and metrics. The initial context has it for the subject.",
+    "dependencies": "What a workload calls, who else uses that in any namespace, and what changed there around `at`.",
     "diagnose": "Fixed checks of a namespace or workload, with cause chains. The initial context has its result.",
     "kubernetes_events": "Events, newest last. Clusters keep them for about an hour.",
     "kubernetes_get": "One object with its status, one `path: value` a line. Of a Secret only key names.",
     "kubernetes_list": "A table of one kind, as kubectl shows it.",
     "kubernetes_query": "Counts, filters, groups and orders objects, exactly.",
+    "kubernetes_related": "Follows owners and references through custom resources, with conditions and events.",
     "kubernetes_search": "Finds words in settings, ConfigMaps, labels, notes, events and recent logs.",
     "log_search": "Lines of the log stores, or without one of all pods of a workload or namespace; filtered, or counted.",
     "object_history": "Earlier versions of a ConfigMap, Service or workload: old and new values, and the field manager.",

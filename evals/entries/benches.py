@@ -65,6 +65,7 @@ BENCHES = (
         "The timeline beside a triage, and what a slow or dead platform adds to a question",
         "evals.bench.changes",
     ),
+    Entry("bench", "bench-compare", "A comparison of ten times the log lines", "evals.bench.compare"),
     Entry(
         "bench",
         "bench-patterns",

@@ -20,7 +20,6 @@ from evals.lab.scenarios import LabError, Scenario, load_app
 from evals.product import Product
 from evals.result import current_result
 from evals.runner import ASKER, opened
-from interlock.core.messaging.events import ToolFinished
 from interlock.core.settings import Settings
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.replay.files.replay_input import unpack_archive
@@ -84,17 +83,21 @@ def _open_product(
 ) -> Iterator[Callable[[str], tuple[bool, ...]]]:
     """Yield a function that asks a question and returns the comparisons. An installed program does not show them."""
 
+    seen_ids = set[str]()
+
     def ask_program(question: str) -> tuple[bool, ...]:
         product.ask(question, replay=replay)
         return ()
 
     def ask_checkout(question: str) -> tuple[bool, ...]:
-        events = [event for event in runtime.ask(question) if isinstance(event, ToolFinished)]
-        results = [
-            runtime.evidence.get(event.evidence, ASKER).data
-            for event in events
-            if event.tool == _COMPARE_TOOL and event.evidence
-        ]
+        list(runtime.ask(question))
+        new_ids = {
+            name
+            for name, tool in runtime.evidence.list_recent_evidence(ASKER, limit=100_000)
+            if tool == _COMPARE_TOOL
+        } - seen_ids
+        seen_ids.update(new_ids)
+        results = [runtime.evidence.get(name, ASKER).data for name in sorted(new_ids)]
         return tuple(data.get("is_significant") is True for data in results if isinstance(data, dict))
 
     if product.program:

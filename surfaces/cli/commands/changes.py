@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import math
 
 import click
 
 from interlock.surfaces.cli.duration import DurationInMinutes
 from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.reports import print_report
 
 
 @click.command(
@@ -40,10 +40,4 @@ def changes(name: str, namespace: str, since: float, source: RuntimeOptions, as_
         evidence = runtime.call_tool(
             "recent_changes", {"name": name, "namespace": namespace, "minutes": minutes}
         )
-    if as_json:
-        report = evidence.data if isinstance(evidence.data, dict) else {}
-        click.echo(json.dumps({**report, "limits": list(evidence.limits)}))
-        return
-    click.echo(evidence.full_text)
-    for limit in evidence.limits:
-        click.echo(f"limit: {limit}", err=True)
+    print_report(evidence, as_json=as_json)

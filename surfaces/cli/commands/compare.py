@@ -1,0 +1,44 @@
+"""`interlock compare`: shows what differs from before and between replicas, without using a model."""
+
+from __future__ import annotations
+
+import math
+
+import click
+
+from interlock.surfaces.cli.duration import DurationInMinutes
+from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.reports import print_report
+
+
+@click.command(
+    epilog="\b\nExamples:\n"
+    "  interlock compare checkout\n"
+    "  interlock compare -n payments --since 3h\n"
+    "  interlock compare checkout --at 2026-03-02T10:00:00Z"
+)
+@click.argument("name", default="")
+@click.option("-n", "--namespace", default="", help="Its namespace; without NAME, all workloads there.")
+@click.option("--at", default="", metavar="TIME", help="Roughly when it began. Default: find the time.")
+@click.option(
+    "--since",
+    type=DurationInMinutes(),
+    default="1h",
+    show_default=True,
+    help="How far back from --at or from now: 30m, 2h; at most 7d.",
+)
+@add_data_source_options
+@add_json_option
+def compare(name: str, namespace: str, at: str, since: float, source: RuntimeOptions, as_json: bool) -> None:
+    """Show what differs from before and between replicas.
+
+    Finds when the workload or Service NAME changed its behaviour, and ranks the differences in its logs and
+    metrics and in the logs of what it calls. A difference is an observation, not a cause.
+    """
+    if not name and not namespace:
+        raise click.UsageError("name a workload, or a namespace with -n")
+    with source.open_runtime() as runtime:
+        evidence = runtime.call_tool(
+            "compare", {"name": name, "namespace": namespace, "at": at, "minutes": math.ceil(since)}
+        )
+    print_report(evidence, as_json=as_json)

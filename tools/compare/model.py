@@ -1,0 +1,63 @@
+"""The typed result of a comparison."""
+
+from __future__ import annotations
+
+from datetime import datetime
+from typing import Literal
+
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.strict_model import StrictModel
+
+DifferenceKind = Literal["new", "gone", "rate", "share", "value", "repeat", "metric", "replica", "settings"]
+Verdict = Literal["significant", "none", "too_little"]
+
+
+class Series(StrictModel):
+    """Values in time buckets of equal length. A value is None if the bucket has no data."""
+
+    label: str
+    start: datetime
+    step_seconds: int
+    values: tuple[float | None, ...]
+
+
+class Difference(StrictModel):
+    """One way in which a workload differs from the time before, or one replica from the others.
+
+    It is an observation and says nothing about the cause. `at` is None for a difference between replicas.
+    """
+
+    kind: DifferenceKind
+    workload: ObjectRef
+    topic: str
+    """The kind of log line or the metric. Differences of one workload and topic are shown together."""
+    qualifier: str = ""
+    """Which of these lines are meant, such as ` on POD`, if not all."""
+    feature: str
+    """The field that differs, or '' if it is the number of lines."""
+    text: str
+    at: datetime | None = None
+    strength: float
+    """The likelihood-ratio statistic G, weighted by the kind of difference and by the workload's closeness."""
+    is_significant: bool = False
+    """Whether it is a lasting change in behaviour that chance does not explain.
+
+    A new version label, a faster response or another client address is a difference, but not a significant one.
+    """
+    closeness: float = 1.0
+    example: str = ""
+    series: Series | None = None
+
+
+class Observation(StrictModel):
+    """A line of the report: one or more differences, a rare log line, or a kind of line that did not change."""
+
+    section: Literal["differences", "replicas", "rare", "unchanged"]
+    workload: ObjectRef
+    topic: str = ""
+    text: str
+    detail: str = ""
+    """An example line and the series, which a short report leaves out first."""
+    is_significant: bool = False
+    is_close: bool = True
+    """False for the lines of a shared dependency that are not about the subject."""

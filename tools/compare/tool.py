@@ -1,0 +1,244 @@
+"""The `compare` tool, which finds when a workload's behaviour changed and ranks what differs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+
+from pydantic import Field, JsonValue
+
+from interlock.core.clock import format_time
+from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.errors import BadInput
+from interlock.core.evidence.model import Locator, QueryLocator
+from interlock.core.text.wording import format_count
+from interlock.tools.compare import observations
+from interlock.tools.compare.field_shifts import MIN_LASTING_SECONDS
+from interlock.tools.compare.log_reading import LogReader
+from interlock.tools.compare.metric_shifts import MetricComparison
+from interlock.tools.compare.model import Difference, Observation, Verdict
+from interlock.tools.compare.ranking import (
+    drop_idle_start,
+    find_onset,
+    list_log_differences,
+    rank_differences,
+)
+from interlock.tools.compare.replicas import ReplicaGroup, iter_outcome_differences, iter_setting_differences
+from interlock.tools.compare.samples import MIN_SUBJECT_WEIGHT, Stream
+from interlock.tools.compare.subjects import iter_replica_groups, select_workloads, split_shared_stream
+from interlock.tools.dependencies.graph import DependencyGraph, resolve_subject_namespace
+from interlock.tools.dependencies.inventory import Inventory
+from interlock.tools.logs.provenance import build_log_locators
+from interlock.tools.logs.search import parse_time_argument
+from interlock.tools.tool import Args, Context, Result, Tool
+
+SECTION_TITLES = {
+    "differences": "before and after, strongest first",
+    "replicas": "between replicas",
+    "rare": "rare log lines",
+    "unchanged": "other lines, in which no change was found",
+}
+_MIN_LINES, _MAX_DIFFERENCES, _MIN_STRENGTH = 30, 40, 8
+_TIME_AFTER_STATED_ONSET = timedelta(hours=2)
+
+
+class CompareArgs(Args):
+    """The subject and the time window of a comparison."""
+
+    name: str = Field("", max_length=253, description="a workload or Service; empty: the whole namespace")
+    namespace: str = Field("", description="empty: the only one that has the name")
+    at: str = Field("", description="roughly when it began, such as 2026-03-02T10:00:00Z; empty: find it")
+    minutes: int = Field(60, ge=5, le=10_080, description="how far back to read, from `at` or from now")
+    cluster: str = Field("", description="empty: the default cluster")
+
+
+class Compare(Tool[CompareArgs]):
+    """The tool that compares periods and replicas."""
+
+    name = "compare"
+    title = "Compare before and after, and replicas"
+    description = (
+        "Finds when a workload's behaviour changed, and ranks what differs in it and in what it calls: log lines that "
+        "are new, gone or repeating, shares of status codes and fields, durations, metrics. Also compares its replicas."
+    )
+    systems = ("kubernetes",)
+    cost = "expensive"
+    args = CompareArgs
+
+    def run(self, args: CompareArgs, context: Context) -> Result:
+        """Read the logs and metrics of the subject and its neighbours, and compare them."""
+        now, stated_time = context.clock.now(), parse_time_argument(args.at)
+        if stated_time and stated_time > now:
+            raise BadInput(
+                f"{args.at} is in the future",
+                hint=f"it is {format_time(now)}; leave `at` out to find the time",
+            )
+        start = (stated_time or now) - timedelta(minutes=args.minutes)
+        end = min(now, stated_time + _TIME_AFTER_STATED_ONSET) if stated_time else now
+        inventory = Inventory(context.get_cluster_reader(args.cluster))
+        namespace = resolve_subject_namespace(inventory, args.namespace, args.name)
+        graph = DependencyGraph(inventory)
+        graph.add_pod_edges(namespace)
+        subjects = graph.find_subject_workloads(namespace, args.name)
+        weights = select_workloads(graph, subjects, namespace)
+        log_reader = LogReader(inventory.cluster, context, start, end, inventory.limits)
+        streams = drop_idle_start(list(_iter_streams(log_reader, graph, weights, namespace)))
+        metrics = MetricComparison(context, args.cluster, inventory.limits)
+
+        differences = [*list_log_differences(streams), *metrics.list_differences(subjects, start, end)]
+        onset = find_onset(differences, stated_time)
+        for group in iter_replica_groups(graph, weights, streams):
+            differences += _list_replica_differences(group, onset or start, end, context)
+        ranked = rank_differences(differences, list_log_differences(streams, onset) if onset else (), onset)
+        ranked = [
+            difference
+            for difference in ranked
+            if difference.strength >= _MIN_STRENGTH or difference.is_significant
+        ]
+
+        verdict = _decide_verdict(ranked, streams, metrics.series_count)
+        title = f"{namespace}/{args.name}" if args.name else f"namespace {namespace}"
+        unread: list[JsonValue] = [*dict.fromkeys(inventory.limits)]
+        lines = _select_observations(ranked, streams, onset, namespace, inventory.limits)
+        query = f"comparison of {title}"
+        locators: list[Locator] = [
+            QueryLocator(system="kubernetes", query=query, start=start, end=end),
+            *metrics.locators,
+        ]
+        if log_reader.store and log_reader.store_pages:
+            locators += build_log_locators(log_reader.store, (), log_reader.store_pages, query, (start, end))
+        return Result(
+            kind="report",
+            subject="",
+            data={
+                "verdict": verdict,
+                "is_significant": verdict == "significant",
+                "onset": format_time(onset) if onset else None,
+                "headline": _format_headline(
+                    verdict,
+                    title,
+                    onset if any(entry.at for entry in ranked if entry.is_significant) else None,
+                    streams,
+                    end,
+                ),
+                "unread": unread,
+                "observations": [
+                    line.model_copy(
+                        update={"text": graph.addresses.annotate_ips(line.text, line.workload)}
+                    ).model_dump(mode="json")
+                    for line in lines
+                ],
+                "differences": [
+                    difference.model_dump(mode="json") for difference in ranked[:_MAX_DIFFERENCES]
+                ],
+            },
+            locators=tuple(locators),
+            limits=tuple(dict.fromkeys(inventory.limits)),
+            summary=format_count(sum(line.is_significant for line in lines), "significant difference"),
+        )
+
+    def render_text(self, data: JsonValue) -> str:
+        """Render the verdict, then one line for each observation under the title of its section."""
+        report = JsonView(data if isinstance(data, dict) else {})
+        lines = [report.get_text("headline")]
+        for section, title in SECTION_TITLES.items():
+            section_lines = [
+                render_observation(observation)
+                for observation in report.get_children("observations")
+                if observation.get_text("section") == section
+            ]
+            lines += [f"{title}:", *section_lines] if section_lines else []
+        return "\n".join(lines)
+
+
+def render_observation(observation: JsonView) -> str:
+    """Render an observation with its example and series as one line."""
+    return "; ".join(filter(None, (observation.get_text("text"), observation.get_text("detail"))))
+
+
+def _iter_streams(
+    log_reader: LogReader, graph: DependencyGraph, weights: dict[ObjectRef, float], namespace: str
+) -> Iterator[Stream]:
+    for workload, weight in weights.items():
+        is_local = workload.namespace == namespace
+        if stream := log_reader.read_stream(workload, is_subject=weight >= MIN_SUBJECT_WEIGHT):
+            stream = replace(stream, weight=weight)
+            yield from [stream] if is_local else split_shared_stream(stream, graph, namespace)
+
+
+def _list_replica_differences(
+    group: ReplicaGroup, since: datetime, end: datetime, context: Context
+) -> list[Difference]:
+    differences = list(iter_outcome_differences(group, since.timestamp(), end.timestamp()))
+    if group.weight < MIN_SUBJECT_WEIGHT:
+        differences = [difference.model_copy(update={"is_significant": False}) for difference in differences]
+    # All pods are redacted in one call, so that equal secrets get equal placeholders.
+    specs = context.redact_value({pod.name: pod.get_value("spec") for pod in group.pods})
+    has_outcome_difference = any(difference.is_significant for difference in differences)
+    return [
+        *differences,
+        *iter_setting_differences(group, specs if isinstance(specs, dict) else {}, has_outcome_difference),
+    ]
+
+
+def _decide_verdict(
+    differences: Sequence[Difference], streams: Sequence[Stream], metric_series_count: int
+) -> Verdict:
+    if any(difference.is_significant for difference in differences):
+        return "significant"
+    times = [
+        sample.time
+        for stream in streams
+        if stream.weight == 1
+        for sample in stream.samples
+        if not sample.is_start_up
+    ]
+    has_enough_lines = len(times) >= _MIN_LINES and max(times) - min(times) >= 2 * MIN_LASTING_SECONDS
+    return "none" if has_enough_lines or metric_series_count else "too_little"
+
+
+def _select_observations(
+    differences: Sequence[Difference],
+    streams: Sequence[Stream],
+    onset: datetime | None,
+    namespace: str,
+    limits: list[str],
+) -> list[Observation]:
+    changed_topics = {
+        (difference.workload, difference.topic + difference.qualifier) for difference in differences
+    }
+    rare_lines = observations.list_rare_lines(streams, onset, changed_topics, namespace)
+    rare_topics = {(line.workload, line.topic) for line in rare_lines[: observations.MAX_RARE_LINES]}
+    sections = (
+        (observations.describe_differences(differences, namespace), observations.MAX_DIFFERENCE_LINES),
+        (rare_lines, observations.MAX_RARE_LINES),
+        (
+            observations.list_unchanged_lines(streams, changed_topics | rare_topics, namespace),
+            observations.MAX_UNCHANGED_LINES,
+        ),
+    )
+    if omitted_count := sum(len(lines[limit:]) for lines, limit in sections):
+        limits.append(
+            f"{omitted_count} weaker differences and other kinds of line are left out; log_search has them"
+        )
+    return [line for lines, limit in sections for line in lines[:limit]]
+
+
+def _format_headline(
+    verdict: Verdict, title: str, onset: datetime | None, streams: Sequence[Stream], end: datetime
+) -> str:
+    line_count = sum(len(stream.samples) for stream in streams)
+    workload_count = format_count(len({stream.workload for stream in streams}), "workload")
+    subject_times = [stream.samples[0].time for stream in streams if stream.weight == 1]
+    first_time = datetime.fromtimestamp(min(subject_times), UTC) if subject_times else end
+    coverage = f"{format_count(line_count, 'log line')} of {workload_count}, {format_time(first_time)} to {format_time(end)}"
+    if verdict == "significant":
+        change = f"{title} changed at about {format_time(onset)}" if onset else f"replicas of {title} differ"
+        return f"Significant differences: {change} ({coverage})"
+    if verdict == "none":
+        return f"No significant difference in {title} ({coverage}); a fault that is older would not show"
+    return f"Too little data to compare {title} ({coverage})"
+
+
+TOOL = Compare()
