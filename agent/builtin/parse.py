@@ -23,7 +23,12 @@ from interlock.agent.builtin.vocabulary import (
     SOURCE_PHRASES,
 )
 from interlock.agent.context.language import translate_words_to_english
-from interlock.agent.context.names import COMMON_WORD_SCORE, NameDirectory, NameMention
+from interlock.agent.context.names import (
+    COMMON_WORD_SCORE,
+    NameDirectory,
+    NameMention,
+    find_implied_namespace,
+)
 from interlock.agent.context.words import (
     KIND_WORDS,
     correct_spelling,
@@ -97,7 +102,7 @@ def parse_question(
     words = tuple(word for word in words if word != _NAME_PLACEHOLDER)
     namespace, is_namespace_certain = _resolve_mentioned_namespace(mentions)
     subjects, ambiguous_subjects = _resolve_mentioned_subjects(mentions, namespace, previous_answer)
-    implied_namespace = _find_implied_namespace(mentions) if reports_symptom else ""
+    implied_namespace = find_implied_namespace(mentions) if reports_symptom else ""
     if ambiguous_subjects and implied_namespace:
         namespace = implied_namespace
         subjects, ambiguous_subjects = _resolve_mentioned_subjects(mentions, namespace, previous_answer)
@@ -212,17 +217,6 @@ def _resolve_mentioned_namespace(mentions: Sequence[NameMention]) -> tuple[str, 
     ]
     best_mentions = (certain_mentions or sorted(possible_mentions, key=lambda mention: -mention.score))[:1]
     return (best_mentions[0].objects[0].name, bool(certain_mentions)) if best_mentions else ("", False)
-
-
-def _find_implied_namespace(mentions: Sequence[NameMention]) -> str:
-    """Return the namespace of an application that a word names: several names share it, all in one namespace."""
-    namespaces = {
-        mention.objects[0].namespace
-        for mention in mentions
-        if len({ref.name for ref in mention.objects}) > 1
-        and len({ref.namespace for ref in mention.objects}) == 1
-    }
-    return namespaces.pop() if len(namespaces) == 1 else ""
 
 
 def _resolve_mentioned_subjects(

@@ -181,6 +181,17 @@ class NameMention:
         return self.score >= 1
 
 
+def find_implied_namespace(mentions: Sequence[NameMention]) -> str:
+    """Return the namespace of an application that a word names: several names share it, all in one namespace."""
+    namespaces = {
+        mention.objects[0].namespace
+        for mention in mentions
+        if len({ref.name for ref in mention.objects}) > 1
+        and len({ref.namespace for ref in mention.objects}) == 1
+    }
+    return namespaces.pop() if len(namespaces) == 1 else ""
+
+
 class NameDirectory:
     """The names of the objects in a cluster. They are read once for each question."""
 

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.agent.context.names import CONTROLLER_KINDS
+from interlock.agent.context.names import CONTROLLER_KINDS, find_implied_namespace
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import Passage, parse_search_passages
 from interlock.core.clusters.objects import JsonView, ObjectRef
@@ -73,6 +73,13 @@ def resolve_question_scope(
     named_namespaces = named_namespaces or [
         ref.name for objects in exact_matches for ref in objects if ref.kind == "Namespace"
     ]
+    has_unique_name = any(len({ref.namespace for ref in objects}) == 1 for objects in exact_matches)
+    if (
+        not named_namespaces
+        and not has_unique_name
+        and (implied_namespace := find_implied_namespace(mentions))
+    ):
+        named_namespaces = [implied_namespace]
     workloads: list[ObjectRef] = []
     for objects in exact_matches:
         candidates = [reader.names.find_owning_workload(ref) for ref in objects if ref.namespace]

@@ -21,6 +21,7 @@ from interlock.agent.builtin.model import (
     build_cannot_tell_reply,
     drop_none_statements,
 )
+from interlock.agent.builtin.observations import add_observed_differences
 from interlock.agent.builtin.situation import (
     Situation,
     Sources,
@@ -73,7 +74,8 @@ def answer_cause_question(question: ParsedQuestion, sources: Sources) -> Reply:
                 reply.statements, provenance.describe_model_version_origin(situation, sources)
             ),
         )
-    return build_diagnosis_reply(situation, question, find_investigation_leads(question, situation, reader))
+    reply = build_diagnosis_reply(situation, question, find_investigation_leads(question, situation, reader))
+    return add_observed_differences(reply, question, situation, reader)
 
 
 def build_diagnosis_reply(

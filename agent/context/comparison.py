@@ -1,0 +1,114 @@
+"""Reads the comparison and the dependency map of a question's subject, as facts that can be cited."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from datetime import datetime
+from functools import cached_property
+
+from interlock.agent.context.calls import CompletedCall, Fact
+from interlock.agent.context.reader import Reader
+from interlock.core.clock import format_time
+from interlock.core.clusters.objects import JsonView
+from interlock.core.text.wording import shorten_with_ellipsis
+from interlock.tools.dependencies.tool import render_activity
+
+_DETAILED_DIFFERENCES, _MAX_UNREAD_LENGTH = 2, 400
+_MIN_RELEVANCE, _MIN_CLOSE_RELEVANCE, _MAX_DISTANT_ACTIVITIES = 0.15, 0.25, 2
+_MIN_ONSET_RELEVANCE = 0.65
+
+
+@dataclass(frozen=True)
+class SubjectComparison:
+    """The comparison of a workload, or of a namespace if `name` is ''. Tools are called at the first use."""
+
+    reader: Reader
+    namespace: str
+    name: str = ""
+    stated_onset: datetime | None = None
+
+    @cached_property
+    def comparison(self) -> CompletedCall:
+        at = format_time(self.stated_onset) if self.stated_onset else ""
+        return self.reader.calls.call_tool("compare", namespace=self.namespace, name=self.name, at=at)
+
+    @cached_property
+    def dependencies(self) -> CompletedCall:
+        at = self.comparison.data.get_text("onset")
+        return self.reader.calls.call_tool("dependencies", namespace=self.namespace, name=self.name, at=at)
+
+    def list_observations(self, *sections: str) -> list[JsonView]:
+        """Return the observations of these sections, in the order of the report."""
+        return [
+            observation
+            for observation in self.comparison.data.get_children("observations")
+            if observation.get_text("section") in sections
+        ]
+
+    def list_significant_differences(self) -> list[Fact]:
+        """Return the significant differences, strongest first, without examples and series."""
+        return [
+            self.comparison.build_fact(observation.get_text("text"))
+            for observation in self.list_observations("differences", "replicas")
+            if observation.get_bool("is_significant")
+        ]
+
+    def list_changed_workload_names(self) -> list[str]:
+        """Return the workloads of the namespace that were changed close to a significant onset."""
+        activities = (
+            self.dependencies.data.get_children("activities")
+            if self.comparison.data.get_bool("is_significant")
+            else []
+        )
+        return [
+            activity.get_text("workload", "name")
+            for activity in activities
+            if activity.get_text("workload", "namespace") == self.namespace
+            and float(activity.get_text("relevance")) >= _MIN_ONSET_RELEVANCE
+        ]
+
+    def iter_difference_facts(self) -> Iterator[Fact]:
+        """Yield the verdict, what was not read, and the differences. The strongest have an example and a series."""
+        call = self.comparison
+        if call.evidence is None:
+            yield Fact(f"not read: {call.refusal or call.error}", ())
+            return
+        yield call.build_fact(call.data.get_text("headline"))
+        if unread := call.data.get_string_list("unread"):
+            yield Fact(shorten_with_ellipsis("; ".join(unread), _MAX_UNREAD_LENGTH), ())
+        for rank, observation in enumerate(self.list_observations("differences", "replicas")):
+            if observation.get_bool("is_close"):
+                detail = observation.get_text("detail") if rank < _DETAILED_DIFFERENCES else ""
+                yield call.build_fact("; ".join(filter(None, (observation.get_text("text"), detail))))
+
+    def iter_rare_line_facts(self) -> Iterator[Fact]:
+        """Yield the rare lines, then what changed at the same time for other clients of a shared dependency."""
+        distant_differences = [
+            entry for entry in self.list_observations("differences") if not entry.get_bool("is_close")
+        ]
+        for observation in (*self.list_observations("rare"), *distant_differences[:2]):
+            yield self.comparison.build_fact(observation.get_text("text"))
+
+    def iter_unchanged_facts(self) -> Iterator[Fact]:
+        for observation in self.list_observations("unchanged"):
+            yield self.comparison.build_fact(observation.get_text("text"))
+
+    def iter_activity_facts(self) -> Iterator[Fact]:
+        """Yield the activities near the onset. Of those with a weak tie, only the first few."""
+        distant_count = 0
+        for activity in self.dependencies.data.get_children("activities"):
+            relevance = float(activity.get_text("relevance"))
+            is_distant = (
+                activity.get_text("workload", "namespace") != self.namespace
+                and relevance < _MIN_CLOSE_RELEVANCE
+            )
+            distant_count += is_distant
+            if not is_distant or (relevance >= _MIN_RELEVANCE and distant_count <= _MAX_DISTANT_ACTIVITIES):
+                yield self.dependencies.build_fact(render_activity(activity))
+
+    def iter_map_facts(self) -> Iterator[Fact]:
+        call = self.dependencies
+        if call.evidence is None:
+            yield Fact(f"not read: {call.refusal or call.error}", ())
+        yield from map(call.build_fact, call.data.get_string_list("brief_map"))
