@@ -234,10 +234,8 @@ def open_runtime(
     try:
         authority = load_active_policy(settings, store, audit, SystemClock(), _list_action_names)
         policy = HaltedPolicy(authority.policy, store)
-        with open_clusters(settings, loaded_replay, cluster_url, environment, policy) as clusters:
-            clusters.histories = ClusterHistories(
-                settings, store, policy, environment, loaded_replay, cluster_url
-            )
+        histories = ClusterHistories(settings, store, policy, environment, loaded_replay, cluster_url)
+        with open_clusters(settings, loaded_replay, cluster_url, environment, policy, histories) as clusters:
             runtime = Runtime(
                 settings=settings,
                 principal=principal,

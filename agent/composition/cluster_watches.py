@@ -1,4 +1,4 @@
-"""Runs the watches of a service's clusters, and records their history."""
+"""Runs the watches of a service's clusters, which feed its cache and its history."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import logging
 import threading
 from contextlib import ExitStack, closing, suppress
 
+from interlock.agent.composition.cluster_cache import CACHED_RESOURCES
 from interlock.agent.composition.services import Services
 from interlock.core.cancellation import Stop, Stopped
 from interlock.core.clock import SystemClock
@@ -31,14 +32,18 @@ class ClusterWatches:
         self._services = services
         self._settings = services.settings.get_section(HistorySettings)
         self._stop = Stop()
-        cluster_names = () if services.replay or not self._settings.enabled else services.clusters.names
-        for name in self._settings.clusters if cluster_names else ():
+        self._has_cache = services.settings.get_section(ClustersSettings).cache
+        cluster_names = () if services.replay else services.clusters.names
+        self._recorded_clusters = (
+            (self._settings.clusters or cluster_names) if self._settings.enabled and cluster_names else ()
+        )
+        for name in self._recorded_clusters:
             if name not in cluster_names:
                 raise build_unknown_cluster_error(name, cluster_names)
         self._threads = [
             threading.Thread(target=self._watch_until_stopped, args=(name,), name="cluster-watch")
             for name in cluster_names
-            if not self._settings.clusters or name in self._settings.clusters
+            if self._has_cache or name in self._recorded_clusters
         ]
 
     def start(self) -> None:
@@ -71,24 +76,33 @@ class ClusterWatches:
             services.environment,
         )
         discovery, stop_watchers = Discovery(transport), Stop()
-        watchers = [
-            ResourceWatcher(transport, discovery, resource, namespace)
+        cache_scopes = [(resource, "") for resource in CACHED_RESOURCES if self._has_cache]
+        history_scopes = [
+            (resource, namespace)
             for resource in list_history_resources(self._settings)
             for namespace in dict.fromkeys(self._settings.namespaces) or [""]
+            if cluster in self._recorded_clusters
         ]
+        watchers = {
+            scope: ResourceWatcher(transport, discovery, *scope) for scope in {*cache_scopes, *history_scopes}
+        }
+        histories.cache_watchers.setdefault(cluster, {}).update(
+            {scope[0]: watchers[scope] for scope in cache_scopes}
+        )
         with closing(transport), ExitStack() as cleanup:
-            worker = HistoryWorker(
-                histories.resolve_storage_name(cluster), transport, watchers, self._settings,
-                services.store, services.audit, services.redactor, SystemClock(),
-            )  # fmt: skip
-            for watcher in watchers:
+            for watcher in watchers.values():
                 thread = threading.Thread(
                     target=watcher.run_until_stopped, args=(stop_watchers,), name="watch"
                 )
                 thread.start()
                 cleanup.callback(thread.join)
             cleanup.callback(stop_watchers.set)
-            worker.start()
-            cleanup.callback(worker.stop)
+            if history_scopes:
+                worker = HistoryWorker(
+                    histories.resolve_storage_name(cluster), transport, [watchers[scope] for scope in history_scopes],
+                    self._settings, services.store, services.audit, services.redactor, SystemClock(),
+                )  # fmt: skip
+                worker.start()
+                cleanup.callback(worker.stop)
             while True:
                 self._stop.wait(_RECONNECT_SECONDS)

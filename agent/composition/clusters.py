@@ -19,7 +19,7 @@ from interlock.core.clusters.connect import (
     build_unknown_cluster_error,
     get_configured_clusters,
 )
-from interlock.core.clusters.policy_transport import build_policy_wrapper
+from interlock.core.clusters.policy_transport import TransportWrapper, build_policy_wrapper
 from interlock.core.clusters.reader import ClusterReader, ClusterReads
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
 from interlock.core.clusters.snapshot import SnapshotReader
@@ -31,6 +31,7 @@ from interlock.replay.manifest import Replay
 
 REPLAY_CLUSTER, URL_CLUSTER = "replay", "url"
 ReaderFactory = Callable[[Principal], ClusterReader]
+WrapperFactory = Callable[[str, Principal], TransportWrapper]
 AccessIdentity = tuple[str, tuple[str, ...]]
 
 
@@ -38,8 +39,8 @@ class Clusters:
     """The cluster connections of one runtime, opened on first use and cached by the principal's id and
     groups.
 
-    Threat: one person gets an answer through another person's connection. Mechanism: cluster data is cached
-    only inside a reader, and a reader can be looked up only with the principal that it was created for.
+    Threat: one person gets an answer through another person's connection. Mechanism: a reader can be looked
+    up only with the principal that it was created for, and it reads `histories` with that principal's rights.
 
     `problems` lists the parts of a recording that could not be read. `aliases` has an entry for each cluster
     that the settings name.
@@ -52,6 +53,7 @@ class Clusters:
         problems: list[str] | None = None,
         *,
         aliases: Mapping[str, Sequence[str]] | None = None,
+        histories: ClusterHistories | None = None,
     ) -> None:
         if default and default not in reader_factories:
             raise build_unknown_cluster_error(default, reader_factories.keys())
@@ -60,7 +62,7 @@ class Clusters:
         self._reader_slots: dict[tuple[str, AccessIdentity], _ReaderSlot] = {}
         self._aliases = aliases or {}
         self.default = default
-        self.histories: ClusterHistories | None = None
+        self.histories = histories
         self.problems = problems if problems is not None else []
 
     @property
@@ -172,17 +174,31 @@ class _LazySnapshots(Mapping[str, ClusterReads]):
 
 @contextmanager
 def open_clusters(
-    settings: Settings, replay: Replay | None, url: str | None, environment: Mapping[str, str], policy: Policy
+    settings: Settings,
+    replay: Replay | None,
+    url: str | None,
+    environment: Mapping[str, str],
+    policy: Policy,
+    histories: ClusterHistories,
 ) -> Iterator[Clusters]:
     """Open the clusters of a replay, a URL, the settings or the kubeconfig, in that order of precedence.
 
     The policy applies to every read.
     """
+
+    def build_wrapper(name: str, principal: Principal) -> TransportWrapper:
+        apply_policy = build_policy_wrapper(policy, name, principal)
+        return lambda transport: apply_policy(histories.attach_cache(transport, name, principal))
+
     if replay is None:
         clusters_settings = settings.get_section(ClustersSettings)
         aliases = {} if url else {name: cluster.aliases for name, cluster in clusters_settings.named.items()}
         with closing(
-            Clusters(*_build_reader_factories(clusters_settings, url, environment, policy), aliases=aliases)
+            Clusters(
+                *_build_reader_factories(clusters_settings, url, environment, build_wrapper),
+                aliases=aliases,
+                histories=histories,
+            )
         ) as clusters:
             yield clusters
     elif replay.cluster is None:
@@ -192,9 +208,17 @@ def open_clusters(
 
         with create_replay_server(replay) as server:
             reader_factories: dict[str, ReaderFactory] = {
-                REPLAY_CLUSTER: partial(_connect_cluster_by_url, REPLAY_CLUSTER, server.url, 10.0, policy)
+                REPLAY_CLUSTER: partial(
+                    _connect_cluster_by_url,
+                    REPLAY_CLUSTER,
+                    server.url,
+                    10.0,
+                    partial(build_policy_wrapper, policy),
+                )
             }
-            with closing(Clusters(reader_factories, REPLAY_CLUSTER, server.problems)) as clusters:
+            with closing(
+                Clusters(reader_factories, REPLAY_CLUSTER, server.problems, histories=histories)
+            ) as clusters:
                 yield clusters
 
 
@@ -213,7 +237,10 @@ def open_cluster(
     settings do not contain `name`.
     """
     reader_factories, default = _build_reader_factories(
-        settings.get_section(ClustersSettings), url, environment, LocalReadPolicy()
+        settings.get_section(ClustersSettings),
+        url,
+        environment,
+        partial(build_policy_wrapper, LocalReadPolicy()),
     )
     if not reader_factories:
         raise BadInput(
@@ -226,18 +253,21 @@ def open_cluster(
 
 
 def _build_reader_factories(
-    clusters_settings: ClustersSettings, url: str | None, environment: Mapping[str, str], policy: Policy
+    clusters_settings: ClustersSettings,
+    url: str | None,
+    environment: Mapping[str, str],
+    build_wrapper: WrapperFactory,
 ) -> tuple[dict[str, ReaderFactory], str]:
     """Return a function that connects to each cluster, by cluster name, and the name of the default cluster."""
     if url:
         return {
             URL_CLUSTER: partial(
-                _connect_cluster_by_url, URL_CLUSTER, url, clusters_settings.timeout_seconds, policy
+                _connect_cluster_by_url, URL_CLUSTER, url, clusters_settings.timeout_seconds, build_wrapper
             )
         }, URL_CLUSTER
     reader_factories = {
         name: partial(
-            _connect_configured_cluster, name, cluster_settings, clusters_settings, environment, policy
+            _connect_configured_cluster, name, cluster_settings, clusters_settings, environment, build_wrapper
         )
         for name, cluster_settings in get_configured_clusters(clusters_settings, environment).items()
     }
@@ -249,26 +279,25 @@ def _connect_configured_cluster(
     cluster_settings: ClusterSettings,
     clusters_settings: ClustersSettings,
     environment: Mapping[str, str],
-    policy: Policy,
+    build_wrapper: WrapperFactory,
     principal: Principal,
 ) -> ClusterReader:
-    read_guard = build_policy_wrapper(policy, name, principal)
     return build_cluster_reader(
         name,
         cluster_settings,
         clusters_settings,
         principal=principal,
         environment=environment,
-        wrap_transport=read_guard,
+        wrap_transport=build_wrapper(name, principal),
     )
 
 
 def _connect_cluster_by_url(
-    name: str, url: str, timeout_seconds: float, policy: Policy, principal: Principal
+    name: str, url: str, timeout_seconds: float, build_wrapper: WrapperFactory, principal: Principal
 ) -> ClusterReader:
     return build_cluster_reader_from_url(
         name,
         url,
         timeout_seconds=timeout_seconds,
-        wrap_transport=build_policy_wrapper(policy, name, principal),
+        wrap_transport=build_wrapper(name, principal),
     )

@@ -1,4 +1,4 @@
-"""Connects the stored or replayed history of each cluster to the readers of users."""
+"""Connects the history and the cache of each cluster to the readers of users."""
 
 from __future__ import annotations
 
@@ -12,6 +12,8 @@ from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.read_rights import ReadRights
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
+from interlock.core.clusters.transport import Transport
+from interlock.core.clusters.watch import ResourceWatcher
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
 from interlock.core.history.reader import HistoryReader
 from interlock.core.history.records import POD_LOGS, HistoryArchive, build_record_id
@@ -26,7 +28,10 @@ from interlock.replay.manifest import Replay
 
 @dataclass
 class ClusterHistories:
-    """The histories of a runtime's clusters. `url` is the address of the only cluster, if one was given."""
+    """The histories and caches of a runtime's clusters. `url` is the address of the only cluster, if one was given.
+
+    `cache_watchers` has, by cluster and resource, the watchers that a service is running for its cache.
+    """
 
     settings: Settings
     store: Store
@@ -34,6 +39,7 @@ class ClusterHistories:
     environment: Mapping[str, str]
     replay: Replay | None = None
     url: str | None = None
+    cache_watchers: dict[str, dict[str, ResourceWatcher]] = field(default_factory=dict)
     _rights: dict[tuple[str, object], tuple[HttpTransport, ReadRights]] = field(default_factory=dict)
 
     def get_cluster_settings(self, cluster: str) -> ClusterSettings:
@@ -93,6 +99,19 @@ class ClusterHistories:
             return decisions[key] and (rights is None or rights.can_read(resource, namespace))
 
         return HistoryReader(reader, archive, can_read, self.replay.clock if self.replay else SystemClock())
+
+    def attach_cache(self, transport: Transport, cluster: str, principal: Principal) -> Transport:
+        """Return a transport that serves the principal's lists from the cluster's cache, if the settings ask for one."""
+        if not self._clusters_settings.cache:
+            return transport
+        from interlock.agent.composition.cluster_cache import CacheTransport
+
+        rights = self._get_read_rights(cluster, principal)
+        return CacheTransport(
+            transport,
+            self.cache_watchers.setdefault(cluster, {}),
+            rights.can_read if rights else lambda _resource, _namespace: True,
+        )
 
     def close(self) -> None:
         for transport, _ in self._rights.values():

@@ -34,11 +34,14 @@ class ClustersSettings(BaseModel):
 
     `exec_plugins` lists the credential programs that a kubeconfig may start, by name or full path, written as
     in the kubeconfig.
+
+    With `cache`, `interlock serve` watches the usual resources and answers lists from memory.
     """
 
     model_config = ConfigDict(extra="forbid")
 
     default: str = ""
     named: dict[str, ClusterSettings] = Field(default_factory=dict)
+    cache: bool = False
     exec_plugins: list[str] = Field(default_factory=list)
     timeout_seconds: float = Field(default=10.0, gt=0, le=300)

@@ -9,6 +9,7 @@ Source: Kubernetes API concepts, "Efficient detection of changes".
 from __future__ import annotations
 
 import logging
+import sys
 import threading
 import zlib
 from collections.abc import Iterator, Mapping, Sequence
@@ -32,6 +33,8 @@ _RESOURCES_WITHOUT_MANAGED_FIELDS = frozenset(
     {"pods", "events", "replicasets.apps", "endpoints", "endpointslices.discovery.k8s.io"}
 )
 """Only controllers write these, so their `managedFields` name nobody. The field is half of such an object."""
+_PARSING_LOCK = threading.Lock()
+"""A parsed page is ten times its JSON, so the watchers of a process parse one page at a time."""
 _log = logging.getLogger(__name__)
 
 
@@ -53,9 +56,17 @@ class WatchedObject:
     resource_version: str
     compressed_json: bytes
 
+    @property
+    def key(self) -> str:
+        """The key by which the API server orders a list."""
+        return f"{self.namespace}/{self.name}"
+
+    def decompress(self) -> bytes:
+        return zlib.decompress(self.compressed_json)
+
     def parse(self) -> KubeObject:
         """Return the object. Each call returns a new copy."""
-        return KubeObject(parse_large_json(zlib.decompress(self.compressed_json)), self.resource)
+        return KubeObject(parse_large_json(self.decompress()), self.resource)
 
 
 class WatchListener(Protocol):
@@ -94,16 +105,24 @@ class ResourceWatcher:
         with self._lock:
             self._listeners.append(listener)
             if self._objects_by_namespace is not None:
-                listener.handle_list(self, self._collect_objects(""))
+                listener.handle_list(self, self._collect_objects())
 
     def unsubscribe(self, listener: WatchListener) -> None:
         with self._lock:
             self._listeners.remove(listener)
 
-    def list_objects(self, namespace: str = "") -> list[WatchedObject]:
-        """Return the objects of one namespace or of all, in no particular order."""
+    def iter_objects_in_order(self, namespace: str = "", *, after: str = "") -> Iterator[WatchedObject]:
+        """Yield the objects of one namespace or of all whose `key` is greater than `after`, ordered by key."""
         with self._lock:
-            return self._collect_objects(namespace)
+            objects_by_namespace = self._objects_by_namespace or {}
+            prefixes = sorted(f"{name}/" for name in ([namespace] if namespace else objects_by_namespace))
+        for prefix in prefixes:
+            if prefix < after and not after.startswith(prefix):
+                continue
+            with self._lock:
+                objects = sorted(objects_by_namespace.get(prefix[:-1], {}).items())
+            last_name = after.removeprefix(prefix) if after.startswith(prefix) else ""
+            yield from (watched_object for name, watched_object in objects if name > last_name)
 
     def run_until_stopped(self, stop: Stop) -> None:
         """List and watch until `stop` is set. After a failure, retry with a growing delay."""
@@ -113,7 +132,9 @@ class ResourceWatcher:
                 try:
                     self.watch_once()
                 except (Forbidden, NotServed) as error:
-                    self._note_failure(error.message)
+                    self._note_failure(
+                        error.message, is_expected=self.resource_type is None and isinstance(error, NotServed)
+                    )
                     stop.wait(_REFUSED_RETRY_SECONDS)
                 except Stopped:
                     raise
@@ -140,16 +161,14 @@ class ResourceWatcher:
         except Expired:
             self.is_current, self.problem, self.resource_version = False, "the watch expired", ""
 
-    def _collect_objects(self, namespace: str) -> list[WatchedObject]:
+    def _collect_objects(self) -> list[WatchedObject]:
         objects_by_namespace = self._objects_by_namespace or {}
-        if namespace:
-            return list(objects_by_namespace.get(namespace, {}).values())
         return [
             watched_object for objects in objects_by_namespace.values() for watched_object in objects.values()
         ]
 
-    def _note_failure(self, message: str) -> None:
-        if message != self.problem:
+    def _note_failure(self, message: str, *, is_expected: bool = False) -> None:
+        if message != self.problem and not is_expected:
             _log.warning("cannot watch %s", self.resource, extra={"error": message})
         self.is_current, self.problem = False, message
 
@@ -157,22 +176,35 @@ class ResourceWatcher:
         objects_by_namespace: dict[str, dict[str, WatchedObject]] = {}
         params = {"limit": str(_PAGE_SIZE)}
         while True:
-            page = JsonView(self._transport.get(path, params).parse_json())
-            for raw_object in page.get_children("items"):
-                watched_object = _trim_and_compress(resource_type, dict(raw_object.raw))
+            metadata, watched_objects = self._fetch_page(resource_type, path, params)
+            for watched_object in watched_objects:
                 objects_by_namespace.setdefault(watched_object.namespace, {})[watched_object.name] = (
                     watched_object
                 )
-            params["continue"] = page.get_text("metadata", "continue")
+            params["continue"] = metadata.get_text("continue")
             if not params["continue"]:
                 break
-        if not page.get_text("metadata", "resourceVersion"):
+        if not metadata.get_text("resourceVersion"):
             raise NotServed(f"the list of {self.resource} has no resource version to watch from")
         with self._lock:
             self._objects_by_namespace = objects_by_namespace
-            self.resource_version = page.get_text("metadata", "resourceVersion")
+            self.resource_version = metadata.get_text("resourceVersion")
             for listener in self._listeners:
-                listener.handle_list(self, self._collect_objects(""))
+                listener.handle_list(self, self._collect_objects())
+
+    def _fetch_page(
+        self, resource_type: ResourceType, path: str, params: Mapping[str, str]
+    ) -> tuple[JsonView, list[WatchedObject]]:
+        reply = self._transport.get(path, params)
+        with _PARSING_LOCK:
+            page = JsonView(reply.parse_json())
+            watched_objects = [
+                _trim_and_compress(resource_type, dict(raw_object.raw))
+                for raw_object in page.get_children("items")
+            ]
+            metadata = page.get_child("metadata")
+            del page
+        return metadata, watched_objects
 
     def _follow_watch(self, resource_type: ResourceType, path: str) -> None:
         params = {
@@ -228,8 +260,8 @@ def _trim_and_compress(resource_type: ResourceType, raw_object: dict[str, Any]) 
     raw_object["kind"] = resource_type.kind
     raw_object["apiVersion"] = f"{resource_type.group}/{resource_type.version}".lstrip("/")
     return WatchedObject(
-        resource_type.full_name,
-        metadata.get("namespace", ""),
+        sys.intern(resource_type.full_name),
+        sys.intern(metadata.get("namespace", "")),
         metadata.get("name", ""),
         metadata.get("uid", ""),
         metadata.get("resourceVersion", ""),

@@ -107,6 +107,7 @@ class FieldTerm:
     read_field: FieldReader
     value: str
     negated: bool
+    field_name: str = ""
 
     def matches_object(self, obj: Json) -> bool:
         """Return whether an object satisfies this term."""
@@ -137,6 +138,7 @@ def _parse_selector_term(selector: str, term_text: str, kind: Kind) -> FieldTerm
         _resolve_field_reader(match["field"], kind),
         _unescape_selector_value(match["value"]),
         match["op"] == "!=",
+        match["field"],
     )
 
 

@@ -58,6 +58,10 @@ class QuestionRunner:
                 log.log(level, "a question failed", extra={"error": format_error_for_log(error)})
                 raise
 
+    def enforce_per_minute_limit(self, caller: Caller) -> None:
+        """Count work that takes no question slot. Raises TooMany if the caller exceeds the limit per minute."""
+        self._rate_limiter.enforce_per_minute_limit(caller.principal.id)
+
     async def build_streaming_response(
         self,
         caller: Caller,

@@ -42,6 +42,9 @@ serve:
   {{- end }}
 clusters:
   default: {{ quote $values.cluster }}
+  {{- if $chat }}
+  cache: true
+  {{- end }}
   named:
     {{ quote $values.cluster }}: {in_cluster: true}
 audit:

@@ -1,19 +1,26 @@
 """Finds the current problems for the home page.
 
-It runs one diagnosis of everything that a reader may see, and caches it for a minute per reader.
+Threat: readers share a diagnosis, so one sees a namespace that is refused to them, or misses a problem that
+the other could not see.
+
+Mechanism: a diagnosis is shared only between readers with the same view of the cluster, and only after the
+audience check that also guards a shared answer.
 """
 
 from __future__ import annotations
 
 import threading
 import time
-from collections import OrderedDict
-from collections.abc import Callable
+from collections import OrderedDict, defaultdict
+from collections.abc import Callable, Hashable
 from dataclasses import dataclass
 
 from interlock.agent.runtime import Runtime
+from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.visibility.cluster_view import describe_cluster_view
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 from interlock.tools.diagnose.report.stored_problems import StoredProblem
 
@@ -34,38 +41,80 @@ class CurrentProblems:
     hint: str = ""
 
 
+@dataclass(frozen=True)
+class _Diagnosis:
+    """A finished diagnosis. `calls` is None if it failed; only its own reader then sees the error."""
+
+    made_at: float
+    overview: CurrentProblems
+    evidence_id: str = ""
+    calls: tuple[CallRecord, ...] | None = None
+
+
 class CurrentProblemsCache:
-    """Diagnoses everything that a reader may see, and caches the result for that reader. Thread-safe."""
+    """Diagnoses everything that a reader may see, and shares the result for a minute. Thread-safe."""
 
     def __init__(self, runtime: Runtime, monotonic: Callable[[], float] = time.monotonic) -> None:
         self._runtime = runtime
         self._monotonic = monotonic
         self._lock = threading.Lock()
-        self._cache: OrderedDict[Principal, tuple[float, CurrentProblems]] = OrderedDict()
+        self._diagnosis_locks: defaultdict[str, threading.Lock] = defaultdict(threading.Lock)
+        self._diagnoses: OrderedDict[Hashable, _Diagnosis] = OrderedDict()
 
-    def get_cached_problems(self, reader: Principal) -> CurrentProblems | None:
-        """Return the reader's cached result if it is less than a minute old, else None."""
+    def get_cached_problems(self, reader: Principal, cluster: str = "") -> CurrentProblems | None:
+        """Return what the reader was shown less than a minute ago, or None. This reads nothing."""
+        diagnosis = self._get_recent_diagnosis((reader, cluster or self._runtime.clusters.default))
+        return diagnosis.overview if diagnosis else None
+
+    def get_problems(self, reader: Principal, cluster: str = "") -> CurrentProblems:
+        """Return the reader's view of a cluster, and diagnose it unless a recent diagnosis can be shared.
+
+        Only one diagnosis of a cluster runs at a time, which bounds the memory.
+        """
+        cluster = cluster or self._runtime.clusters.default
+        if overview := self.get_cached_problems(reader, cluster):
+            return overview
+        view = describe_cluster_view(self._runtime, reader, cluster)
         with self._lock:
-            cached_at, overview = self._cache.get(reader, (0.0, None))
-        return overview if overview and self._monotonic() - cached_at < CACHE_SECONDS else None
+            diagnosis_lock = self._diagnosis_locks[cluster]
+        with diagnosis_lock:
+            diagnosis = self._get_recent_diagnosis(view)
+            if (
+                diagnosis
+                and diagnosis.calls
+                and can_all_see_call_results(self._runtime, [reader], diagnosis.calls)
+            ):
+                self._runtime.audit.note(
+                    "evidence.shared", {"principal": reader.id, "evidence": diagnosis.evidence_id}
+                )
+            else:
+                diagnosis = self._diagnose_cluster(reader, cluster)
+                self._store_diagnosis(view, diagnosis)
+        self._store_diagnosis((reader, cluster), diagnosis)
+        return diagnosis.overview
 
-    def refresh_problems(self, reader: Principal) -> CurrentProblems:
-        """Run a new diagnosis for the reader, then cache and return the result."""
-        overview = self._diagnose_current_problems(reader)
+    def _get_recent_diagnosis(self, key: Hashable) -> _Diagnosis | None:
         with self._lock:
-            self._cache[reader] = (self._monotonic(), overview)
-            while len(self._cache) > _MAX_CACHED_READERS:
-                self._cache.popitem(last=False)
-        return overview
+            diagnosis = self._diagnoses.get(key)
+        return diagnosis if diagnosis and self._monotonic() - diagnosis.made_at < CACHE_SECONDS else None
 
-    def _diagnose_current_problems(self, reader: Principal) -> CurrentProblems:
+    def _store_diagnosis(self, key: Hashable, diagnosis: _Diagnosis) -> None:
+        with self._lock:
+            self._diagnoses[key] = diagnosis
+            self._diagnoses.move_to_end(key)
+            while len(self._diagnoses) > _MAX_CACHED_READERS:
+                self._diagnoses.popitem(last=False)
+
+    def _diagnose_cluster(self, reader: Principal, cluster: str) -> _Diagnosis:
         redact = self._runtime.redactor.clean_text
         try:
-            report = self._runtime.calls(reader, "").call_tool("diagnose", {})
+            report = self._runtime.calls(reader, "", cluster=cluster).call_tool("diagnose", {})
         except InterlockError as error:
-            return CurrentProblems(problem=redact(error.message), hint=redact(error.hint or ""))
+            failure = CurrentProblems(problem=redact(error.message), hint=redact(error.hint or ""))
+            return _Diagnosis(self._monotonic(), failure)
         diagnosis = JsonView(report.data if isinstance(report.data, dict) else {})
         troubles = (
             StoredProblem.from_json(node) for node in diagnosis.get_children("verdict", "brief_facts")
         )
-        return CurrentProblems(tuple(trouble for trouble in troubles if trouble.active)[:MAX_PROBLEMS])
+        overview = CurrentProblems(tuple(trouble for trouble in troubles if trouble.active)[:MAX_PROBLEMS])
+        return _Diagnosis(self._monotonic(), overview, report.id, tuple(report.list_call_records()))

@@ -7,12 +7,13 @@ middleware rejects cross-origin forms.
 
 from __future__ import annotations
 
-from collections.abc import Generator
+import asyncio
+from collections.abc import AsyncIterator
 from contextlib import suppress
 from urllib.parse import quote
 
 from fastapi import APIRouter, Request
-from fastapi.responses import PlainTextResponse, RedirectResponse, Response
+from fastapi.responses import PlainTextResponse, RedirectResponse, Response, StreamingResponse
 from starlette.concurrency import run_in_threadpool
 
 from interlock.agent.turn.question import Question
@@ -46,6 +47,7 @@ class ChatPages:
     def __init__(self, context: ChatContext) -> None:
         self._context = context
         self._problem_cache = CurrentProblemsCache(context.runtime)
+        self._diagnosis_turn = asyncio.Lock()
 
     def build_router(self) -> APIRouter:
         router = APIRouter(include_in_schema=False)
@@ -75,17 +77,20 @@ class ChatPages:
                     headers=CHAT_SCRIPT_HEADERS,
                 )
 
-            def iter_page_chunks() -> Generator[str]:
+            async def iter_page_chunks() -> AsyncIterator[str]:
                 yield before
-                yield self._render_problems_section(caller, conversation)
-                yield after
+                # Readers wait here, without a thread or a question slot, for a diagnosis that they may share.
+                async with self._diagnosis_turn:
+                    section = await run_in_threadpool(self._render_problems_section, caller, conversation)
+                yield section + after
 
             try:
-                return await self._context.questions.build_streaming_response(
-                    caller, iter_page_chunks(), media_type=HTML_MEDIA_TYPE, headers=CHAT_SCRIPT_HEADERS
-                )
+                self._context.questions.enforce_per_minute_limit(caller)
             except TooMany:
                 return build_html_response(before + after, headers=CHAT_SCRIPT_HEADERS)
+            return StreamingResponse(
+                iter_page_chunks(), media_type=HTML_MEDIA_TYPE, headers=CHAT_SCRIPT_HEADERS
+            )
         except InterlockError as error:
             return self._context.build_error_response(error, request)
 
@@ -216,7 +221,5 @@ class ChatPages:
         )
 
     def _render_problems_section(self, caller: Caller, conversation: str) -> str:
-        overview = self._problem_cache.get_cached_problems(
-            caller.principal
-        ) or self._problem_cache.refresh_problems(caller.principal)
+        overview = self._problem_cache.get_problems(caller.principal)
         return render_current_problems(overview, conversation, self._context.now()).markup

@@ -1,0 +1,15 @@
+import pytest
+from fakes.watched_kube import WatchedKube
+from history.recording import open_product
+
+
+@pytest.fixture
+def api():
+    with WatchedKube() as server:
+        yield server
+
+
+@pytest.fixture
+def runtime(api, tmp_path):
+    with open_product(api, tmp_path) as opened:
+        yield opened
