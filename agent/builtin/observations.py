@@ -6,8 +6,6 @@ from dataclasses import replace
 
 from interlock.agent.builtin.model import ParsedQuestion, Reply, Section, Statement
 from interlock.agent.builtin.situation import Situation
-from interlock.agent.citations.sentences import quote_evidence_line
-from interlock.agent.context.calls import Fact
 from interlock.agent.context.comparison import SubjectComparison
 from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.agent.context.reader import Reader
@@ -35,20 +33,16 @@ def add_observed_differences(
     statements = (
         Statement(
             f"Observed, not a cause: {truncate_words_with_ellipsis(fact.text, _MAX_STATEMENT_LENGTH)}.",
-            (_quote_fact(fact),),
+            (fact,),
         )
         for fact in differences[:_MAX_STATEMENTS]
     )
     sections = (
-        Section("What differs", tuple(map(_quote_fact, differences))),
-        Section("What happened nearby", tuple(map(_quote_fact, comparison.iter_activity_facts()))),
+        Section("What differs", tuple(differences)),
+        Section("What happened nearby", tuple(comparison.iter_activity_facts())),
     )
     return replace(
         reply,
         statements=(*reply.statements[:1], *statements, *reply.statements[1:]),
         sections=(*sections, *reply.sections),
     )
-
-
-def _quote_fact(fact: Fact) -> Fact:
-    return Fact(quote_evidence_line(fact.text), fact.evidence)

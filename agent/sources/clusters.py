@@ -46,7 +46,7 @@ class ClusterSource(Source):
     name = "clusters"
     systems = frozenset({"kubernetes"})
     prefix = CLUSTER_PREFIX
-    toolsets = {
+    toolsets = {  # noqa: RUF012
         "kubernetes": ("kubernetes_", "compare", "dependencies"),
         "changes": ("recent_changes", "rollout_", "object_history"),
     }

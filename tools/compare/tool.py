@@ -144,7 +144,7 @@ class Compare(Tool[CompareArgs]):
         lines = [report.get_text("headline")]
         for section, title in SECTION_TITLES.items():
             section_lines = [
-                render_observation(observation)
+                _render_observation(observation)
                 for observation in report.get_children("observations")
                 if observation.get_text("section") == section
             ]
@@ -152,9 +152,9 @@ class Compare(Tool[CompareArgs]):
         return "\n".join(lines)
 
 
-def render_observation(observation: JsonView) -> str:
-    """Render an observation with its example and series as one line."""
-    return "; ".join(filter(None, (observation.get_text("text"), observation.get_text("detail"))))
+def _render_observation(observation: JsonView) -> str:
+    """Render an observation as one line, with its example and series indented below it."""
+    return "\n  ".join(filter(None, (observation.get_text("text"), observation.get_text("detail"))))
 
 
 def _iter_streams(
