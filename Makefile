@@ -7,7 +7,7 @@ BIN := $(VENV)/bin
 PIP := $(BIN)/pip --disable-pip-version-check
 # Editable without build isolation: the build back end is in the lock, so nothing unlocked is fetched.
 EDITABLE := $(PIP) install -q --no-compile --no-deps --no-build-isolation -e .
-IMAGE_EXTRAS := anthropic aws azure bedrock ollama openai otel postgres slack
+IMAGE_EXTRAS := anthropic aws azure bedrock kafka mysql ollama openai otel postgres redis slack
 PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/pytest --dist loadgroup
 # Packages are installed without bytecode and compiled at their first use. Many container images forbid keeping it, and
 # every start would then take twice as long.
@@ -37,6 +37,10 @@ test-deps: $(VENV)/dev.done embedder ## Install what test-system needs: Debian p
 	@bash tests/conda-programs.sh
 	@bash tests/moto.sh $(BIN)/python
 	@bash tests/conda-programs.sh helm kubernetes-helm=4.2.0
+	@bash tests/conda-programs.sh redis redis-server=8.8
+	@bash tests/conda-programs.sh jaeger jaeger=1.31
+	@bash tests/conda-programs.sh rabbitmq rabbitmq-server=4.2.5
+	@bash tests/conda-programs.sh mysql mysql-server=9.6
 	@$(BIN)/python -m evals.bench.node tests/mcp/proofs/npm/conformance tests/browser/npm/axe || true
 
 lint: $(VENV)/dev.done ## ruff, mypy --strict and the import rules

@@ -12,6 +12,7 @@ from interlock.core.errors import BadInput
 EXTRA_BY_MODULE = {
     "azure.identity": "azure",
     "boto3": "aws",
+    "confluent_kafka": "kafka",
     "databricks": "databricks",
     "google.auth": "vertex",
     "langchain_anthropic": "anthropic",
@@ -23,6 +24,8 @@ EXTRA_BY_MODULE = {
     "llama_index.readers.notion": "notion",
     "opentelemetry": "otel",
     "psycopg": "postgres",
+    "pymysql": "mysql",
+    "redis": "redis",
     "regorus": "rego",
     "slack_bolt": "slack",
     "slack_sdk": "slack",
