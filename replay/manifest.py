@@ -23,7 +23,19 @@ from interlock.replay.files import must_gather, support_bundle
 from interlock.replay.files.paths import read_regular_file, reject_symlink, resolve_path_inside
 
 MANIFEST_FILE_NAME = "replay.yaml"
-PART_KEYS = ("cluster", "logs", "monitors", "metrics", "platforms", "alert", "iac", "history")
+PART_KEYS = (
+    "cluster",
+    "logs",
+    "monitors",
+    "metrics",
+    "platforms",
+    "traces",
+    "databases",
+    "queues",
+    "alert",
+    "iac",
+    "history",
+)
 MANIFEST_KEYS = ("now", *PART_KEYS)
 MAX_MANIFEST_BYTES = 1_000_000
 # Timestamps of past events. Timestamps that can be in the future (expiry, deletion) do not show the current
@@ -60,6 +72,9 @@ class Replay:
     iac: Path | None = None
     platforms: Path | None = None
     history: Path | None = None
+    traces: Path | None = None
+    databases: Path | None = None
+    queues: Path | None = None
 
     @property
     def clock(self) -> FixedClock:

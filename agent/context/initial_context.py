@@ -12,7 +12,7 @@ from __future__ import annotations
 import logging
 import secrets
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import chain, zip_longest
@@ -35,6 +35,7 @@ from interlock.agent.context.scope import (
 from interlock.agent.context.search import Passage, parse_search_passages
 from interlock.agent.context.sections import Line, Section, render_sections
 from interlock.agent.context.suspects import parse_symptom_start_time
+from interlock.agent.context.telemetry import iter_telemetry_facts
 from interlock.agent.context.words import extract_content_words, select_topic_words
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import JsonView, ObjectRef
@@ -64,6 +65,7 @@ def build_initial_context(
     *,
     alert: Mapping[str, JsonValue] | None = None,
     has_monitoring: bool = False,
+    telemetry_tools: Collection[str] = (),
 ) -> str:
     """Build the text that a model starts with. `has_monitoring` is true if alerts can be listed.
 
@@ -74,7 +76,7 @@ def build_initial_context(
     except Exception as error:
         _log.warning("the subject of a question was not resolved: %s", type(error).__name__)
         scope = Scope()
-    context = _InitialContextReader(reader, question, scope, alert)
+    context = _InitialContextReader(reader, question, scope, alert, telemetry_tools)
     sections, emitted_keys = [], set[str]()
     for title, list_facts, reserved_bytes in context.list_sections(has_monitoring=has_monitoring):
         try:
@@ -110,6 +112,7 @@ class _InitialContextReader:
     question: str
     scope: Scope
     alert: Mapping[str, JsonValue] | None
+    telemetry_tools: Collection[str]
 
     @property
     def namespaces(self) -> tuple[str, ...]:
@@ -163,6 +166,7 @@ class _InitialContextReader:
             ("What differs from before and between replicas, strongest first. Times are UTC", interleave(SubjectComparison.iter_difference_facts), 2_700),
             ("What happened nearby, the most relevant first", interleave(SubjectComparison.iter_activity_facts), 1_700),
             ("Rare log lines", interleave(SubjectComparison.iter_rare_line_facts), 1_000),
+            ("Inside the traces, databases and queues, read just now", self.iter_digest_facts, 5_000),
             ("Other log lines, in which no change was found", interleave(SubjectComparison.iter_unchanged_facts), 700),
             ("Settings", self.iter_setting_facts, 700),
             ("Who uses what", interleave(SubjectComparison.iter_map_facts), 300),
@@ -172,6 +176,17 @@ class _InitialContextReader:
             ("Notes that people left on objects", self.iter_object_note_facts, 250),
             ("Workloads by namespace", self.iter_workload_name_facts, 250),
         ]  # fmt: skip
+
+    def iter_digest_facts(self) -> Iterator[Fact]:
+        return iter_telemetry_facts(
+            self.reader,
+            self.question,
+            self.telemetry_tools,
+            namespaces=self.scope.namespaces,
+            workloads=self.scope.workloads,
+            dependencies=(*self.scope.local_dependencies, *self.scope.remote_dependencies),
+            is_alert=bool(self.alert),
+        )
 
     def iter_related_object_facts(self) -> Iterator[Fact]:
         """Yield the objects around the named workloads or the namespaces, if a custom resource is among them."""

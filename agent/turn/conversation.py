@@ -32,7 +32,7 @@ from interlock.agent.turn.change_request import (
     create_change_requester,
     list_recent_change_events,
 )
-from interlock.agent.turn.offered_tools import build_tool_offering
+from interlock.agent.turn.offered_tools import build_tool_offering, list_unavailable_tools
 from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.agent.turn.question import Question, format_question_prompt, parse_question_prompt
 from interlock.agent.turn.quotes import CHAT_TOOL, convert_quotes_to_evidence, format_unread_notices
@@ -467,6 +467,7 @@ class _ActiveTurn:
         """
         from interlock.agent.context.initial_context import build_initial_context
         from interlock.agent.context.quoted_alerts import select_referenced_alert
+        from interlock.agent.context.telemetry import TELEMETRY_TOOLS
         from interlock.agent.llm.evidence_text import format_evidence_for_model
 
         reader = self._create_context_reader(emit, Spend(self.runtime.limits))
@@ -480,7 +481,10 @@ class _ActiveTurn:
         )
         quoted_subject = select_referenced_alert(self.quoted_evidence, reader) if refers_to_quotes else None
         alert = self.alert or (quoted_subject[1] if quoted_subject and quoted_subject[1]["labels"] else None)
-        context_text = build_initial_context(reader, text, redact, alert=alert, has_monitoring=has_monitoring)
+        telemetry_tools = TELEMETRY_TOOLS - list_unavailable_tools(self.runtime.sources, self.tool_runner)
+        context_text = build_initial_context(
+            reader, text, redact, alert=alert, has_monitoring=has_monitoring, telemetry_tools=telemetry_tools
+        )
         if failed_call := reader.names.find_missing_namespace(self.question_text):
             self.notices.append(f"there is {failed_call.error}")
             context_text += f"\n\nThe question has a false premise: there is {failed_call.error}"

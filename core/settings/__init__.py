@@ -35,6 +35,7 @@ SECTIONS: dict[str, str] = {
     "audit": "interlock.core.audit.settings:AuditSettings",
     "clusters": "interlock.core.clusters.settings:ClustersSettings",
     "connectors": "interlock.tools.connectors.settings:ConnectorsSettings",
+    "databases": "interlock.tools.databases.settings:DatabasesSettings",
     "history": "interlock.core.history.settings:HistorySettings",
     "identity": "interlock.core.identity.settings:IdentitySettings",
     "knowledge": "interlock.tools.knowledge.settings:KnowledgeSettings",
@@ -44,11 +45,13 @@ SECTIONS: dict[str, str] = {
     "metrics": "interlock.tools.metrics.settings:MetricsSettings",
     "platforms": "interlock.tools.platforms.settings:PlatformsSettings",
     "policy": "interlock.core.policy.settings:PolicySettings",
+    "queues": "interlock.tools.queues.settings:QueuesSettings",
     "serve": "interlock.surfaces.http.settings:ServeSettings",
     "slack": "interlock.surfaces.slack.settings:SlackSettings",
     "store": "interlock.core.store.settings:StoreSettings",
     "team": "interlock.agent.team.settings:TeamSettings",
     "terraform": "interlock.tools.terraform.settings:TerraformSettings",
+    "traces": "interlock.tools.traces.settings:TracesSettings",
 }
 SECRET_MASK = "********"  # noqa: S105 - the mask itself
 _URL_PASSWORD_PATTERN = re.compile(r"(://[^/:@\s]*:)\S*@")

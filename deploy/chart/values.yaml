@@ -72,6 +72,11 @@ alertmanager: {url: ""}         # read for firing alerts and silences; it sends 
 # AWS and Google log in by serviceAccountAnnotations.
 platforms: {}
 
+# NAME: the keys of docs/traces.md or docs/databases.md. `secret` names a Secret, whose key is secretKey or NAME-password.
+traces: {}                      # jaeger: {kind: jaeger, url: "http://jaeger-query.tracing:16686", plain_http: true}
+databases: {}                   # orders: {kind: postgres, host: postgres.data.svc, user: interlock, secret: team}
+queues: {}                      # broker: {kind: rabbitmq, url: "https://rabbitmq.data.svc:15671", user: interlock, secret: team}
+
 keys:
   # A Job makes the Secret RELEASE-keys once, with everything in files/keys.txt. Or name a Secret of yours that has those keys,
   # each with 32 or more random letters and digits.

@@ -7,7 +7,16 @@ from typing import Literal
 from pydantic import BaseModel, ConfigDict, Field
 
 Toolset = Literal[
-    "default", "kubernetes", "logs", "metrics", "changes", "knowledge", "platforms", "feedback", "all"
+    "default",
+    "kubernetes",
+    "logs",
+    "metrics",
+    "changes",
+    "knowledge",
+    "platforms",
+    "telemetry",
+    "feedback",
+    "all",
 ]
 
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 import pytest
 import yaml
 from fakes import platforms
+from fakes.http_service import Reply
 from fakes.loki_server import Loki
 from fakes.small_cluster import SmallCluster
 from sources.conftest import ANA, BO, CY, SECRET, forbid_reading, forbid_sending
@@ -175,16 +176,45 @@ def build_example_yaml(fixture):
     return Case(sections, ("flags_list", {"project": "shop"}), "new-cart", "connector:flags", "connectors")
 
 
+def build_traces(fixture):
+    url = fixture("serve_http")(
+        lambda request: Reply.of({"data": ["ledger"] if "services" in request.path else []})
+    )
+    sections = {"traces": {"sources": {"jaeger": {"kind": "jaeger", "url": url, **ACCESS}}}}
+    return Case(sections, ("trace_digest", {"service": "other"}), "ledger", "traces:jaeger", "traces")
+
+
+def build_databases(fixture):
+    entry = {
+        "kind": "postgres",
+        "host": "127.0.0.1",
+        "port": fixture("postgres").port,
+        "user": "interlock",
+        **ACCESS,
+    }
+    sections = {"databases": {"sources": {"orders": entry}}}
+    return Case(sections, ("database_status", {}), "max_connections", "database:orders", "databases")
+
+
+def build_queues(fixture):
+    url = fixture("serve_http")(lambda _: Reply.of({"items": [{"name": "ledger"}]}))
+    sections = {"queues": {"sources": {"broker": {"kind": "rabbitmq", "url": url, **ACCESS}}}}
+    return Case(sections, ("queue_status", {}), "ledger", "queue:broker", "queues")
+
+
 CASES = {
     "clusters": build_clusters,
     "connectors/package": build_example_package,
     "connectors/yaml": build_example_yaml,
+    "databases": build_databases,
     "knowledge": build_knowledge,
     "logs": build_logs,
     "mcp_servers": build_mcp_servers,
     "metrics": build_metrics,
     "platforms": build_platforms,
+    "queues": build_queues,
     "terraform": build_terraform,
+    "traces": build_traces,
 }
 
 

@@ -134,6 +134,17 @@ platforms:
     {{ quote $name }}: {{ toJson $platform }}
     {{- end }}
 {{- end }}
+{{- range $section := list "traces" "databases" "queues" }}
+{{- with get $values $section }}
+{{ $section }}:
+  sources:
+    {{- range $name, $given := . }}
+    {{- $entry := omit $given "secret" "secretKey" }}
+    {{- if $given.secret }}{{ $_ := set $entry "secret_file" (printf "%s/%s-%s" $secrets $section $name) }}{{ end }}
+    {{ quote $name }}: {{ toJson $entry }}
+    {{- end }}
+{{- end }}
+{{- end }}
 {{- if or $values.prometheus.url $values.alertmanager.url }}
 metrics:
   {{- range $section, $name := dict "sources" "prometheus" "alertmanagers" "alertmanager" }}
@@ -202,6 +213,15 @@ metrics:
 - secret:
     name: {{ quote . }}
     items: [{key: {{ $platform.secretKey | default (printf "%s-token" $name) | quote }}, path: platform-{{ $name }}}]
+{{- end }}
+{{- end }}
+{{- range $section := list "traces" "databases" "queues" }}
+{{- range $name, $entry := get $values $section }}
+{{- with $entry.secret }}
+- secret:
+    name: {{ quote . }}
+    items: [{key: {{ $entry.secretKey | default (printf "%s-password" $name) | quote }}, path: {{ $section }}-{{ $name }}}]
+{{- end }}
 {{- end }}
 {{- end }}
 {{- with $values.slack.secret }}

@@ -1,0 +1,55 @@
+"""The data source for PostgreSQL, PgBouncer, MySQL and Redis."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import datetime
+
+from pydantic import JsonValue
+
+from interlock.agent.backends.telemetry import TelemetrySource
+from interlock.agent.source_contract.source import RecordingRequest
+from interlock.core.http.service_settings import collect_service_secrets
+from interlock.core.settings import Settings
+from interlock.tools.databases.backend import Databases, build_database_server
+from interlock.tools.databases.settings import DatabasesSettings
+from interlock.tools.telemetry.recording import load_recorded_servers, record_servers
+from interlock.tools.telemetry.servers import Server
+
+
+class DatabaseSource(TelemetrySource):
+    """The source for `databases.sources`, or for the databases of a replay."""
+
+    name, prefix, set_type = Databases.section, Databases.prefix, Databases
+    systems = frozenset({name})
+    toolsets = {"telemetry": ("database_",)}  # noqa: RUF012
+
+    @classmethod
+    def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
+        """Return the passwords of the logins."""
+        entries = settings.get_section(DatabasesSettings).sources.values()
+        return collect_service_secrets((entry.credentials for entry in entries), environment)
+
+    @classmethod
+    def is_configured(cls, settings: Settings) -> bool:
+        """Return whether the section has an entry."""
+        return bool(settings.get_section(DatabasesSettings).sources)
+
+    @classmethod
+    def record_entries(
+        cls, entries: Sequence[Server], request: RecordingRequest, now: datetime
+    ) -> dict[str, JsonValue]:
+        """Return a snapshot of each server."""
+        return record_servers(entries)
+
+    def build_entries(self) -> Sequence[Server]:
+        """Build the servers of the settings, or those of the replay."""
+        if replay := self.runtime.replay:
+            return load_recorded_servers(replay.databases, Databases) if replay.databases else []
+        entries = self.runtime.settings.get_section(DatabasesSettings).sources
+        return [
+            build_database_server(name, entry, self.runtime.environment) for name, entry in entries.items()
+        ]
+
+
+SOURCE = DatabaseSource

@@ -1,0 +1,68 @@
+"""The data source for Jaeger and Tempo."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import datetime
+from functools import partial
+
+from pydantic import JsonValue
+
+from interlock.agent.backends.telemetry import TelemetrySource
+from interlock.agent.source_contract.source import RecordingRequest
+from interlock.core.errors import InterlockError
+from interlock.core.http.service_settings import collect_service_secrets
+from interlock.core.settings import Settings
+from interlock.tools.traces.backend import build_trace_source, sample_for_recording
+from interlock.tools.traces.otlp import format_otlp_document
+from interlock.tools.traces.settings import TracesSettings
+from interlock.tools.traces.spans import Trace
+from interlock.tools.traces.store import TraceSource, TraceSources
+from interlock.tools.traces.stores.recorded import SHOWN_ATTRIBUTES_KEY, RecordedTraces, load_otlp_file
+
+
+class TracesSource(TelemetrySource):
+    """The source for `traces.sources`, or for the traces of a replay."""
+
+    name, prefix, set_type = TraceSources.section, TraceSources.prefix, TraceSources
+    systems = frozenset({name})
+    toolsets = {"telemetry": ("trace_",)}  # noqa: RUF012
+
+    @classmethod
+    def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
+        """Return the credentials of the stores."""
+        return collect_service_secrets(settings.get_section(TracesSettings).sources.values(), environment)
+
+    @classmethod
+    def is_configured(cls, settings: Settings) -> bool:
+        """Return whether the section has an entry."""
+        return bool(settings.get_section(TracesSettings).sources)
+
+    @classmethod
+    def record_entries(
+        cls, entries: Sequence[TraceSource], request: RecordingRequest, now: datetime
+    ) -> dict[str, JsonValue]:
+        """Return a sample of each store's traces as one OTLP document."""
+        traces: list[Trace] = []
+        for source in entries:
+            try:
+                traces += sample_for_recording(source, now)
+            except InterlockError as error:
+                request.report(f"not recorded: traces of {source.name} ({error.message})")
+        stores = request.settings.get_section(TracesSettings).sources.values()
+        attributes: list[JsonValue] = [attribute for store in stores for attribute in store.attributes]
+        return {**format_otlp_document(traces), SHOWN_ATTRIBUTES_KEY: attributes} if traces else {}
+
+    def build_entries(self) -> Sequence[TraceSource]:
+        """Build the stores of the settings, or the one of the replay."""
+        if replay := self.runtime.replay:
+            if replay.traces is None:
+                return []
+            return [
+                TraceSource(name="recording", store=RecordedTraces(partial(load_otlp_file, replay.traces)))
+            ]
+        stores = self.runtime.settings.get_section(TracesSettings).sources
+        return [build_trace_source(name, store, self.runtime.environment) for name, store in stores.items()]
+
+
+SOURCE = TracesSource

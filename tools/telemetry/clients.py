@@ -1,0 +1,90 @@
+"""Resolves the clients of a database or broker to workloads, by the addresses of the cluster's pods."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+
+from pydantic import BaseModel, ConfigDict
+
+from interlock.core.clusters.reader import ClusterReads
+from interlock.core.text.wording import format_name_list
+from interlock.tools.kubernetes.attributes import get_owning_workload_name
+from interlock.tools.telemetry.digest import group_by
+
+_MAX_SHARES = 5
+_ENDED_PHASES = ("Succeeded", "Failed")
+
+
+class Client(BaseModel):
+    """A client as the server sees it. `name` is what the client calls itself, and proves nothing."""
+
+    model_config = ConfigDict(frozen=True)
+
+    address: str = ""
+    name: str = ""
+    login: str = ""
+
+
+class ClientDirectory:
+    """Describes clients, and remembers in `seen_workloads` which workloads and names it has described."""
+
+    def __init__(self, workload_by_address: Mapping[str, str]) -> None:
+        self._workload_by_address = workload_by_address
+        self.seen_workloads: set[str] = set()
+
+    def describe_client(self, client: Client) -> str:
+        """Return a label such as `shop/api (login orders)`. All pods of a workload share it."""
+        return self.describe_clients([client])
+
+    def identify_client(self, client: Client) -> str:
+        """Return the client's workload, or else its name or its address."""
+        return self._find_workload(client) or client.name or client.address or "a local client"
+
+    def describe_clients(self, clients: Sequence[Client]) -> str:
+        """Return one label for clients with the same identity, with their names and logins."""
+        label, workload = self.identify_client(clients[0]), self._find_workload(clients[0])
+        short_name, details = label.rpartition("/")[2], []
+        self.seen_workloads.update(filter(None, (workload, *(client.name for client in clients))))
+        if workload:
+            # A client that calls itself like its pod says nothing new.
+            names = {client.name for client in clients if not client.name.startswith(short_name)} - {""}
+            if names:
+                details.append(f"named {format_name_list(sorted(names), _MAX_SHARES)}")
+        elif addresses := {client.address for client in clients} - {"", label}:
+            details.append(f"at {format_name_list(sorted(addresses))}")
+        if logins := {client.login for client in clients} - {"", "default", short_name}:
+            details.append(f"login {format_name_list(sorted(logins))}")
+        return f"{label} ({', '.join(details)})" if details else label
+
+    def format_shares(self, clients: Iterable[Client]) -> str:
+        """Count clients by workload: `12 from shop/api, 3 from shop/web, 2 from others`."""
+        groups = list(group_by(clients, self.identify_client).values())
+        shares = [f"{len(group)} from {self.describe_clients(group)}" for group in groups]
+        if other_count := sum(map(len, groups[_MAX_SHARES:])):
+            shares[_MAX_SHARES:] = [f"{other_count} from others"]
+        return ", ".join(shares)
+
+    def _find_workload(self, client: Client) -> str:
+        return self._workload_by_address.get(client.address.removeprefix("::ffff:"), "")
+
+
+def read_workload_addresses(cluster: ClusterReads) -> dict[str, str]:
+    """Return `NAMESPACE/WORKLOAD` by pod address.
+
+    An address that several workloads share, as on the host network, is left out. So is that of a pod that has
+    ended, because the address may have been given to another.
+    """
+    workloads_by_address: dict[str, set[str]] = defaultdict(set)
+    for pod in cluster.list_objects("pods").objects:
+        if pod.get_text("status", "phase") in _ENDED_PHASES or pod.get_bool("spec", "hostNetwork"):
+            continue
+        addresses = {pod_ip.get_text("ip") for pod_ip in pod.get_children("status", "podIPs")}
+        for address in {*addresses, pod.get_text("status", "podIP")} - {""}:
+            workloads_by_address[address].add(f"{pod.namespace}/{get_owning_workload_name(pod) or pod.name}")
+    return {address: min(names) for address, names in workloads_by_address.items() if len(names) == 1}
+
+
+def strip_port(address: str) -> str:
+    """Return the host of `HOST:PORT`."""
+    return (address.rpartition(":")[0] or address).strip("[]")

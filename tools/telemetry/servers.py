@@ -1,0 +1,170 @@
+"""Reads databases and message brokers into snapshots, and turns the snapshots into a tool result.
+
+A snapshot holds no value of a statement, so it can be recorded. Servers are read in parallel. One that fails
+is named in the result, beside the digests of the others.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import ClassVar
+
+from pydantic import BaseModel, Field
+
+from interlock.core.cancellation import map_in_threads
+from interlock.core.errors import InterlockError
+from interlock.core.evidence.model import QueryLocator
+from interlock.core.text.wording import format_count
+from interlock.tools.telemetry.clients import ClientDirectory, read_workload_addresses
+from interlock.tools.telemetry.digest import Digest, Observation
+from interlock.tools.telemetry.entries import MAX_ENTRIES_PER_CALL, Entry, EntrySet, LoginCheck
+from interlock.tools.tool import Args, Context, Result
+
+
+class Snapshot(BaseModel, ABC):
+    """The state of a server at one moment. `not_read` says which parts are missing, and why."""
+
+    product: str
+    not_read: list[str] = []
+
+    @abstractmethod
+    def describe_state(self, clients: ClientDirectory, now: datetime) -> Iterable[Observation]:
+        """Describe the state in sentences, the most important first."""
+
+    def complete_upstream(self, upstream: Snapshot) -> Snapshot:
+        """Return the snapshot of the server behind this one, with what only this one knows."""
+        return upstream
+
+
+@dataclass(frozen=True, kw_only=True)
+class Server(Entry):
+    """A database or broker. `services` lead to it, and `upstream` names the entry behind a pooler."""
+
+    kind: str
+    services: tuple[str, ...] = ()
+    upstream: str = ""
+    read_snapshot: Callable[[], Snapshot]
+    inspect_login: Callable[[], LoginCheck] = lambda: LoginCheck("is recorded")
+
+    def check_login(self) -> LoginCheck:
+        """Connect and check what the login may do."""
+        return self.inspect_login()
+
+
+class ServerSet(EntrySet[Server]):
+    """The databases or the brokers."""
+
+    snapshot_types: ClassVar[Mapping[str, type[Snapshot]]]
+    """The type of snapshot, by `kind`."""
+
+
+class ServerArgs(Args):
+    """Arguments that select the servers."""
+
+    source: str = Field("", description="names from the settings, separated by commas; empty: all")
+    services: str = Field(
+        "", description="NAMESPACE/NAME of Services, separated by commas: their servers come first"
+    )
+    cluster: str = Field("", description="the cluster whose pods are the clients; empty: the default")
+
+
+def build_server_result(server_set: ServerSet, args: ServerArgs, context: Context) -> Result:
+    """Read the selected servers and those behind them, and return one digest for each."""
+    cluster = context.resolve_cluster_name(args.cluster)
+    services, selected = set(args.services.split(",")), dict[str, Server]()
+    for server in sorted(
+        server_set.select_entries(args.source, cluster), key=lambda s: services.isdisjoint(s.services)
+    ):
+        selected.setdefault(server.name, server)
+        if upstream := server_set.readable.get(server.upstream):
+            selected.setdefault(upstream.name, upstream)
+    servers, limits = list(selected.values())[:MAX_ENTRIES_PER_CALL], []
+    if omitted_names := list(selected)[MAX_ENTRIES_PER_CALL:]:
+        limits.append(f"not read: {', '.join(omitted_names)}; name them as source")
+    server_set.report_reads(servers)
+    snapshots = read_snapshots(servers)
+    workload_by_address: dict[str, str] = {}
+    try:
+        if cluster and any(isinstance(snapshot, Snapshot) for snapshot in snapshots.values()):
+            workload_by_address = read_workload_addresses(context.get_cluster_reader(cluster))
+    except InterlockError as error:
+        limits.append(f"client addresses were not resolved to workloads: {error.message}")
+    digests = [
+        _build_digest(
+            server,
+            _complete_from_poolers(server, servers, snapshots),
+            ClientDirectory(workload_by_address if server.cluster in ("", cluster) else {}),
+            context.clock.now(),
+        )
+        for server in servers
+    ]
+    for digest in digests:
+        digest.services = [
+            service
+            for server in servers
+            if digest.source in (server.name, server.upstream)
+            for service in server.services
+        ]
+    limits += [f"not read: {digest.source}, {gap}" for digest in digests for gap in digest.not_read]
+    anomaly_count = sum(len(digest.anomalies) for digest in digests)
+    return Result(
+        kind="report",
+        subject="",
+        data={"digests": [digest.model_dump(mode="json") for digest in digests]},
+        locators=tuple(
+            QueryLocator(system=server_set.prefix + server.name, query="status") for server in servers
+        ),
+        limits=tuple(limits),
+        summary=f"{format_count(len(digests), 'server')}, {format_count(anomaly_count, 'finding')}",
+    )
+
+
+def read_snapshots(servers: Sequence[Server]) -> dict[str, Snapshot | str]:
+    """Return by name the snapshot of each server, or the reason why it could not be read."""
+
+    def read_or_explain(server: Server) -> tuple[str, Snapshot | str]:
+        try:
+            return server.name, server.read_snapshot()
+        except InterlockError as error:
+            return server.name, error.message + (f" ({error.hint})" if error.hint else "")
+
+    return dict(map_in_threads(read_or_explain, servers, MAX_ENTRIES_PER_CALL))
+
+
+def _complete_from_poolers(
+    server: Server, servers: Sequence[Server], snapshots: Mapping[str, Snapshot | str]
+) -> Snapshot | str:
+    snapshot = snapshots[server.name]
+    for pooler_snapshot in _iter_pooler_snapshots(server, servers, snapshots):
+        if isinstance(snapshot, Snapshot):
+            snapshot = pooler_snapshot.complete_upstream(snapshot)
+    return snapshot
+
+
+def _iter_pooler_snapshots(
+    server: Server, servers: Sequence[Server], snapshots: Mapping[str, Snapshot | str]
+) -> Iterator[Snapshot]:
+    for pooler in servers:
+        if pooler.upstream == server.name and isinstance(snapshot := snapshots[pooler.name], Snapshot):
+            yield snapshot
+
+
+def _build_digest(
+    server: Server, snapshot: Snapshot | str, clients: ClientDirectory, now: datetime
+) -> Digest:
+    location = f", behind Service {' and '.join(server.services)}" if server.services else ""
+    if isinstance(snapshot, str):
+        return Digest(
+            source=server.name, heading=f"{server.name} ({server.kind}{location})", not_read=[snapshot]
+        )
+    digest = Digest(
+        source=server.name,
+        heading=f"{server.name} ({snapshot.product}{location})",
+        not_read=snapshot.not_read,
+    )
+    digest.add_observations(snapshot.describe_state(clients, now))
+    digest.workloads = sorted(clients.seen_workloads)
+    return digest

@@ -1,0 +1,56 @@
+"""Defines the settings that trace stores, databases and queues have in common."""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Iterable
+from typing import Annotated, Literal
+
+from pydantic import Field, StringConstraints
+
+from interlock.core.strict_model import StrictModel
+
+EntryName = Annotated[str, StringConstraints(pattern=r"^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$")]
+QualifiedName = Annotated[str, StringConstraints(pattern=r"^[a-z0-9-]+/[a-z0-9.-]+$")]
+"""The name of a Kubernetes object, as `NAMESPACE/NAME`."""
+TlsMode = Literal["verify", "require", "off"]
+
+
+class EntrySettings(StrictModel):
+    """Says which cluster a source belongs to and who may read it."""
+
+    cluster: str = Field("", description="the configured cluster that it belongs to; empty: any")
+    readers: tuple[str, ...] = Field((), description="the groups that may read it; empty: everybody")
+
+
+class ServerSettings(EntrySettings):
+    """The settings of a database or a message broker."""
+
+    services: tuple[QualifiedName, ...] = Field(
+        (), description="NAMESPACE/NAME of the Kubernetes Services that lead to it"
+    )
+    tls: TlsMode | None = Field(
+        None, description="require encrypts without verifying; default: verify, and off on this machine"
+    )
+
+    def resolve_tls_mode(self, hosts: Iterable[str]) -> TlsMode:
+        """Return the configured TLS mode, or the default for these hosts."""
+        return self.tls or ("off" if all(map(_is_loopback_host, hosts)) else "verify")
+
+    def resolve_services(self, hosts: Iterable[str]) -> tuple[str, ...]:
+        """Return the configured Services, or those that hosts such as `postgres.data.svc` name."""
+        host_labels = (host.split(".") for host in hosts)
+        return self.services or tuple(
+            dict.fromkeys(
+                f"{labels[labels.index('svc', 2) - 1]}/{labels[labels.index('svc', 2) - 2]}"
+                for labels in host_labels
+                if "svc" in labels[2:]
+            )
+        )
+
+
+def _is_loopback_host(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host.strip("[]")).is_loopback
+    except ValueError:
+        return host == "localhost"

@@ -1,0 +1,170 @@
+"""Implements the `trace_digest` tool."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+
+from pydantic import Field, JsonValue
+
+from interlock.core.cancellation import map_in_threads
+from interlock.core.clock import parse_time
+from interlock.core.errors import BadInput, InterlockError, NotServed
+from interlock.core.evidence.model import QueryLocator
+from interlock.core.text.wording import format_count, format_name_list
+from interlock.tools.telemetry.digest import Digest, render_digests
+from interlock.tools.telemetry.entries import MAX_ENTRIES_PER_CALL
+from interlock.tools.tool import Args, Context, Result, Tool
+from interlock.tools.traces.calls import ServiceCall, list_service_calls
+from interlock.tools.traces.report import describe_sample, describe_trace, format_span_time
+from interlock.tools.traces.sampling import BASELINE, sample_traces
+from interlock.tools.traces.slowdowns import find_slowdowns
+from interlock.tools.traces.spans import MICROSECONDS, Trace
+from interlock.tools.traces.store import TraceSource, TraceSources
+
+DEFAULT_MINUTES = 15
+_MAX_NAMED_SERVICES, _MAX_SHOWN_CALLS, _MAX_CALLS = 30, 12, 200
+
+
+class TraceArgs(Args):
+    """Arguments that select the traces."""
+
+    service: str = Field("", description="services or workloads, separated by commas; empty: all")
+    trace_id: str = Field("", pattern=r"^([0-9a-fA-F]{8,32})?$", description="opens this one trace")
+    minutes: int = Field(DEFAULT_MINUTES, ge=1, le=10_080, description="compared with the hour before them")
+    at: str = Field("", description="their end, such as 2026-03-02T10:00:00Z; empty: now")
+    source: str = Field("", description="a trace store; empty: all")
+    cluster: str = Field("", description="the cluster whose stores are read; empty: the default")
+
+
+class TraceDigest(Tool[TraceArgs]):
+    """The tool that digests a sample of traces, or one trace."""
+
+    name = TraceSources.tool
+    title = "Digest traces"
+    description = "From a sample of traces: which service and operation became slow and since when, where the time goes, where errors begin, who calls whom, and an example with its critical path. With trace_id, that trace."
+    systems = (TraceSources.section,)
+    cost = "moderate"
+    args = TraceArgs
+
+    def run(self, args: TraceArgs, context: Context) -> Result:
+        """Return a digest for each selected store. One that fails is named beside the others."""
+        if (backend := context.get_backend(TraceSources)) is None:
+            raise NotServed("no trace store is configured", hint="name one under traces.sources")
+        selected = backend.select_entries(args.source, context.resolve_cluster_name(args.cluster))
+        sources, end = selected[:MAX_ENTRIES_PER_CALL], _resolve_end(args.at, context)
+        backend.report_reads(sources)
+        replies = map_in_threads(
+            lambda source: _digest_source(source, args, end), sources, MAX_ENTRIES_PER_CALL
+        )
+        limits = [f"not read: {digest.source}, {gap}" for digest, _ in replies for gap in digest.not_read]
+        limits += [
+            f"not read: {source.name}; name it as source" for source in selected[MAX_ENTRIES_PER_CALL:]
+        ]
+        start = end - timedelta(minutes=args.minutes, microseconds=BASELINE)
+        query = f"trace {args.trace_id}" if args.trace_id else f"traces of {args.service or 'all services'}"
+        return Result(
+            kind="report",
+            subject="",
+            data={
+                "digests": [digest.model_dump(mode="json") for digest, _ in replies],
+                "calls": [
+                    call.model_dump(mode="json") for _, calls in replies for call in calls[:_MAX_CALLS]
+                ],
+            },
+            locators=tuple(
+                QueryLocator(system=backend.prefix + s.name, query=query, start=start, end=end)
+                for s in sources
+            ),
+            limits=tuple(limits),
+            summary=format_count(sum(len(digest.anomalies) for digest, _ in replies), "finding"),
+        )
+
+    def render_text(self, data: JsonValue) -> str:
+        """Render each digest with its anomalies first."""
+        return render_digests(data)
+
+
+def _resolve_end(text: str, context: Context) -> datetime:
+    try:
+        end = parse_time(text) if text else context.clock.now()
+    except (ValueError, OverflowError):
+        end = None
+    if end is None or not 2000 <= end.year < 2200:
+        raise BadInput(f"at: {text!r} is no time of this century", hint="write it like 2026-03-02T10:00:00Z")
+    return end
+
+
+def _digest_source(source: TraceSource, args: TraceArgs, end: datetime) -> tuple[Digest, list[ServiceCall]]:
+    digest = Digest(source=source.name, heading=f"{source.name} ({source.store.product})")
+    try:
+        if args.trace_id:
+            traces = _digest_one_trace(source, args.trace_id.lower().zfill(32), digest)
+        else:
+            traces = _digest_sample(source, args, int(end.timestamp() * MICROSECONDS), digest)
+    except InterlockError as error:
+        digest.not_read.append(error.message + (f" ({error.hint})" if error.hint else ""))
+        return digest, []
+    digest.workloads = sorted(
+        {span.workload or span.service for trace in traces for span in trace.spans.values()}
+    )
+    if calls := list_service_calls(traces):
+        descriptions = [f"{call.caller} calls {call.callee} ({call.count})" for call in calls]
+        digest.facts.append(f"calls seen: {format_name_list(descriptions, _MAX_SHOWN_CALLS)}")
+    return digest, calls
+
+
+def _digest_one_trace(source: TraceSource, trace_id: str, digest: Digest) -> list[Trace]:
+    if (trace := source.store.fetch_trace(trace_id)) is None:
+        digest.facts.append(
+            f"the store has no trace {trace_id}; it may not have been sampled, or has expired"
+        )
+        return []
+    digest.add_observations(describe_trace(trace))
+    return [trace]
+
+
+def _digest_sample(source: TraceSource, args: TraceArgs, end: int, digest: Digest) -> list[Trace]:
+    traced_services = source.store.list_services()
+    requested_names = list(filter(None, map(str.strip, args.service.split(","))))
+    services = _match_services(source, requested_names, traced_services)
+    if requested_names and not services:
+        digest.facts.append(
+            f"no traced service is named {format_name_list(requested_names)}, so all were sampled: "
+            f"{format_name_list(traced_services, _MAX_NAMED_SERVICES) or 'there is none'}"
+        )
+    window_start = end - args.minutes * 60 * MICROSECONDS
+    sample = sample_traces(source.store, services or traced_services, window_start, end)
+    recent_count = sum(trace.start >= window_start for trace in sample.traces)
+    digest.heading += (
+        f", {'all' if sample.is_complete else 'a sample of'} {format_count(len(sample.traces), 'trace')} through "
+        f"{format_name_list(services) or 'any service'}: {recent_count} since {format_span_time(window_start)}, "
+        f"{len(sample.traces) - recent_count} in the hour before"
+    )
+    digest.add_observations(describe_sample(sample, find_slowdowns(sample.traces), window_start))
+    if sample.unseen_services:
+        digest.not_read.append(
+            f"traces of {format_name_list(sample.unseen_services, _MAX_NAMED_SERVICES)} (name one as service)"
+        )
+    return sample.traces
+
+
+def _match_services(source: TraceSource, names: Sequence[str], traced_services: Sequence[str]) -> list[str]:
+    """Return the traced services that the names mean. A name may be `NAMESPACE/WORKLOAD`.
+
+    Meshes name a service `WORKLOAD.NAMESPACE`.
+    """
+    services = []
+    for name in names:
+        namespace, _, workload = name.rpartition("/")
+        for service in traced_services:
+            mapped_workload = source.workloads.get(service, "")
+            if service in (name, workload, f"{workload}.{namespace}") or name in (
+                mapped_workload,
+                mapped_workload.partition("/")[2],
+            ):
+                services.append(service)
+    return list(dict.fromkeys(services))
+
+
+TOOL = TraceDigest()

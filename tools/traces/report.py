@@ -1,0 +1,265 @@
+"""Describes a sample of traces, or one trace, in sentences."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from datetime import UTC, datetime
+
+from interlock.core.text.wording import format_count
+from interlock.tools.telemetry.digest import Observation, format_seconds, group_by, limit_observations
+from interlock.tools.traces.sampling import Sample
+from interlock.tools.traces.slowdowns import MIN_TRACES_BEFORE, Slowdown, compute_quantile
+from interlock.tools.traces.spans import MESSAGE, MICROSECONDS, STATEMENT, Span, Trace
+from interlock.tools.traces.timing import Step, compute_critical_path
+
+_MAX_SLOWDOWNS, _MAX_ORIGINS, _MAX_ENDPOINTS, _MAX_STEPS, _MAX_ATTRIBUTES = 3, 3, 3, 4, 8
+_MIN_TIME_SHARE, _MIN_GROUP_SIZE, _RECOVERED_POINTS = 0.03, 3, 10
+_SLOW_REQUEST_SECONDS = 1.0
+
+
+def describe_sample(
+    sample: Sample, slowdowns: Sequence[Slowdown], window_start: int
+) -> Iterator[Observation]:
+    """Describe what became slow, where errors begin, the endpoints, where the time goes, and one example."""
+    split = slowdowns[0].after[0].start if slowdowns else window_start
+    before = [trace for trace in sample.traces if trace.start < split]
+    after = sample.traces[len(before) :]
+    if not after:
+        last = f"; the last one began at {format_span_time(before[-1].start)}" if before else ""
+        yield Observation(f"no trace since {format_span_time(window_start)}{last}", bool(before))
+        return
+    yield from limit_observations(
+        [_describe_slowdown(slowdown) for slowdown in slowdowns], _MAX_SLOWDOWNS, "other slower steps"
+    )
+    yield from _describe_error_origins(sample, window_start)
+    has_slow_requests = bool(slowdowns) or _compute_duration(after, 0.95) >= _SLOW_REQUEST_SECONDS
+    yield Observation(_describe_time_shares(after), has_slow_requests)
+    if not slowdowns:
+        has_baseline = len(sample.traces) > 2 * MIN_TRACES_BEFORE
+        span = f"since {format_span_time(sample.traces[0].start)}"
+        yield Observation(
+            f"no step became clearly slower {span}" if has_baseline else "too few traces to compare times"
+        )
+    earlier_by_endpoint = group_by(before, lambda trace: trace.endpoint)
+    endpoints = sorted(
+        group_by(after, lambda t: t.endpoint).values(), key=lambda group: -sum(t.seconds for t in group)
+    )
+    latencies = [
+        _describe_endpoint(group, earlier_by_endpoint.get(group[0].endpoint, []), split)
+        for group in endpoints
+    ]
+    yield from limit_observations(latencies, _MAX_ENDPOINTS, "other endpoints")
+    if slowdowns:
+        slow_points = sorted(slowdowns[0].slow_points, key=lambda point: point.seconds)
+        yield Observation(
+            f"a typical slow one, {_describe_critical_path(slow_points[len(slow_points) // 2].trace)}"
+        )
+    else:
+        yield Observation(
+            f"the slowest, {_describe_critical_path(max(after, key=lambda trace: trace.seconds))}"
+        )
+
+
+def describe_trace(trace: Trace) -> Iterator[Observation]:
+    """Describe one trace: its critical path, its longest spans, and where its errors begin."""
+    yield Observation(_describe_critical_path(trace), True)
+    for span in list(_iter_error_origins(trace))[:_MAX_ORIGINS]:
+        yield Observation(
+            f"an error begins in {span.service} {span.operation}{_format_attributes(span)}", True
+        )
+    for timing in sorted(compute_critical_path(trace), key=lambda timing: -timing.seconds)[:_MAX_STEPS]:
+        yield Observation(
+            f"{format_seconds(timing.seconds)} in {timing.step}{_format_attributes(timing.span)}"
+        )
+
+
+def format_span_time(microseconds: int) -> str:
+    """Format the time of a span as a time of day."""
+    return f"{datetime.fromtimestamp(microseconds / MICROSECONDS, UTC):%H:%M:%S} UTC"
+
+
+def _describe_slowdown(slowdown: Slowdown) -> Observation:
+    slow_points = slowdown.slow_points
+    slow_time, usual_time = (
+        format_seconds(compute_quantile((point.seconds for point in points), 0.5))
+        for points in (slow_points, slowdown.before)
+    )
+    change = f"takes {slow_time} of its own time, before {usual_time}"
+    if slowdown.endpoint:
+        calls, usual_calls = (
+            round(compute_quantile((point.calls for point in points), 0.5))
+            for points in (slow_points, slowdown.before)
+        )
+        change = (
+            f"runs {format_count(calls, 'time')} in each request to {slowdown.endpoint}, before {usual_calls}, "
+            f"and takes {slow_time} in all, before {usual_time}"
+        )
+    parts = [
+        f"slower since {format_span_time(slowdown.after[0].start)}: {slowdown.step} {change} "
+        f"(medians; slow in {len(slow_points)} of {len(slowdown.after)} traces since then)"
+    ]
+    usual_spans = [
+        p.span for p in (*slowdown.before, *slowdown.after) if p.span and p.seconds <= slowdown.slow_seconds
+    ]
+    slow_spans = [point.span for point in slow_points if point.span]
+    parts += _describe_distinguishing_attributes(slow_spans, usual_spans, "slow")
+    if statements := Counter(filter(None, (span.attributes.get(STATEMENT) for span in slow_spans))):
+        parts.append(f"statement: {statements.most_common(1)[0][0]}")
+    later_count = sum(point.start > slow_points[-1].start for point in slowdown.after)
+    if later_count * len(slow_points) / len(slowdown.after) >= _RECOVERED_POINTS / 2:
+        parts.append(f"not slow in the {later_count} traces after {format_span_time(slow_points[-1].start)}")
+    return Observation("; ".join(parts), True)
+
+
+def _describe_distinguishing_attributes(
+    affected: Sequence[Span], others: Sequence[Span], adjective: str
+) -> list[str]:
+    """Name the attribute values that most affected spans have and few of the others, such as one pod."""
+    if min(len(affected), len(others)) < _MIN_GROUP_SIZE:
+        return []
+    affected_counts, other_counts = (
+        Counter(
+            pair for span in spans for pair in span.attributes.items() if pair[0] not in (STATEMENT, MESSAGE)
+        )
+        for spans in (affected, others)
+    )
+    descriptions = []
+    for (name, value), count in affected_counts.most_common():
+        other_count = other_counts[name, value]
+        if (
+            count >= 0.8 * len(affected)
+            and other_count <= 0.6 * len(others)
+            and count / len(affected) - other_count / len(others) >= 0.4
+        ):
+            other_values = Counter(span.attributes.get(name, value) for span in others)
+            usual_value = next((text for text, _ in other_values.most_common() if text != value), "")
+            descriptions.append(
+                f"{count} of {len(affected)} {adjective} spans have {name}={value}, but {other_count} of {len(others)} others"
+                + (f" (mostly {usual_value})" if usual_value else "")
+            )
+    return descriptions[:3]
+
+
+def _iter_error_origins(trace: Trace) -> Iterator[Span]:
+    """Yield the failed spans that have no failed span below them."""
+    above_error_ids: set[str] = set()
+    for span in trace.spans.values():
+        ancestor = trace.spans.get(span.parent_id) if span.is_error else None
+        while ancestor and ancestor.id not in above_error_ids:
+            above_error_ids.add(ancestor.id)
+            ancestor = trace.spans.get(ancestor.parent_id)
+    return (span for span in trace.spans.values() if span.is_error and span.id not in above_error_ids)
+
+
+def _describe_error_origins(sample: Sample, window_start: int) -> Iterator[Observation]:
+    recent = [trace for trace in sample.traces if trace.start >= window_start]
+    sampled_ids = {trace.id for trace in recent}
+    origins: dict[tuple[str, str], list[tuple[Trace, Span]]] = defaultdict(list)
+    for trace in (*sample.traces, *sample.error_examples):
+        for span in _iter_error_origins(trace):
+            origins[span.service, span.operation].append((trace, span))
+    ranked_observations = []
+    for (service, operation), occurrences in origins.items():
+        failures = [(trace, span) for trace, span in occurrences if trace.start >= window_start]
+        if not failures:
+            continue
+        trace_ids = {trace.id for trace, _ in failures}
+        failed_count = len({trace.id for trace, _ in failures if trace.root.is_error})
+        earlier_count = len({trace.id for trace, _ in occurrences} - trace_ids)
+        example, span = max(failures, key=lambda failure: (failure[0].root.is_error, failure[0].start))
+        extra = (
+            f" and {len(trace_ids - sampled_ids)} found by a search for errors"
+            if trace_ids - sampled_ids
+            else ""
+        )
+        outcome = (
+            f"{failed_count} of these requests failed" if failed_count else "these requests still succeeded"
+        )
+        parts = [
+            f"errors begin in {Step(service, operation, peer=span.peer)}, in {len(trace_ids & sampled_ids)} of {len(recent)} traces{extra}, "
+            f"from {format_span_time(min(s.start for _, s in failures))} to {format_span_time(max(s.start for _, s in failures))}",
+            outcome,
+        ]
+        if len(failures) >= 2 * len(trace_ids):
+            parts.append(f"about {len(failures) // len(trace_ids)} failed calls in each")
+        if earlier_count:
+            parts.append(f"also in {earlier_count} of {len(sample.traces) - len(recent)} earlier traces")
+        healthy_spans = [
+            other for trace in sample.traces for other in trace.spans.values()
+            if (other.service, other.operation) == (service, operation) and not other.is_error
+        ]  # fmt: skip
+        parts += _describe_distinguishing_attributes([s for _, s in failures], healthy_spans, "failed")
+        details = ", ".join(filter(None, map(span.attributes.get, (MESSAGE, STATEMENT))))
+        parts.append(
+            f"in trace {example.id} after {format_seconds((span.end - span.start) / MICROSECONDS)}"
+            + (f": {details}" if details else "")
+        )
+        ranked_observations.append(
+            (
+                (-failed_count, -len(trace_ids)),
+                Observation("; ".join(parts), bool(failed_count) or not earlier_count),
+            )
+        )
+    if not ranked_observations:
+        yield Observation("no sampled span has an error")
+    ranked_observations.sort(key=lambda entry: entry[0])
+    yield from limit_observations(
+        [observation for _, observation in ranked_observations], _MAX_ORIGINS, "other origins of errors"
+    )
+
+
+def _describe_time_shares(traces: Sequence[Trace]) -> str:
+    seconds_by_step: dict[Step, float] = defaultdict(float)
+    calls_by_step, traces_by_step = Counter[Step](), Counter[Step]()
+    for trace in traces:
+        path = compute_critical_path(trace)
+        calls_by_step.update(timing.step for timing in path)
+        traces_by_step.update({timing.step for timing in path})
+        for timing in path:
+            seconds_by_step[timing.step] += timing.seconds
+    total_seconds = sum(seconds_by_step.values()) or 1
+    shares: list[str] = []
+    for step, seconds in sorted(seconds_by_step.items(), key=lambda entry: -entry[1])[:_MAX_STEPS]:
+        if seconds / total_seconds >= _MIN_TIME_SHARE or not shares:
+            calls = round(calls_by_step[step] / traces_by_step[step])
+            repeats = f" in {calls} calls" if calls > 1 else ""
+            shares.append(
+                f"{seconds / total_seconds:.0%} in {step}, {format_seconds(seconds / traces_by_step[step])} a request{repeats}"
+            )
+    return f"where the time of {format_count(len(traces), 'trace')} since {format_span_time(traces[0].start)} goes: {'; '.join(shares)}"
+
+
+def _compute_duration(traces: Iterable[Trace], share: float) -> float:
+    return compute_quantile((trace.seconds for trace in traces), share)
+
+
+def _describe_endpoint(after: Sequence[Trace], before: Sequence[Trace], split: int) -> Observation:
+    def describe_period(traces: Sequence[Trace]) -> str:
+        median, tail = (format_seconds(_compute_duration(traces, share)) for share in (0.5, 0.95))
+        return f"median {median}, p95 {tail}, {sum(trace.root.is_error for trace in traces)} of {len(traces)} failed"
+
+    comparison = f"; before {format_span_time(split)} {describe_period(before)}" if before else ""
+    return Observation(f"requests to {after[0].endpoint} have {describe_period(after)}{comparison}")
+
+
+def _describe_critical_path(trace: Trace) -> str:
+    timings_by_step = defaultdict(list)
+    for timing in compute_critical_path(trace):
+        timings_by_step[timing.step].append(timing.seconds)
+    longest_steps = sorted(timings_by_step, key=lambda step: -sum(timings_by_step[step]))[:_MAX_STEPS]
+    segments = [
+        f"{step} {format_seconds(sum(times))}" + (f" in {len(times)} calls" if len(times) > 1 else "")
+        for step, times in timings_by_step.items()
+        if step in longest_steps and sum(times) >= _MIN_TIME_SHARE * trace.seconds
+    ]
+    outcome = "failed after" if trace.root.is_error else "took"
+    return (
+        f"trace {trace.id} of {trace.endpoint} at {format_span_time(trace.start)} with {format_count(len(trace.spans), 'span')}, "
+        f"{outcome} {format_seconds(trace.seconds)}; longest on its critical path: {' > '.join(segments) or 'no single step'}"
+    )
+
+
+def _format_attributes(span: Span) -> str:
+    names = sorted(span.attributes, key=lambda name: name not in (MESSAGE, STATEMENT))[:_MAX_ATTRIBUTES]
+    return f" ({', '.join(f'{name}={span.attributes[name]}' for name in names)})" if names else ""

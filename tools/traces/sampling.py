@@ -1,0 +1,97 @@
+"""Takes a sample of traces that is spread over time.
+
+A store returns the newest or the first traces that it finds, so one search would cover only seconds of a busy
+service. The time is searched in slices, and a slice that fills its limit is divided again.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from itertools import pairwise
+
+from interlock.core.cancellation import map_in_threads
+from interlock.tools.traces.spans import MICROSECONDS, Trace
+from interlock.tools.traces.store import TraceStore
+
+BASELINE = 3600 * MICROSECONDS
+"""How long before the window the traces for the comparison are taken."""
+_TRACES_PER_SEARCH, _ERROR_EXAMPLES = 25, 5
+_SEARCHES_PER_SERVICE, _MAX_SERVICES, _ENOUGH_TRACES, _MAX_PARALLEL_SEARCHES = 20, 6, 800, 4
+_WINDOW_SHARES = (0, 1 / 15, 3 / 15, 7 / 15, 1)
+"""The borders of the first slices, back from the end of the window. Recent time is sampled most densely."""
+
+
+@dataclass
+class Sample:
+    """The sampled traces, oldest first.
+
+    `error_examples` were searched for, so they say nothing about the share of errors. `is_complete` is true if
+    no search left a trace out.
+    """
+
+    traces: list[Trace] = field(default_factory=list)
+    error_examples: list[Trace] = field(default_factory=list)
+    unseen_services: list[str] = field(default_factory=list)
+    is_complete: bool = True
+
+
+def sample_traces(store: TraceStore, services: Sequence[str], window_start: int, end: int) -> Sample:
+    """Sample the traces of the services in the window and in the hour before it.
+
+    After the first service, those at which its traces begin are searched, then those that no trace has shown.
+    """
+    sample, pending_services = Sample(), list(services)
+    traces: dict[str, Trace] = {}
+    seen_services: set[str] = set()
+    for _ in range(_MAX_SERVICES):
+        root_counts = Counter(trace.root.service for trace in traces.values())
+        candidates = [name for name in pending_services if root_counts[name] or name not in seen_services]
+        if not candidates or len(traces) >= _ENOUGH_TRACES:
+            break
+        service = max(candidates, key=lambda name: root_counts[name])
+        pending_services.remove(service)
+        service_traces, is_complete = _sample_service(store, service, window_start, end)
+        traces |= service_traces
+        seen_services |= {span.service for trace in service_traces.values() for span in trace.spans.values()}
+        sample.is_complete &= is_complete
+        if not is_complete:
+            sample.error_examples += store.search_traces(
+                service, window_start, end, _ERROR_EXAMPLES, only_errors=True
+            )
+    sample.traces = sorted(traces.values(), key=lambda trace: trace.start)
+    sample.error_examples = list(
+        {trace.id: trace for trace in sample.error_examples if trace.id not in traces}.values()
+    )
+    sample.unseen_services = [name for name in pending_services if name not in seen_services]
+    sample.is_complete &= not pending_services
+    return sample
+
+
+def _sample_service(
+    store: TraceStore, service: str, window_start: int, end: int
+) -> tuple[dict[str, Trace], bool]:
+    """Return the traces by id, and whether they are all that the store has."""
+    borders = [end - int(share * (end - window_start)) for share in _WINDOW_SHARES]
+    borders += [window_start - BASELINE // 3, window_start - BASELINE]
+    slices = [(start, slice_end) for slice_end, start in pairwise(borders)]
+    traces: dict[str, Trace] = {}
+    remaining_searches, is_complete = _SEARCHES_PER_SERVICE, True
+    while slices and remaining_searches:
+        batch, slices = slices[:remaining_searches], slices[remaining_searches:]
+        remaining_searches -= len(batch)
+        replies = map_in_threads(
+            lambda time_range: store.search_traces(service, *time_range, _TRACES_PER_SEARCH),
+            batch,
+            _MAX_PARALLEL_SEARCHES,
+        )
+        for (start, slice_end), reply in zip(batch, replies, strict=True):
+            traces |= {trace.id: trace for trace in reply}
+            if len(reply) >= _TRACES_PER_SEARCH:
+                is_complete = False
+                oldest_start = min(slice_end, *(trace.start for trace in reply))
+                if oldest_start > start + 1:
+                    middle = (start + oldest_start) // 2
+                    slices += [(start, middle), (middle, oldest_start - 1)]
+    return traces, is_complete

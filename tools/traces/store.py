@@ -1,0 +1,58 @@
+"""Defines what a trace store can do, and the tool backend that holds the stores."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Protocol
+
+from interlock.core.text.wording import format_count
+from interlock.tools.telemetry.entries import Entry, EntrySet, LoginCheck
+from interlock.tools.traces.spans import Trace
+
+
+class TraceStore(Protocol):
+    """The reads of a trace store. Times are microseconds since 1970."""
+
+    product: str
+
+    def list_services(self) -> list[str]:
+        """Return the names of the traced services."""
+
+    def search_traces(
+        self, service: str, start: int, end: int, limit: int, *, only_errors: bool = False
+    ) -> list[Trace]:
+        """Return up to `limit` whole traces in which the service has a span, or a failed span, in that time."""
+
+    def fetch_trace(self, trace_id: str) -> Trace | None:
+        """Return the trace with this id of 32 hexadecimal digits, or None if the store does not have it."""
+
+    def close(self) -> None:
+        """Close the connections."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class TraceSource(Entry):
+    """A configured or recorded store. `workloads` holds `NAMESPACE/WORKLOAD` by service name."""
+
+    store: TraceStore
+    workloads: Mapping[str, str] = field(default_factory=dict)
+
+    def check_login(self) -> LoginCheck:
+        """List the services."""
+        services = self.store.list_services()
+        warnings = () if services else ("it knows no traced service",)
+        return LoginCheck(
+            f"{self.store.product} answers with {format_count(len(services), 'service')}", warnings
+        )
+
+
+class TraceSources(EntrySet[TraceSource]):
+    """The trace stores of the settings or of a replay."""
+
+    section, noun, prefix, tool = "traces", "trace store", "traces:", "trace_digest"
+
+    def close(self) -> None:
+        """Close the connections of all stores."""
+        for source in self.configured.values():
+            source.store.close()

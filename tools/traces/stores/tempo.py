@@ -1,0 +1,61 @@
+"""Reads traces from the HTTP API of Grafana Tempo."""
+
+from __future__ import annotations
+
+import json
+import re
+
+from interlock.core.cancellation import map_in_threads
+from interlock.core.clusters.objects import JsonView
+from interlock.core.http.service_reader import ServiceReader, ServiceRefused
+from interlock.tools.traces.otlp import parse_otlp_spans
+from interlock.tools.traces.spans import MICROSECONDS, SpanBuilder, Trace
+
+_TRACE_ID_PATTERN = re.compile(r"[0-9a-fA-F]{1,32}")
+_MAX_PARALLEL_FETCHES = 4
+
+
+class TempoStore:
+    """Tempo. Its search returns only a few spans of each trace, so each trace is then fetched by its id."""
+
+    product = "Tempo"
+
+    def __init__(self, reader: ServiceReader, builder: SpanBuilder) -> None:
+        self._reader, self._builder = reader, builder
+
+    def list_services(self) -> list[str]:
+        """Return the services of the recent traces."""
+        response = JsonView(self._reader.get_json("/api/v2/search/tag/resource.service.name/values"))
+        return sorted({value.get_text("value") for value in response.get_children("tagValues")} - {""})
+
+    def search_traces(
+        self, service: str, start: int, end: int, limit: int, *, only_errors: bool = False
+    ) -> list[Trace]:
+        """Return the traces that Tempo finds first. It takes whole seconds, and refuses an empty range."""
+        condition = f"resource.service.name = {json.dumps(service, ensure_ascii=False)}"
+        query = {
+            "q": f"{{ {condition} && status = error }}" if only_errors else f"{{ {condition} }}",
+            "start": str(start // MICROSECONDS),
+            "end": str(end // MICROSECONDS + 1),
+            "limit": str(limit),
+        }
+        matches = JsonView(self._reader.get_json("/api/search", query)).get_children("traces")[:limit]
+        trace_ids = filter(_TRACE_ID_PATTERN.fullmatch, (match.get_text("traceID") for match in matches))
+        return [
+            trace for trace in map_in_threads(self.fetch_trace, trace_ids, _MAX_PARALLEL_FETCHES) if trace
+        ]
+
+    def fetch_trace(self, trace_id: str) -> Trace | None:
+        """Return one trace, or None."""
+        try:
+            response = JsonView(self._reader.get_json(f"/api/traces/{trace_id}"))
+        except ServiceRefused as error:
+            if error.status == 404:
+                return None
+            raise
+        spans = list(parse_otlp_spans(response, self._builder))
+        return Trace(spans) if spans else None
+
+    def close(self) -> None:
+        """Close the connections."""
+        self._reader.close()
