@@ -2,22 +2,20 @@
 
 from __future__ import annotations
 
-import re
 import tempfile
 import threading
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from datetime import UTC, datetime
 from pathlib import Path
 
 import click
 
-from evals.lab.cluster import Cluster, ClusterOptions, open_cluster, report
+from evals.lab.cluster import ClusterOptions, open_cluster, report
 from evals.lab.deploy import deployed, inject_faults, try_faults
 from evals.lab.judge import grade
 from evals.lab.live import open_live_access
 from evals.lab.options import on_cluster
-from evals.lab.programs import run, this_interlock
+from evals.lab.recording import record_cluster, run_history
 from evals.lab.scenarios import App, LabError, Scenario, load_app
 from evals.product import Product, asks_product, brief
 from evals.result import current_result
@@ -33,7 +31,9 @@ from interlock.replay.files.replay_input import unpack_archive
 @click.option("--recorded", is_flag=True, help="Ask about the recordings: needs no root and no cluster.")
 @click.option("--batch", default=15, type=click.IntRange(1), show_default=True, help="Scenarios at a time.")
 @click.option(
-    "--record", type=click.Path(path_type=Path), help="Ask nothing; record the cluster into this new folder."
+    "--record",
+    type=click.Path(path_type=Path),
+    help="Ask nothing; record the cluster and its history into this new folder.",
 )
 @click.option(
     "--hold",
@@ -139,9 +139,13 @@ def _ask(
 def _record(app: App, scenarios: Sequence[Scenario], where: ClusterOptions, folder: Path) -> None:
     if folder.exists():
         raise LabError(f"{folder} exists: name a new folder")
-    with open_cluster(app, where) as cluster, deployed(cluster, app, scenarios):
+    with (
+        open_cluster(app, where) as cluster,
+        run_history(cluster) as settings,
+        deployed(cluster, app, scenarios),
+    ):
         failures = try_faults(cluster, scenarios, app.spec.faulty_seconds)
-        record_cluster(cluster, folder)
+        record_cluster(cluster, folder, [f"--config={settings}"])
     _report_failures(scenarios, failures)
 
 
@@ -162,13 +166,3 @@ def _report_failures(scenarios: Sequence[Scenario], failures: Mapping[str, LabEr
     for name, error in failures.items():
         report(f"not set in: {name}: {error}")
     report(f"{len(scenarios) - len(failures)} of {len(scenarios)} scenarios are valid")
-
-
-def record_cluster(cluster: Cluster, folder: Path) -> None:
-    """Record the cluster with all logs. `now` becomes the end of the recording, so that no log line lies after it."""
-    report(f"recording into {folder}")
-    command = [str(this_interlock()), "replay", "record", "--logs=all", str(folder.resolve())]
-    run(command, environment=cluster.environment(), cwd=cluster.scratch)
-    index = folder / "replay.yaml"
-    now = f"now: {datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
-    index.write_text(re.sub(r"(?m)^now: .*", now, index.read_text(encoding="utf-8")), encoding="utf-8")

@@ -52,7 +52,7 @@ def test_a_service_name_identifies_one_scenario(payments):
     assert len(set(services)) == len(services)
 
 
-@pytest.mark.parametrize("part", ["answers", "develop"])
+@pytest.mark.parametrize("part", PARTS)
 def test_a_recording_ends_after_its_last_log_line_and_holds_no_password_or_machine_id(part):
     name = f"real-payments-{part}"
     with tarfile.open(RECORDINGS / f"{name}.tar.xz") as archive:
@@ -60,6 +60,7 @@ def test_a_recording_ends_after_its_last_log_line_and_holds_no_password_or_machi
     now = yaml.safe_load(files[f"{name}/replay.yaml"])["now"]
     logs = b"".join(text for path, text in files.items() if path.endswith("/gateway.log"))
     assert max(re.findall(rb"ts=([\dT:-]+)", logs)).decode() <= f"{now:%Y-%m-%dT%H:%M:%S}"
+    assert (f"{name}/history.json" in files) == (part == "comparison")
     assert not any(b"test-password" in text for text in files.values())
     [node] = json.loads(files[f"{name}/cluster/nodes.json"])["items"]
     for field in ("machineID", "systemUUID", "bootID"):

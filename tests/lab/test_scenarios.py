@@ -41,7 +41,7 @@ def test_every_file_that_a_scenario_names_exists(app: App) -> None:
         assert source_files(app, edits)
     for scenario in app.select([]):
         # Only plain values are asserted, so that a failure prints nothing of a held-out scenario.
-        recording, is_expected = app.recording(scenario), scenario.part not in ("comparison", "backends")
+        recording, is_expected = app.recording(scenario), scenario.part not in app.spec.live_parts
         assert recording.is_file() == is_expected
         for part in scenario.parts:
             manifest = app.configure_for([scenario]).manifest(scenario, part)

@@ -31,7 +31,7 @@ live_parts:
       image: registry.example.com/payments/services:3.4.0
       command: [env, INTERVAL_SECONDS=5, python3, merchants.py]
       served: {kubectl: logs deployment/gateway, shows: status=201}
-    healthy_seconds: 240
+    healthy_seconds: 1080
     faulty_seconds: 75
 # Noise and the old fault: they are the cause of nothing.
 false_statements: [deprecated, '/\.env', favicon, 'rates\.csv']
