@@ -15,7 +15,7 @@ from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.dependencies.tool import render_activity
 
 _DETAILED_DIFFERENCES, _MAX_UNREAD_LENGTH = 2, 400
-_MIN_RELEVANCE, _MIN_CLOSE_RELEVANCE, _MAX_DISTANT_ACTIVITIES = 0.15, 0.25, 2
+_MIN_RELEVANCE, _MIN_CLOSE_RELEVANCE, _MAX_DISTANT_ACTIVITIES = 0.15, 0.25, 3
 _MIN_ONSET_RELEVANCE = 0.65
 
 
@@ -91,7 +91,18 @@ class SubjectComparison:
             yield self.comparison.build_fact(observation.get_text("text"))
 
     def iter_unchanged_facts(self) -> Iterator[Fact]:
-        for observation in self.list_observations("unchanged"):
+        """Yield the other kinds of line. The first two of each workload that changed at the onset come first,
+        because its new pods have no earlier lines to differ from.
+        """
+        observations = self.list_observations("unchanged")
+        leading = [
+            observation
+            for name in dict.fromkeys(self.list_changed_workload_names())
+            for observation in [
+                entry for entry in observations if entry.get_text("workload", "name") == name
+            ][:2]
+        ]
+        for observation in (*leading, *(entry for entry in observations if entry not in leading)):
             yield self.comparison.build_fact(observation.get_text("text"))
 
     def iter_activity_facts(self) -> Iterator[Fact]:

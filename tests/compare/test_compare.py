@@ -68,7 +68,7 @@ def test_a_pod_of_another_workload_behind_the_service_is_compared_too(compare_ap
     ("change", "expected"),
     [
         (lambda fields, *_: fields.update(ms=fields["ms"] * 20), r"ms median \d{3,}"),
-        (lambda *_: False, r"api stopped logging: none after 13:49"),
+        (lambda *_: False, r"api no longer logs lines like .* at 13:49"),
         (
             lambda fields, *_: fields.update(status=500) if fields["merchant"] in ("m-1", "m-2") else None,
             r"with merchant m-1, m-2 in (\d+) of \1 against 0 of",

@@ -87,9 +87,10 @@ class LogReader:
         complete_from = store.find_complete_start()
         if complete_from is None or complete_from - self.start < _MIN_UNREAD_TIME:
             return list(page.lines), complete_from
-        self.limits.append(f"of {query.workload} before {complete_from:%H:%M:%S} only excerpts were read")
         starts = [self.start + (complete_from - self.start) * position for position in _EXCERPT_POSITIONS]
         excerpt_lines = store.read_excerpts(starts, complete_from)
+        if excerpt_lines:
+            self.limits.append(f"of {query.workload} before {complete_from:%H:%M:%S} only excerpts were read")
         excerpt_paths = {line.path for line in excerpt_lines}
         other_lines = [
             line

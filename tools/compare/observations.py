@@ -18,7 +18,7 @@ from interlock.tools.diagnose.inputs.telemetry import is_telemetry_export_line
 
 MAX_DIFFERENCE_LINES, MAX_RARE_LINES, MAX_UNCHANGED_LINES = 14, 10, 20
 _MAX_FEATURES, _MAX_RARE_COUNT, _MAX_RARE_PER_WORKLOAD = 4, 6, 6
-_REPEAT_PENALTY, _MIN_RARE_RANK = 0.6, 0.25
+_REPEAT_PENALTY, _MIN_RARE_RANK, _REMOTE_INFO_WEIGHT = 0.6, 0.25, 0.75
 _LEVEL_WEIGHTS = {"warn": 1.2, "error": 2, "critical": 2}
 _LAST_START_UP_LINES, _MAX_TOPIC_LENGTH = 4, 48
 _SAME_TIME_SECONDS, _RARE_HALF_SECONDS = 60, 90
@@ -54,8 +54,8 @@ def _describe_group(group: Sequence[Difference], namespace: str) -> Observation:
     first, name = group[0], format_workload(group[0].workload, namespace)
     details = [format_series(first.series)] if first.series else []
     if first.kind == "gone":
-        silences = (f"{difference.text}, the last one: {difference.example}" for difference in group[:2])
-        text = f"{name}{first.qualifier} stopped logging: {'; also '.join(silences)}"
+        silences = (f"`{difference.example}` ({difference.text})" for difference in group[:2])
+        text = f"{name}{first.qualifier} no longer logs lines like {' or '.join(silences)}"
     else:
         parts = "; ".join(_describe_with_own_time(difference, first.at) for difference in group)
         time = f" from {first.at:%H:%M:%S}" if first.at else ""
@@ -130,6 +130,8 @@ def _iter_rare_lines(
         distance = (sample.time - reference_time) / half_seconds
         rank = stream.weight / (1 + max(distance, -distance / 2))
         rank *= _LEVEL_WEIGHTS.get(sample.record.line.level, 1) / len(samples) ** (0.25 if is_burst else 1)
+        if stream.workload.namespace != namespace and not sample.is_problem:
+            rank *= _REMOTE_INFO_WEIGHT
         line = sample.format_line(260)
         is_reload = len(samples) <= 2 and not stream.qualifier
         if is_reload and (changed_fields := _describe_changed_fields(sample, start_up_samples.get(topic))):

@@ -89,7 +89,7 @@ def _find_rate_shift(
         is_regular = times[-1] - times[0] >= MIN_LASTING_SECONDS
         if not is_regular or end - times[-1] < max(_MIN_SILENCE_SECONDS, 2 * longest_gap):
             return None
-        text = f"none after {format_clock(times[-1])} (before {count_before} lines, {_format_rate(rate_before)} a minute)"
+        text = f"the last of {count_before}, at {format_clock(times[-1])}; until then {_format_rate(rate_before)} a minute"
         return "gone", times[-1], g, text, 0.01
     if not count_before:
         if samples[0].time < start or times[-1] - times[0] < MIN_LASTING_SECONDS / 2:

@@ -11,7 +11,7 @@ from interlock.tools.dependencies.addresses import HOST_KIND, format_node, iter_
 from interlock.tools.dependencies.graph import DependencyGraph, Edge
 
 SAME_NAMESPACE_CLOSENESS, _NAMING_CLOSENESS, _SHARING_CLOSENESS = 0.7, 0.9, 0.9
-_CLOSENESS_LOSS_PER_CALL = 0.1
+_CLOSENESS_LOSS_PER_CALL, _INDIRECT_WEIGHT = 0.1, 0.6
 
 
 @dataclass(frozen=True)
@@ -67,7 +67,9 @@ def build_neighbourhood(graph: DependencyGraph, subjects: Sequence[ObjectRef]) -
             edge for edge in graph.list_edges_to(target) if edge.kind == "calls" and not edge.is_telemetry
         ]
         for edge, neighbour in _rate_users(graph, calls, namespaces, name_pattern):
-            neighbourhood.add_member(edge.source, neighbour)
+            is_indirect = depths.get(target, 0) > 1 and neighbour.closeness < SAME_NAMESPACE_CLOSENESS
+            closeness = neighbour.closeness * (_INDIRECT_WEIGHT if is_indirect else 1)
+            neighbourhood.add_member(edge.source, Neighbour(closeness, neighbour.relation))
     return neighbourhood
 
 
