@@ -13,6 +13,7 @@ from statistics import median
 from typing import Any
 
 import click
+import yaml
 
 from evals.bench.report import Figure, report
 from evals.commits import commit_of_program
@@ -57,6 +58,17 @@ def extract_context_text(request: dict[str, Any], question: str) -> str:
         content = message.get("content") or ""
         texts += [content] if isinstance(content, str) else [part.get("text", "") for part in content]
     return "\n".join(texts).replace(question, "").strip()
+
+
+def remove_history(replay: Path) -> bool:
+    """Take the history out of an unpacked recording, and return whether it had one."""
+    index = replay / "replay.yaml"
+    manifest = yaml.safe_load(index.read_text(encoding="utf-8"))
+    if "history" not in manifest:
+        return False
+    (replay / manifest.pop("history")).unlink()
+    index.write_text(yaml.safe_dump(manifest), encoding="utf-8")
+    return True
 
 
 def capture_contexts(
@@ -148,10 +160,26 @@ def _describe_context(context: InitialContext) -> str:
     type=click.Path(exists=True, dir_okay=False, executable=True, path_type=Path),
     help="Measure this installed `interlock` in place of the checkout.",
 )
+@click.option(
+    "--history/--no-history",
+    "keeps_history",
+    default=None,
+    help="Keep the recording's history. The default leaves it out for --program: older versions refuse it.",
+)
 @click.option("--all", "prints_cases", is_flag=True, help="Print each case; never for a held-out part.")
-def main(names: Sequence[str], app_name: str, part: str, program: Path | None, *, prints_cases: bool) -> None:
+def main(
+    names: Sequence[str],
+    app_name: str,
+    part: str,
+    program: Path | None,
+    *,
+    keeps_history: bool | None,
+    prints_cases: bool,
+) -> None:
     """Measure the facts that a model gets with the question. SCENARIO limits the run to some cases of the part."""
     contexts = []
+    if keeps_history is None:
+        keeps_history = program is None
     try:
         app = load_app(app_name)
         scenarios = [scenario for scenario in app.select_part(part) if scenario.name in names or not names]
@@ -165,6 +193,8 @@ def main(names: Sequence[str], app_name: str, part: str, program: Path | None, *
         with tempfile.TemporaryDirectory(prefix="lab-") as folder:
             unpack_archive(archive, Path(folder))
             replay = Path(folder, archive.name.removesuffix(".tar.xz"))
+            if not keeps_history and remove_history(replay):
+                current_result().cases += ", without the history"
             for context in capture_contexts(scenarios, replay, program, Path(folder)):
                 contexts.append(context)
                 if prints_cases:

@@ -7,7 +7,13 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from evals.lab.initial_context import InitialContext, compute_figures, extract_context_text, main
+from evals.lab.initial_context import (
+    InitialContext,
+    compute_figures,
+    extract_context_text,
+    main,
+    remove_history,
+)
 from evals.lab.scenarios import DecidingFact, Scenario
 
 FACT = DecidingFact(sentence="The standby is paused.", patterns=(("standby", "paused"), "404"))
@@ -44,6 +50,15 @@ def test_figures_count_facts_sizes_and_differences_in_healthy_cases():
         "median size": (len(text), True),
         "largest size": (12_001, False),
         "healthy with a difference": (50, False),
+    }
+
+
+def test_the_history_is_taken_out_of_a_recording_once(tmp_path):
+    (tmp_path / "replay.yaml").write_text("cluster: cluster\nhistory: history.json\n")
+    (tmp_path / "history.json").write_text("{}")
+    assert (remove_history(tmp_path), remove_history(tmp_path)) == (True, False)
+    assert {file.name: file.read_text() for file in tmp_path.iterdir()} == {
+        "replay.yaml": "cluster: cluster\n"
     }
 
 
