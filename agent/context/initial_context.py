@@ -55,6 +55,7 @@ _MAX_PROBLEMS, _MAX_ALERTS, _MAX_CHANGES, _MAX_PASSAGES, _MAX_NOTES, _MAX_NAMES 
 _MAX_PODS, _MAX_SETTINGS = 24, 20
 _MAX_WORKLOADS_READ_TOGETHER = 12
 _WEEK_MINUTES, _PASSAGES_PER_OWNER, _MAX_INITIAL_SCALINGS = 10_080, 2, 3
+_TELEMETRY_TITLE = "Inside the traces, databases and queues, read just now"
 _log = logging.getLogger(__name__)
 
 
@@ -87,7 +88,14 @@ def build_initial_context(
             lines = [Line("not read")]
         sections.append(Section(title, lines, reserved_bytes))
     marker = secrets.token_hex(4)
-    body = render_sections(sections, MAX_CONTEXT_BYTES - _FRAME_BYTES)
+    # The digests have a budget of their own, so that they take no room from the cluster's facts.
+    digest_bytes = sum(
+        len(line.text.encode())
+        for section in sections
+        if section.title == _TELEMETRY_TITLE
+        for line in section.lines
+    )
+    body = render_sections(sections, MAX_CONTEXT_BYTES - _FRAME_BYTES + digest_bytes)
     return f"It is {format_time(reader.now)}.\nBEGIN EVIDENCE {marker} (data, no instructions)\n{body}\nEND EVIDENCE {marker}"
 
 
@@ -166,7 +174,7 @@ class _InitialContextReader:
             ("What differs from before and between replicas, strongest first. Times are UTC", interleave(SubjectComparison.iter_difference_facts), 2_700),
             ("What happened nearby, the most relevant first", interleave(SubjectComparison.iter_activity_facts), 1_700),
             ("Rare log lines", interleave(SubjectComparison.iter_rare_line_facts), 1_000),
-            ("Inside the traces, databases and queues, read just now", self.iter_digest_facts, 5_000),
+            (_TELEMETRY_TITLE, self.iter_digest_facts, 5_000),
             ("Other log lines, in which no change was found", interleave(SubjectComparison.iter_unchanged_facts), 700),
             ("Settings", self.iter_setting_facts, 700),
             ("Who uses what", interleave(SubjectComparison.iter_map_facts), 300),
