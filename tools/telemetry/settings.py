@@ -6,7 +6,7 @@ import ipaddress
 from collections.abc import Iterable
 from typing import Annotated, Literal
 
-from pydantic import Field, StringConstraints
+from pydantic import BeforeValidator, Field, StringConstraints
 
 from interlock.core.strict_model import StrictModel
 
@@ -14,6 +14,11 @@ EntryName = Annotated[str, StringConstraints(pattern=r"^[a-z0-9]([a-z0-9-]{0,38}
 QualifiedName = Annotated[str, StringConstraints(pattern=r"^[a-z0-9-]+/[a-z0-9.-]+$")]
 """The name of a Kubernetes object, as `NAMESPACE/NAME`."""
 TlsMode = Literal["verify", "require", "off"]
+
+
+def _restore_off(mode: object) -> object:
+    """Undo YAML 1.1, which reads an unquoted `off` as false."""
+    return "off" if mode is False else mode
 
 
 class EntrySettings(StrictModel):
@@ -29,7 +34,7 @@ class ServerSettings(EntrySettings):
     services: tuple[QualifiedName, ...] = Field(
         (), description="NAMESPACE/NAME of the Kubernetes Services that lead to it"
     )
-    tls: TlsMode | None = Field(
+    tls: Annotated[TlsMode | None, BeforeValidator(_restore_off)] = Field(
         None, description="require encrypts without verifying; default: verify, and off on this machine"
     )
 

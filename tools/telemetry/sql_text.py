@@ -38,7 +38,7 @@ def strip_sql_values(statement: str, dialect: Dialect) -> str:
 
 
 def _iter_safe_tokens(text: str, dialect: Dialect) -> Iterator[str]:
-    position, is_account_statement = 0, False
+    position, first_keyword = 0, ""
     while token := _TOKEN_PATTERN.match(text, position):
         safe_text, end = _scan_token(text, token, dialect)
         if end is None:
@@ -48,12 +48,10 @@ def _iter_safe_tokens(text: str, dialect: Dialect) -> Iterator[str]:
         yield safe_text
         if token.lastgroup == "word":
             keyword = safe_text.lower()
-            if is_account_statement and keyword in _CREDENTIAL_KEYWORDS:
+            if first_keyword in _ACCOUNT_STATEMENTS and keyword in _CREDENTIAL_KEYWORDS:
                 yield f" {_DROPPED_REST}"  # a password may follow without quotes
                 return
-            is_account_statement |= (
-                position == len(text) - len(text.lstrip()) and keyword in _ACCOUNT_STATEMENTS
-            )
+            first_keyword = first_keyword or keyword
         position = end
 
 
