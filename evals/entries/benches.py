@@ -10,6 +10,13 @@ BENCHES = (
         "The CPU of a question, beside another installation",
         "evals.bench.question_cpu",
     ),
+    Entry(
+        "bench",
+        "nezha",
+        "The slow service in real traces of injected faults (Nezha)",
+        "evals.slowdowns.nezha",
+        real=True,
+    ),
     Entry("bench", "plans", "Sixty real Terraform plans, beside checkov", "evals.plans.run"),
     Entry("bench", "bench-startup", "The cost of a start, beside `python -c pass`", "evals.bench.startup"),
     Entry(

@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import UTC, datetime
 
-from interlock.core.text.wording import format_count
+from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.telemetry.digest import Observation, format_seconds, group_by, limit_observations
 from interlock.tools.traces.sampling import Sample
 from interlock.tools.traces.slowdowns import MIN_TRACES_BEFORE, Slowdown, compute_quantile
@@ -15,7 +15,7 @@ from interlock.tools.traces.timing import Step, compute_critical_path
 
 _MAX_SLOWDOWNS, _MAX_ORIGINS, _MAX_ENDPOINTS, _MAX_STEPS, _MAX_ATTRIBUTES = 3, 3, 3, 4, 8
 _MIN_TIME_SHARE, _MIN_GROUP_SIZE, _RECOVERED_POINTS = 0.03, 3, 10
-_SLOW_REQUEST_SECONDS = 1.0
+_SLOW_REQUEST_SECONDS = 0.5
 
 
 def describe_sample(
@@ -34,9 +34,9 @@ def describe_sample(
     )
     yield from _describe_error_origins(sample, window_start)
     has_slow_requests = bool(slowdowns) or _compute_duration(after, 0.95) >= _SLOW_REQUEST_SECONDS
-    yield Observation(_describe_time_shares(after), has_slow_requests)
+    yield Observation(_describe_time_shares(after, shows_attributes=not slowdowns), has_slow_requests)
     if not slowdowns:
-        has_baseline = len(sample.traces) > 2 * MIN_TRACES_BEFORE
+        has_baseline = len(sample.traces) > 4 * MIN_TRACES_BEFORE
         span = f"since {format_span_time(sample.traces[0].start)}"
         yield Observation(
             f"no step became clearly slower {span}" if has_baseline else "too few traces to compare times"
@@ -99,6 +99,11 @@ def _describe_slowdown(slowdown: Slowdown) -> Observation:
         f"slower since {format_span_time(slowdown.after[0].start)}: {slowdown.step} {change} "
         f"(medians; slow in {len(slow_points)} of {len(slowdown.after)} traces since then)"
     ]
+    if slowdown.alike_callees:
+        callees = format_name_list(slowdown.alike_callees)
+        parts.append(
+            f"the ways from {slowdown.service} to {callees} slowed alike, which points to {slowdown.service}"
+        )
     usual_spans = [
         p.span for p in (*slowdown.before, *slowdown.after) if p.span and p.seconds <= slowdown.slow_seconds
     ]
@@ -209,8 +214,10 @@ def _describe_error_origins(sample: Sample, window_start: int) -> Iterator[Obser
     )
 
 
-def _describe_time_shares(traces: Sequence[Trace]) -> str:
+def _describe_time_shares(traces: Sequence[Trace], *, shows_attributes: bool) -> str:
+    """Describe the steps with the largest shares. The attributes are those of the first one's latest span."""
     seconds_by_step: dict[Step, float] = defaultdict(float)
+    span_by_step: dict[Step, Span] = {}
     calls_by_step, traces_by_step = Counter[Step](), Counter[Step]()
     for trace in traces:
         path = compute_critical_path(trace)
@@ -218,12 +225,15 @@ def _describe_time_shares(traces: Sequence[Trace]) -> str:
         traces_by_step.update({timing.step for timing in path})
         for timing in path:
             seconds_by_step[timing.step] += timing.seconds
+            span_by_step[timing.step] = timing.span
     total_seconds = sum(seconds_by_step.values()) or 1
     shares: list[str] = []
     for step, seconds in sorted(seconds_by_step.items(), key=lambda entry: -entry[1])[:_MAX_STEPS]:
         if seconds / total_seconds >= _MIN_TIME_SHARE or not shares:
             calls = round(calls_by_step[step] / traces_by_step[step])
             repeats = f" in {calls} calls" if calls > 1 else ""
+            if shows_attributes and not shares:
+                repeats += _format_attributes(span_by_step[step])
             shares.append(
                 f"{seconds / total_seconds:.0%} in {step}, {format_seconds(seconds / traces_by_step[step])} a request{repeats}"
             )

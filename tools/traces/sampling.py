@@ -17,7 +17,7 @@ from interlock.tools.traces.store import TraceStore
 
 BASELINE = 3600 * MICROSECONDS
 """How long before the window the traces for the comparison are taken."""
-_TRACES_PER_SEARCH, _ERROR_EXAMPLES = 25, 5
+_TRACES_PER_SEARCH, _ERROR_EXAMPLES, _FEW_TRACES = 25, 5, 60
 _SEARCHES_PER_SERVICE, _MAX_SERVICES, _ENOUGH_TRACES, _MAX_PARALLEL_SEARCHES = 20, 6, 800, 4
 _WINDOW_SHARES = (0, 1 / 15, 3 / 15, 7 / 15, 1)
 """The borders of the first slices, back from the end of the window. Recent time is sampled most densely."""
@@ -40,21 +40,25 @@ class Sample:
 def sample_traces(store: TraceStore, services: Sequence[str], window_start: int, end: int) -> Sample:
     """Sample the traces of the services in the window and in the hour before it.
 
-    After the first service, those at which its traces begin are searched, then those that no trace has shown.
+    After the first service, those at which its traces begin are searched, then those that it shows least.
     """
     sample, pending_services = Sample(), list(services)
     traces: dict[str, Trace] = {}
-    seen_services: set[str] = set()
+    root_counts, trace_counts = Counter[str](), Counter[str]()
     for _ in range(_MAX_SERVICES):
-        root_counts = Counter(trace.root.service for trace in traces.values())
-        candidates = [name for name in pending_services if root_counts[name] or name not in seen_services]
+        candidates = [
+            name for name in pending_services if root_counts[name] or trace_counts[name] < _FEW_TRACES
+        ]
         if not candidates or len(traces) >= _ENOUGH_TRACES:
             break
-        service = max(candidates, key=lambda name: root_counts[name])
+        service = max(candidates, key=lambda name: (root_counts[name], -trace_counts[name]))
         pending_services.remove(service)
         service_traces, is_complete = _sample_service(store, service, window_start, end)
         traces |= service_traces
-        seen_services |= {span.service for trace in service_traces.values() for span in trace.spans.values()}
+        root_counts = Counter(trace.root.service for trace in traces.values())
+        trace_counts = Counter(
+            name for trace in traces.values() for name in {span.service for span in trace.spans.values()}
+        )
         sample.is_complete &= is_complete
         if not is_complete:
             sample.error_examples += store.search_traces(
@@ -64,7 +68,7 @@ def sample_traces(store: TraceStore, services: Sequence[str], window_start: int,
     sample.error_examples = list(
         {trace.id: trace for trace in sample.error_examples if trace.id not in traces}.values()
     )
-    sample.unseen_services = [name for name in pending_services if name not in seen_services]
+    sample.unseen_services = [name for name in pending_services if not trace_counts[name]]
     sample.is_complete &= not pending_services
     return sample
 
