@@ -8,6 +8,7 @@ from __future__ import annotations
 import inspect
 import threading
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from typing import Any, cast
 
 from interlock.core.clusters.objects import KubeObject
@@ -61,6 +62,14 @@ class _TrackingReader:
             else attribute
         )
 
+    def list_and_report_matches(
+        self, resource: str, is_match: Callable[[KubeObject], bool], limit: int | None
+    ) -> Listing:
+        def list_matches() -> Listing:
+            return _list_matching_objects(self._reader, resource, is_match, limit)
+
+        return cast(Listing, self._wrap_with_read_tracking("list_objects", list_matches)())
+
     def _wrap_with_read_tracking(self, method_name: str, read: Callable[..., Any]) -> Callable[..., Any]:
         def read_and_report(*args: Any, **options: Any) -> Any:  # noqa: ANN401
             result = read(*args, **options)
@@ -102,6 +111,26 @@ class _TrackingReader:
         objects = [kube_object for kube_object in objects if not _is_node_event(kube_object)]
         self._names.add_objects(self._source, objects)
         return namespaces | {kube_object.namespace for kube_object in objects}
+
+
+def search_cluster_objects(
+    reader: ClusterReads, resource: str, is_match: Callable[[KubeObject], bool], limit: int | None = None
+) -> Listing:
+    """Return the matching objects among the first `limit` of all namespaces.
+
+    Only the namespaces of the matches count as read, as if the server had filtered. `is_match` must not keep
+    what it sees.
+    """
+    if isinstance(reader, _TrackingReader):
+        return reader.list_and_report_matches(resource, is_match, limit)
+    return _list_matching_objects(reader, resource, is_match, limit)
+
+
+def _list_matching_objects(
+    reader: ClusterReads, resource: str, is_match: Callable[[KubeObject], bool], limit: int | None
+) -> Listing:
+    listing = reader.list_objects(resource, limit=limit)
+    return replace(listing, objects=tuple(filter(is_match, listing.objects)), remaining_count=None)
 
 
 def _is_node_event(kube_object: KubeObject) -> bool:

@@ -118,3 +118,12 @@ def test_a_host_is_found_in_any_form_and_credentials_are_no_hosts():
             iter_setting_hosts(Setting("ANY", f"{padding} {rng.choice(forms).format(host)} {padding}", ""))
         )
         assert (host, True) in hosts and not {"guest", "pw"} & {name for name, _ in hosts}
+
+
+def test_only_the_namespaces_on_the_map_decide_who_may_see_it(open_cluster):
+    cluster = (
+        build_shop().workload("unrelated", "vault", 1).service("unrelated", "vault", {"app": "unrelated"})
+    )
+    add_job(cluster, "export", "finance", 11, DB_HOST="postgres.data")
+    evidence = open_cluster(cluster).call_tool("dependencies", {"name": "api", "namespace": "shop"})
+    assert {read.namespace for read in evidence.provenance.reads} - {""} == {"shop", "data", "finance"}

@@ -27,6 +27,7 @@ from interlock.tools.compare.ranking import (
 from interlock.tools.compare.replicas import ReplicaGroup, iter_outcome_differences, iter_setting_differences
 from interlock.tools.compare.samples import MIN_SUBJECT_WEIGHT, Stream
 from interlock.tools.compare.subjects import iter_replica_groups, select_workloads, split_shared_stream
+from interlock.tools.dependencies.addresses import IP_PATTERN
 from interlock.tools.dependencies.graph import DependencyGraph, resolve_subject_namespace
 from interlock.tools.dependencies.inventory import Inventory
 from interlock.tools.logs.provenance import build_log_locators
@@ -101,6 +102,7 @@ class Compare(Tool[CompareArgs]):
         title = f"{namespace}/{args.name}" if args.name else f"namespace {namespace}"
         unread: list[JsonValue] = [*dict.fromkeys(inventory.limits)]
         lines = _select_observations(ranked, streams, onset, namespace, inventory.limits)
+        graph.addresses.look_up_ips(ip for line in lines for ip in IP_PATTERN.findall(line.text))
         query = f"comparison of {title}"
         locators: list[Locator] = [
             QueryLocator(system="kubernetes", query=query, start=start, end=end),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
@@ -21,7 +21,7 @@ _ADDRESS_KEY_END_PATTERN = re.compile(
     r"(?:host|addr|address|server|endpoint|url)s?[\"']?\s?[=:]?\s?[\"']?$", re.I
 )
 _LOCAL_PREFIXES = ("127.", "0.0.0.0", "localhost")  # noqa: S104
-_MAX_SETTING_LENGTH, _MAX_POD_LOOKUPS, _KEY_CONTEXT_LENGTH = 20_000, 6, 24
+_MAX_SETTING_LENGTH, _MAX_IP_LOOKUPS, _KEY_CONTEXT_LENGTH = 20_000, 8, 24
 
 
 @dataclass(frozen=True)
@@ -33,18 +33,20 @@ class Setting:
     place: str
 
 
-def iter_workload_settings(
-    inventory: Inventory, workload: KubeObject, *, with_config_maps: bool = True
-) -> Iterator[Setting]:
+ConfigMapFinder = Callable[[str, str], KubeObject | None]
+"""Returns the ConfigMap with a namespace and a name, or None if it is not known."""
+
+
+def iter_workload_settings(workload: KubeObject, find_config_map: ConfigMapFinder) -> Iterator[Setting]:
     """Yield the settings of a workload, with those of the ConfigMaps that it uses. Secrets are not read."""
     pod_spec = workload.get_child("spec") if workload.kind == "Pod" else get_pod_spec(workload)
     for key, value in iter_env_vars_and_args(pod_spec):
         if value:
             yield Setting(key, value, key or "arguments")
-    for reference in list_config_references(pod_spec) if with_config_maps else ():
+    for reference in list_config_references(pod_spec):
         if reference.kind != "ConfigMap":
             continue
-        config_map = inventory.find_object("configmaps", workload.namespace, reference.name)
+        config_map = find_config_map(workload.namespace, reference.name)
         for key, value in config_map.get_string_map("data").items() if config_map else ():
             if reference.key in ("", key):
                 yield Setting(key, value, f"ConfigMap {reference.name}, {key}")
@@ -81,8 +83,7 @@ class AddressBook:
         self._inventory = inventory
         self._namespaces: frozenset[str] | None = None
         self._owners_by_ip: dict[str, ObjectRef | None] = {}
-        self._has_service_ips = False
-        self._pod_lookup_count = 0
+        self._lookup_count = 0
 
     @property
     def namespaces(self) -> frozenset[str]:
@@ -111,17 +112,29 @@ class AddressBook:
 
     def resolve_ip(self, ip: str) -> ObjectRef | None:
         """Return the Service with this cluster IP, or the workload of the pod that has the address now."""
-        if not self._has_service_ips:
-            self._has_service_ips = True
-            for service in self._inventory.list_cluster_objects("services"):
-                self._owners_by_ip[service.get_text("spec", "clusterIP")] = build_ref(service)
-        if ip not in self._owners_by_ip and self._pod_lookup_count < _MAX_POD_LOOKUPS:
-            self._pod_lookup_count += 1
-            self._owners_by_ip[ip] = self._look_up_pod_owner(ip)
+        self.look_up_ips([ip])
         return self._owners_by_ip.get(ip)
 
+    def look_up_ips(self, ips: Iterable[str]) -> None:
+        """Ask the cluster for the owners of the addresses that are not known yet, up to `_MAX_IP_LOOKUPS` in all."""
+        unknown_ips = [
+            ip
+            for ip in dict.fromkeys(ips)
+            if ip not in self._owners_by_ip and not ip.startswith(_LOCAL_PREFIXES)
+        ]
+        unknown_ips = unknown_ips[: _MAX_IP_LOOKUPS - self._lookup_count]
+        self._lookup_count += len(unknown_ips)
+        self._owners_by_ip.update((ip, self._look_up_pod_owner(ip)) for ip in unknown_ips)
+        if other_ips := {ip for ip in unknown_ips if self._owners_by_ip[ip] is None}:
+            services = self._inventory.search_cluster(
+                "services", lambda service: _get_cluster_ip(service) in other_ips
+            )
+            self._owners_by_ip.update((_get_cluster_ip(service), build_ref(service)) for service in services)
+
     def add_pod_addresses(self, namespace: str) -> None:
-        """Learn the addresses of a namespace's pods, so that resolving them needs no request."""
+        """Learn the addresses of a namespace's pods and Services, so that resolving them needs no request."""
+        for service in self._inventory.list_objects("services", namespace):
+            self._owners_by_ip[_get_cluster_ip(service)] = build_ref(service)
         for pod in self._inventory.list_objects("pods", namespace):
             if _has_own_address(pod):
                 self._owners_by_ip[pod.get_text("status", "podIP")] = self._inventory.find_pod_owner(pod)
@@ -156,6 +169,10 @@ def format_node(ref: ObjectRef) -> str:
     if ref.kind == HOST_KIND:
         return ref.name
     return f"{ref.namespace}/{ref.name}" if ref.kind == "Deployment" else str(ref)
+
+
+def _get_cluster_ip(service: KubeObject) -> str:
+    return service.get_text("spec", "clusterIP")
 
 
 def _has_own_address(pod: KubeObject) -> bool:

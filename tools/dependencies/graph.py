@@ -13,6 +13,7 @@ from interlock.core.strict_model import StrictModel
 from interlock.tools.dependencies.addresses import (
     HOST_KIND,
     AddressBook,
+    Setting,
     iter_setting_hosts,
     iter_workload_settings,
 )
@@ -47,6 +48,7 @@ class DependencyGraph:
         self._edges_by_target: dict[ObjectRef, dict[ObjectRef, Edge]] = defaultdict(dict)
         self._loaded_namespaces: set[str] = set()
         self._read_workloads: set[ObjectRef] = set()
+        self._matching_config_maps: dict[tuple[str, str], KubeObject] = {}
 
     def add_edge(self, edge: Edge) -> None:
         """Add an edge, unless it is a loop or the two nodes are joined already."""
@@ -143,25 +145,54 @@ class DependencyGraph:
                 service = ObjectRef("Service", namespace, name)
                 self.add_edge(Edge(source=build_ref(ingress), target=service, kind="routes", evidence=route))
 
+    def iter_settings(self, workload: KubeObject) -> Iterator[Setting]:
+        """Yield a workload's settings. In a namespace that was only searched, the ConfigMaps that matched count."""
+
+        def find_config_map(namespace: str, name: str) -> KubeObject | None:
+            if namespace in self._loaded_namespaces:
+                return self.inventory.find_object("configmaps", namespace, name)
+            return self._matching_config_maps.get((namespace, name))
+
+        return iter_workload_settings(workload, find_config_map)
+
     def add_callers_in_cluster(self, targets: Sequence[ObjectRef]) -> None:
         """Search the settings of all readable workloads for the addresses of these Services and hosts."""
+        for workload in list(self.workloads.values()):
+            if workload.namespace in {target.namespace for target in targets}:
+                self._add_setting_edges(workload)
         # A caller in another namespace has to write one of these texts, and most workloads have none.
-        addresses = {address for target in targets for address in self._iter_remote_addresses(target)}
-        namespaces = {target.namespace for target in targets}
-        self.inventory.list_cluster_objects("configmaps")
-        for resource in WORKLOAD_RESOURCES:
-            for workload in self.inventory.list_cluster_objects(resource):
-                if is_cron_job_run(workload):
-                    continue
-                if workload.namespace in namespaces or self._has_address_in_settings(workload, addresses):
-                    self.workloads.setdefault(build_ref(workload), workload)
-                    self._add_setting_edges(workload)
+        targets_by_address = {
+            address: target for target in targets for address in self._iter_remote_addresses(target)
+        }
+        if not targets_by_address:
+            return
 
-    def _has_address_in_settings(self, workload: KubeObject, addresses: set[str]) -> bool:
-        has_config_maps = self.inventory.has_listed("configmaps", workload.namespace)
-        settings = iter_workload_settings(self.inventory, workload, with_config_maps=has_config_maps)
-        text = "\n".join(setting.value for setting in settings)
-        return any(address in text for address in addresses)
+        def has_address(texts: Iterable[str]) -> bool:
+            text = "\n".join(texts)
+            return any(address in text for address in targets_by_address)
+
+        def is_caller(workload: KubeObject) -> bool:
+            return not is_cron_job_run(workload) and has_address(
+                setting.value for setting in self.iter_settings(workload)
+            )
+
+        config_maps = self.inventory.search_cluster(
+            "configmaps", lambda entry: has_address(entry.get_string_map("data").values())
+        )
+        self._matching_config_maps = {(entry.namespace, entry.name): entry for entry in config_maps}
+        for resource in WORKLOAD_RESOURCES:
+            for workload in self.inventory.search_cluster(resource, is_caller):
+                self.workloads.setdefault(build_ref(workload), workload)
+                self._add_remote_caller_edges(workload, targets_by_address)
+
+    def _add_remote_caller_edges(
+        self, workload: KubeObject, targets_by_address: dict[str, ObjectRef]
+    ) -> None:
+        for setting in self.iter_settings(workload):
+            for host, _ in iter_setting_hosts(setting):
+                service_address = ".".join(host.partition(".svc")[0].split(".")[-2:])
+                if target := targets_by_address.get(host) or targets_by_address.get(service_address):
+                    self.add_edge(_build_call_edge(build_ref(workload), target, host, setting))
 
     def _iter_remote_addresses(self, target: ObjectRef) -> Iterator[str]:
         if target.kind == HOST_KIND:
@@ -176,19 +207,12 @@ class DependencyGraph:
         if source in self._read_workloads:
             return
         self._read_workloads.add(source)
-        for setting in iter_workload_settings(self.inventory, workload):
+        for setting in self.iter_settings(workload):
             for host, is_address in iter_setting_hosts(setting):
                 target = self.addresses.resolve_host(host, workload.namespace, is_address=is_address)
                 if target is None or (target.namespace, target.name) == (source.namespace, source.name):
                     continue
-                edge = Edge(
-                    source=source,
-                    target=target,
-                    kind="calls",
-                    evidence=f"{host} in {setting.place}",
-                    is_telemetry=is_telemetry_setting(setting.key),
-                )
-                self.add_edge(edge)
+                self.add_edge(_build_call_edge(source, target, host, setting))
 
     def _get_node_of(self, workload: KubeObject) -> ObjectRef:
         """Return the node of a workload. A pod stands in for an owner of a kind that is not listed."""
@@ -236,6 +260,17 @@ def resolve_subject_namespace(inventory: Inventory, namespace: str, name: str) -
             f"{len(namespaces)} namespaces have a workload {name}", hint=f"name one, such as {namespaces[0]}"
         )
     return namespaces[0]
+
+
+def _build_call_edge(source: ObjectRef, target: ObjectRef, host: str, setting: Setting) -> Edge:
+    evidence = f"{host} in {setting.place}"
+    return Edge(
+        source=source,
+        target=target,
+        kind="calls",
+        evidence=evidence,
+        is_telemetry=is_telemetry_setting(setting.key),
+    )
 
 
 def _iter_ingress_routes(ingress: KubeObject) -> Iterator[tuple[str, str]]:

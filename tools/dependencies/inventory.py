@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.clusters.reader import ClusterReads
+from interlock.core.clusters.read_tracking import search_cluster_objects
+from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, NotServed, UnknownName
 from interlock.tools.kubernetes.attributes import get_owning_workload_name
@@ -25,24 +25,21 @@ class Inventory:
         self.cluster = cluster
         self.limits: list[str] = []
         self._namespace_lists: dict[tuple[str, str], Sequence[KubeObject]] = {}
-        self._cluster_lists: dict[str, Sequence[KubeObject]] = {}
-        self._complete_resources: set[str] = set()
 
     def list_objects(self, resource: str, namespace: str) -> Sequence[KubeObject]:
         """List the objects of a kind in one namespace. The list is empty if it cannot be read."""
         key = (resource, namespace)
-        if key not in self._namespace_lists and resource not in self._complete_resources:
-            self._namespace_lists[key], _ = self._fetch_objects(resource, namespace, None)
-        return self._namespace_lists.get(key, ())
+        if key not in self._namespace_lists:
+            self._namespace_lists[key] = self._fetch_objects(
+                resource, lambda: self.cluster.list_objects(*key)
+            )
+        return self._namespace_lists[key]
 
-    def list_cluster_objects(self, resource: str) -> Sequence[KubeObject]:
-        """List the objects of a kind in all readable namespaces, up to `MAX_CLUSTER_OBJECTS`."""
-        if resource not in self._cluster_lists:
-            objects, is_complete = self._fetch_objects(resource, None, MAX_CLUSTER_OBJECTS)
-            self._cluster_lists[resource] = objects
-            if is_complete:
-                self._index_by_namespace(resource, objects)
-        return self._cluster_lists[resource]
+    def search_cluster(self, resource: str, is_match: Callable[[KubeObject], bool]) -> Sequence[KubeObject]:
+        """Return the matching objects of all readable namespaces, among the first `MAX_CLUSTER_OBJECTS`."""
+        return self._fetch_objects(
+            resource, lambda: search_cluster_objects(self.cluster, resource, is_match, MAX_CLUSTER_OBJECTS)
+        )
 
     def list_workloads(self, namespace: str) -> list[KubeObject]:
         """List the workloads of a namespace. The runs of a CronJob are represented by the CronJob."""
@@ -56,10 +53,6 @@ class Inventory:
     def find_object(self, resource: str, namespace: str, name: str) -> KubeObject | None:
         """Return the object with this name, or None if it does not exist or cannot be read."""
         return next((entry for entry in self.list_objects(resource, namespace) if entry.name == name), None)
-
-    def has_listed(self, resource: str, namespace: str) -> bool:
-        """Return whether the objects of a kind in a namespace are known without another request."""
-        return resource in self._complete_resources or (resource, namespace) in self._namespace_lists
 
     def find_namespaces_with_name(self, name: str) -> list[str]:
         """Return the namespaces that have a workload or Service with this name."""
@@ -87,30 +80,19 @@ class Inventory:
         if error := find_missing_namespace_error(self.cluster, namespace):
             raise error
 
-    def _index_by_namespace(self, resource: str, objects: Sequence[KubeObject]) -> None:
-        objects_by_namespace: dict[str, list[KubeObject]] = defaultdict(list)
-        for kube_object in objects:
-            objects_by_namespace[kube_object.namespace].append(kube_object)
-        for namespace, namespace_objects in objects_by_namespace.items():
-            self._namespace_lists[resource, namespace] = namespace_objects
-        self._complete_resources.add(resource)
-
-    def _fetch_objects(
-        self, resource: str, namespace: str | None, limit: int | None
-    ) -> tuple[Sequence[KubeObject], bool]:
-        """Return the objects, and whether they are all that the principal may read."""
+    def _fetch_objects(self, resource: str, fetch: Callable[[], Listing]) -> Sequence[KubeObject]:
         try:
-            listing = self.cluster.list_objects(resource, namespace, limit=limit)
+            listing = fetch()
         except UnknownName:
-            return (), True
+            return ()
         except (NotServed, Forbidden) as error:
             self.limits.append(f"not looked at: {error.message}")
-            return (), False
+            return ()
         if not listing.complete:
             self.limits.append(
-                f"only the first {len(listing.objects)} {resource} of the cluster were searched for other users"
+                f"only the first {MAX_CLUSTER_OBJECTS} {resource} of the cluster were searched"
             )
-        return listing.objects, listing.complete
+        return listing.objects
 
 
 def is_cron_job_run(workload: KubeObject) -> bool:

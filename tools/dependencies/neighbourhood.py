@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.tools.dependencies.addresses import HOST_KIND, format_node, iter_workload_settings
+from interlock.tools.dependencies.addresses import HOST_KIND, format_node
 from interlock.tools.dependencies.graph import DependencyGraph, Edge
 
 SAME_NAMESPACE_CLOSENESS, _NAMING_CLOSENESS, _SHARING_CLOSENESS = 0.7, 0.9, 0.9
@@ -97,9 +97,7 @@ def _rate_users(
 
 def _find_setting_with_name(graph: DependencyGraph, user: ObjectRef, name_pattern: re.Pattern[str]) -> str:
     """Return where a workload's settings name the subject, such as `almond in QUEUE`, or ''."""
-    settings = (
-        iter_workload_settings(graph.inventory, graph.workloads[user]) if user in graph.workloads else ()
-    )
+    settings = graph.iter_settings(graph.workloads[user]) if user in graph.workloads else ()
     for setting in settings:
         if match := name_pattern.search(setting.value):
             return f"{match[0]} in {setting.place}"
