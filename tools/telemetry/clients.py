@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import ipaddress
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 
 from pydantic import BaseModel, ConfigDict
 
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
+from interlock.core.errors import BadInput, InterlockError
 from interlock.core.text.wording import format_name_list
 from interlock.tools.kubernetes.attributes import get_owning_workload_name
 from interlock.tools.telemetry.digest import group_by
 
-_MAX_SHARES = 5
+_MAX_SHARES, _MAX_SINGLE_LOOKUPS = 5, 6
 _ENDED_PHASES = ("Succeeded", "Failed")
 
 
@@ -29,8 +33,8 @@ class Client(BaseModel):
 class ClientDirectory:
     """Describes clients, and remembers in `seen_workloads` which workloads and names it has described."""
 
-    def __init__(self, workload_by_address: Mapping[str, str]) -> None:
-        self._workload_by_address = workload_by_address
+    def __init__(self, pods: PodAddresses | None) -> None:
+        self._pods = pods
         self.seen_workloads: set[str] = set()
 
     def describe_client(self, client: Client) -> str:
@@ -66,17 +70,51 @@ class ClientDirectory:
         return ", ".join(shares)
 
     def _find_workload(self, client: Client) -> str:
-        return self._workload_by_address.get(client.address.removeprefix("::ffff:"), "")
+        return self._pods.find_workload(client.address) if self._pods else ""
 
 
-def read_workload_addresses(cluster: ClusterReads) -> dict[str, str]:
-    """Return `NAMESPACE/WORKLOAD` by pod address.
+class PodAddresses:
+    """Finds the workloads of pod addresses. A few are looked up one by one; for more, all pods are listed once.
 
-    An address that several workloads share, as on the host network, is left out. So is that of a pod that has
-    ended, because the address may have been given to another.
+    `error` says why pods could not be read.
     """
+
+    def __init__(self, get_cluster: Callable[[], ClusterReads]) -> None:
+        self._get_cluster = get_cluster
+        self._workload_by_address: dict[str, str] = {}
+        self._has_all_pods = False
+        self.error = ""
+
+    def find_workload(self, address: str) -> str:
+        """Return `NAMESPACE/WORKLOAD`, or '' if no single workload has the address."""
+        try:
+            parsed_address = ipaddress.ip_address(address.removeprefix("::ffff:"))
+        except ValueError:
+            return ""
+        address = str(parsed_address)
+        if address not in self._workload_by_address and not (self._has_all_pods or self.error):
+            try:
+                self._workload_by_address |= {
+                    address: "",
+                    **_map_addresses_to_workloads(self._list_pods(address)),
+                }
+            except InterlockError as error:
+                self.error = error.message
+        return self._workload_by_address.get(address, "")
+
+    def _list_pods(self, address: str) -> Sequence[KubeObject]:
+        cluster = self._get_cluster()
+        if len(self._workload_by_address) < _MAX_SINGLE_LOOKUPS and ":" not in address:
+            with suppress(BadInput):  # a server that does not select by this field
+                return cluster.list_objects("pods", field_selector=f"status.podIP={address}").objects
+        self._has_all_pods = True
+        return cluster.list_objects("pods").objects
+
+
+def _map_addresses_to_workloads(pods: Iterable[KubeObject]) -> dict[str, str]:
+    """Leave out an address that several workloads share, and that of an ended pod, which another may have now."""
     workloads_by_address: dict[str, set[str]] = defaultdict(set)
-    for pod in cluster.list_objects("pods").objects:
+    for pod in pods:
         if pod.get_text("status", "phase") in _ENDED_PHASES or pod.get_bool("spec", "hostNetwork"):
             continue
         addresses = {pod_ip.get_text("ip") for pod_ip in pod.get_children("status", "podIPs")}

@@ -18,7 +18,7 @@ from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.text.wording import format_count
-from interlock.tools.telemetry.clients import ClientDirectory, read_workload_addresses
+from interlock.tools.telemetry.clients import ClientDirectory, PodAddresses
 from interlock.tools.telemetry.digest import Digest, Observation
 from interlock.tools.telemetry.entries import MAX_ENTRIES_PER_CALL, Entry, EntrySet, LoginCheck
 from interlock.tools.tool import Args, Context, Result
@@ -86,21 +86,18 @@ def build_server_result(server_set: ServerSet, args: ServerArgs, context: Contex
         limits.append(f"not read: {', '.join(omitted_names)}; name them as source")
     server_set.report_reads(servers)
     snapshots = read_snapshots(servers)
-    workload_by_address: dict[str, str] = {}
-    try:
-        if cluster and any(isinstance(snapshot, Snapshot) for snapshot in snapshots.values()):
-            workload_by_address = read_workload_addresses(context.get_cluster_reader(cluster))
-    except InterlockError as error:
-        limits.append(f"client addresses were not resolved to workloads: {error.message}")
+    pods = PodAddresses(lambda: context.get_cluster_reader(cluster))
     digests = [
         _build_digest(
             server,
             _complete_from_poolers(server, servers, snapshots),
-            ClientDirectory(workload_by_address if server.cluster in ("", cluster) else {}),
+            ClientDirectory(pods if cluster and server.cluster in ("", cluster) else None),
             context.clock.now(),
         )
         for server in servers
     ]
+    if pods.error:
+        limits.append(f"client addresses were not resolved to workloads: {pods.error}")
     for digest in digests:
         digest.services = [
             service
