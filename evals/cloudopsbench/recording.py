@@ -13,6 +13,7 @@ from pathlib import Path
 from evals.cloudopsbench.checkout import Checkout
 from evals.cloudopsbench.describe import Object, clean, iso
 from evals.cloudopsbench.logs import write_logs
+from evals.cloudopsbench.metrics import convert_metrics
 from evals.cloudopsbench.objects import objects_and_events
 from evals.cloudopsbench.snapshot import CLUSTER_WIDE, KINDS, Snapshot
 from evals.places import cache
@@ -31,18 +32,19 @@ def recording_of(checkout: Checkout, case: str) -> Path:
     if not folder.is_dir():
         results = json.loads(checkout.require(f"benchmark/{case}/tool_cache.json"))
         logs = json.loads(checkout.read(f"benchmark/{case}/raw_data/logs.json") or "{}")
+        metrics = checkout.read(f"benchmark/{case}/raw_data/metrics.csv") or ""
         folder.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=folder.parent) as scratch:
             write_recording(
-                Snapshot(checkout.incident(case).namespace, results, logs), Path(scratch, "replay")
+                Snapshot(checkout.incident(case).namespace, results, logs), Path(scratch, "replay"), metrics
             )
             if not folder.is_dir():
                 Path(scratch, "replay").rename(folder)
     return folder
 
 
-def write_recording(snapshot: Snapshot, folder: Path) -> None:
-    """Write objects, events, logs and alerts. The replay's time is one second after the last thing that was read."""
+def write_recording(snapshot: Snapshot, folder: Path, metrics: str = "") -> None:
+    """Write objects, events, logs, alerts and metrics. The replay's time is one second after the last thing that was read."""
     objects, events = objects_and_events(snapshot)
     cluster, pods = folder / "cluster", objects.get("pods", [])
     for kind, items in objects.items():
@@ -66,7 +68,11 @@ def write_recording(snapshot: Snapshot, folder: Path) -> None:
     now = max(time for time in times if time < snapshot.ended + timedelta(minutes=10)) + timedelta(seconds=1)
     monitors = [{"id": number, **monitor} for number, monitor in enumerate(_monitors(snapshot), 1)]
     (folder / "monitors.json").write_text(json.dumps({"monitors": monitors}, indent=1))
-    (folder / "replay.yaml").write_text(f"now: {iso(now)}\ncluster: cluster\nmonitors: monitors.json\n")
+    manifest = f"now: {iso(now)}\ncluster: cluster\nmonitors: monitors.json\n"
+    if measures := convert_metrics(metrics, snapshot.namespace, now):
+        (folder / "metrics.json").write_text(json.dumps({"measures": measures}))
+        manifest += "metrics: metrics.json\n"
+    (folder / "replay.yaml").write_text(manifest)
 
 
 def _write_list(path: Path, version: str, title: str, items: list[Object]) -> None:

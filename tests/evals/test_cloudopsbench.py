@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ from click.testing import CliRunner
 
 from evals.cloudopsbench.checkout import DISCUSSED, Incident, cases_of, sample_of
 from evals.cloudopsbench.grading import grade
+from evals.cloudopsbench.metrics import convert_metrics
 from evals.cloudopsbench.recording import write_recording
 from evals.cloudopsbench.snapshot import Snapshot
 from evals.cloudopsbench.suite import main
@@ -95,3 +97,18 @@ def test_single_cases_outside_the_part_to_look_at_are_refused(arguments: list[st
 )
 def test_an_answer_needs_the_component_and_the_cause(answer: str, outcome: str) -> None:
     assert grade(answer, Incident("shop", "restarts", "app", "cart", "oom_killed")) == outcome
+
+
+def test_the_metrics_of_a_case_keep_their_units_and_their_gaps() -> None:
+    text = (
+        "\ufefftime,cart-rps,cart-success_rate,cart-p90latency,cart-cpu_cfs,master-cpu\n"
+        "2026-01-05 18:00:00,2,0.75,250,1.3,0.5\n2026-01-05 18:00:05,0,0,0,,0.5\n"
+    )
+    now = datetime(2026, 1, 5, 10, 2, tzinfo=UTC)
+    answers = {answer["question"]: answer for answer in convert_metrics(text, "shop", now) if answer["name"]}
+    values = {
+        question: [value for _, value in answer["series"][0]["points"]]
+        for question, answer in answers.items()
+    }
+    assert values == {"latency": [0.25], "error-rate": [0.25], "traffic": [2, 0], "throttling": [1.3]}
+    assert answers["latency"]["start"] == "2026-01-05T10:00:00Z" and "90 %" in answers["latency"]["says"]
