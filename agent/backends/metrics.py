@@ -10,10 +10,12 @@ from interlock.tools.registry import ToolRunner
 
 
 def list_available_metric_tools(tool_runner: ToolRunner) -> frozenset[str]:
-    """Return the name of the metrics tool as a set, or an empty set if the principal may query no metric
+    """Return the names of the tools that measure, or an empty set if the principal may query no metric
     store.
     """
-    return frozenset({"metrics_measure"} if can_measure_metrics(tool_runner.get_backend) else ())
+    return frozenset(
+        {"metrics_measure", "metrics_rank"} if can_measure_metrics(tool_runner.get_backend) else ()
+    )
 
 
 def has_monitors(tool_runner: ToolRunner) -> bool:

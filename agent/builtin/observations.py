@@ -1,18 +1,20 @@
-"""Adds the strongest differences to a reply that found no cause. They are shown as observations only."""
+"""Adds the strongest differences and the candidates by metrics to a reply. Neither is shown as a cause."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
 from interlock.agent.builtin.model import ParsedQuestion, Reply, Section, Statement
-from interlock.agent.builtin.situation import Situation
+from interlock.agent.builtin.situation import Situation, Sources
 from interlock.agent.context.comparison import SubjectComparison
 from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.suspects import parse_symptom_start_time
-from interlock.core.text.wording import truncate_words_with_ellipsis
+from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
+from interlock.tools.diagnose.problem import Symptom
 
 _MAX_STATEMENTS, _MAX_STATEMENT_LENGTH = 2, 220
+_RANKING_TOOL, _MAX_NAMED_CANDIDATES = "metrics_rank", 3
 
 
 def add_observed_differences(
@@ -45,4 +47,32 @@ def add_observed_differences(
         reply,
         statements=(*reply.statements[:1], *statements, *reply.statements[1:]),
         sections=(*sections, *reply.sections),
+    )
+
+
+def add_metric_candidates(reply: Reply, situation: Situation, sources: Sources) -> Reply:
+    """Name the workloads whose metrics shifted, unless a check explains a problem other than slowness."""
+    subject = situation.subject.ref if situation.subject else None
+    namespace = subject.namespace if subject else situation.namespace
+    problem = situation.problems[0].problem if situation.problems else None
+    is_explained = (
+        problem and problem.is_explained and problem.symptom not in (Symptom.SLOW, Symptom.SATURATED)
+    )
+    if _RANKING_TOOL not in sources.tools or not namespace or is_explained:
+        return reply
+    call = sources.reader.calls.call_tool(_RANKING_TOOL, namespace=namespace)
+    candidates = call.data.get_children("candidates")
+    if not candidates:
+        return reply
+    facts = tuple(call.build_fact(candidate.get_text("text")) for candidate in candidates)
+    names = format_name_list([candidate.get_text("name") for candidate in candidates[:_MAX_NAMED_CANDIDATES]])
+    statement = Statement(
+        f"Candidates by their metrics, not a cause: {names}.", facts[:_MAX_NAMED_CANDIDATES]
+    )
+    # A second sentence without facts, such as "I cannot tell what causes that", refers to the first.
+    position = 2 if any(not other.facts for other in reply.statements[1:2]) else 1
+    return replace(
+        reply,
+        statements=(*reply.statements[:position], statement, *reply.statements[position:]),
+        sections=(Section("Candidates by their metrics", facts), *reply.sections),
     )

@@ -55,7 +55,7 @@ _MAX_PROBLEMS, _MAX_ALERTS, _MAX_CHANGES, _MAX_PASSAGES, _MAX_NOTES, _MAX_NAMES 
 _MAX_PODS, _MAX_SETTINGS = 24, 20
 _MAX_WORKLOADS_READ_TOGETHER = 12
 _WEEK_MINUTES, _PASSAGES_PER_OWNER, _MAX_INITIAL_SCALINGS = 10_080, 2, 3
-_TELEMETRY_TITLE = "Inside the traces, databases and queues, read just now"
+_TELEMETRY_TITLE = "Traces, databases, queues and metrics, read just now"
 _log = logging.getLogger(__name__)
 
 

@@ -1,4 +1,4 @@
-"""Selects the digests of traces, databases and queues that a language model receives with a question.
+"""Selects the digests of traces, databases, queues and metrics that a language model receives with a question.
 
 They are read for an alert and for every question that is not clearly a look-up. The anomalies of the subject's
 dependencies come first; other lines follow while there is room, and the rest is counted.
@@ -20,9 +20,11 @@ from interlock.core.text.wording import format_count
 from interlock.tools.telemetry.digest import Digest, parse_digests
 
 TRACE_TOOL, SERVER_TOOLS = "trace_digest", ("database_status", "queue_status")
-TELEMETRY_TOOLS = frozenset({TRACE_TOOL, *SERVER_TOOLS})
+RANKING_TOOL = "metrics_rank"
+TELEMETRY_TOOLS = frozenset({TRACE_TOOL, RANKING_TOOL, *SERVER_TOOLS})
 MAX_CHARACTERS, _MAX_CHARACTERS_OF_ANOMALIES = 3000, 4000
 _MAX_TRACED_WORKLOADS, _MAX_TRACE_IDS, _MAX_UNRELATED_ANOMALIES = 20, 2, 2
+_MAX_CANDIDATES = 3
 _LOOK_UP_LABELS = frozenset(
     {
         "code",
@@ -115,6 +117,12 @@ def iter_telemetry_facts(
             for digest in parse_digests(call.data)
         ]
     )
+    for namespace in namespaces if RANKING_TOOL in tools else ():
+        ranking = reader.calls.call_tool(RANKING_TOOL, namespace=namespace)
+        for candidate in ranking.data.get_children("candidates")[:_MAX_CANDIDATES]:
+            yield ranking.build_fact(
+                f"by the metrics of {namespace}, not a cause, {candidate.get_text('text')}"
+            )
 
 
 def is_symptom_question(question: str) -> bool:

@@ -101,7 +101,7 @@ class MetricsSource(Source):
         """Yield the tools for which this user has no store."""
         stores, alertmanagers = tool_runner.get_backend(MetricSources), tool_runner.get_backend(Alertmanagers)
         if not can_measure_metrics(tool_runner.get_backend):
-            yield "metrics_measure"
+            yield from ("metrics_measure", "metrics_rank")
         if not tool_runner.get_backend(MonitorBackend):  # type: ignore[type-abstract]
             yield "monitors_list"
         if not (stores and stores.names):

@@ -17,6 +17,14 @@ BENCHES = (
         "evals.slowdowns.nezha",
         real=True,
     ),
+    Entry(
+        "bench",
+        "candidates",
+        "The faulty service among the candidates that metrics give (Cloud-OpsBench)",
+        "evals.slowdowns.candidates",
+        fetch=needs.embedder,
+        real=True,
+    ),
     Entry("bench", "plans", "Sixty real Terraform plans, beside checkov", "evals.plans.run"),
     Entry("bench", "bench-startup", "The cost of a start, beside `python -c pass`", "evals.bench.startup"),
     Entry(

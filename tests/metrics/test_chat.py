@@ -128,3 +128,10 @@ def test_the_page_of_the_evidence_shows_the_chart(answer: Answer, runtime: Runti
 
 def test_rules_that_fire_are_told(answer: Answer) -> None:
     assert "CheckoutErrors" in answer("which alerts are firing?")["brief"]
+
+
+def test_the_ranking_names_the_workload_whose_errors_rose(runtime: Runtime) -> None:
+    evidence = runtime.calls(runtime.principal, "").call_tool(
+        "metrics_rank", {"namespace": "shop", "minutes": 180}
+    )
+    assert "candidate 1 is checkout-api, with error rate 9 % (before 0.4 %) since 13:" in evidence.text

@@ -58,7 +58,7 @@ def test_a_dependency_comes_first_and_other_servers_show_only_anomalies(open_pro
     product = open_product(replay=folder)
 
     product.ask_question("orders of checkout arrive late")
-    section = product.received.partition("databases and queues, read just now:\n")[2].partition("\n\n")[0]
+    section = product.received.partition("queues and metrics, read just now:\n")[2].partition("\n\n")[0]
     assert section.startswith(
         "mine (RabbitMQ, behind Service data/mine):\n- in mine, queue mine-0 has 900 ready"
     )

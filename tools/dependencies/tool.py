@@ -22,6 +22,7 @@ from interlock.tools.dependencies.logged_calls import (
     read_newest_distinct_lines,
 )
 from interlock.tools.dependencies.neighbourhood import Neighbourhood, build_neighbourhood
+from interlock.tools.dependencies.traced_calls import add_edges_from_traces
 from interlock.tools.logs.search import parse_time_argument
 from interlock.tools.tool import Args, Context, Result, Tool
 
@@ -63,6 +64,7 @@ class Dependencies(Tool[DependenciesArgs]):
         graph.add_pod_edges(namespace)
         graph.add_ingress_edges(namespace)
         subjects = graph.find_subject_workloads(namespace, args.name)
+        add_edges_from_traces(graph, subjects, context)
         graph.follow_calls(subjects)
         error_query = build_error_query(namespace, subjects[0].name if args.name else "", since)
         add_edges_from_error_lines(graph, subjects, error_query, context)

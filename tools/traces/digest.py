@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from pydantic import Field, JsonValue
@@ -127,7 +126,7 @@ def _digest_one_trace(source: TraceSource, trace_id: str, digest: Digest) -> lis
 def _digest_sample(source: TraceSource, args: TraceArgs, end: int, digest: Digest) -> list[Trace]:
     traced_services = source.store.list_services()
     requested_names = list(filter(None, map(str.strip, args.service.split(","))))
-    services = _match_services(source, requested_names, traced_services)
+    services = source.match_services(requested_names, traced_services)
     if requested_names and not services:
         digest.facts.append(
             f"no traced service is named {format_name_list(requested_names)}, so all were sampled: "
@@ -147,24 +146,6 @@ def _digest_sample(source: TraceSource, args: TraceArgs, end: int, digest: Diges
             f"traces of {format_name_list(sample.unseen_services, _MAX_NAMED_SERVICES)} (name one as service)"
         )
     return sample.traces
-
-
-def _match_services(source: TraceSource, names: Sequence[str], traced_services: Sequence[str]) -> list[str]:
-    """Return the traced services that the names mean. A name may be `NAMESPACE/WORKLOAD`.
-
-    Meshes name a service `WORKLOAD.NAMESPACE`.
-    """
-    services = []
-    for name in names:
-        namespace, _, workload = name.rpartition("/")
-        for service in traced_services:
-            mapped_workload = source.workloads.get(service, "")
-            if service in (name, workload, f"{workload}.{namespace}") or name in (
-                mapped_workload,
-                mapped_workload.partition("/")[2],
-            ):
-                services.append(service)
-    return list(dict.fromkeys(services))
 
 
 TOOL = TraceDigest()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol
 
@@ -37,6 +37,21 @@ class TraceSource(Entry):
 
     store: TraceStore
     workloads: Mapping[str, str] = field(default_factory=dict)
+
+    def match_services(self, names: Sequence[str], traced_services: Sequence[str]) -> list[str]:
+        """Return the traced services that the names mean. A name may be `NAMESPACE/WORKLOAD`.
+
+        Meshes name a service `WORKLOAD.NAMESPACE`.
+        """
+        services = []
+        for name in names:
+            namespace, _, workload = name.rpartition("/")
+            for service in traced_services:
+                mapped_workload = self.workloads.get(service, "")
+                is_mapped = name in (mapped_workload, mapped_workload.partition("/")[2])
+                if is_mapped or service in (name, workload, f"{workload}.{namespace}"):
+                    services.append(service)
+        return list(dict.fromkeys(services))
 
     def check_login(self) -> LoginCheck:
         """List the services."""

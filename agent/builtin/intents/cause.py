@@ -21,7 +21,7 @@ from interlock.agent.builtin.model import (
     build_cannot_tell_reply,
     drop_none_statements,
 )
-from interlock.agent.builtin.observations import add_observed_differences
+from interlock.agent.builtin.observations import add_metric_candidates, add_observed_differences
 from interlock.agent.builtin.situation import (
     Situation,
     Sources,
@@ -68,14 +68,12 @@ def answer_cause_question(question: ParsedQuestion, sources: Sources) -> Reply:
         reply = replace(
             build_diagnosis_reply(situation), sections=fetch_problem_background_sections(situation, reader)
         )
-        return replace(
-            reply,
-            statements=_insert_origin_after_cause(
-                reply.statements, provenance.describe_model_version_origin(situation, sources)
-            ),
-        )
+        origin = provenance.describe_model_version_origin(situation, sources)
+        reply = replace(reply, statements=_insert_origin_after_cause(reply.statements, origin))
+        return add_metric_candidates(reply, situation, sources)
     reply = build_diagnosis_reply(situation, question, find_investigation_leads(question, situation, reader))
-    return add_observed_differences(reply, question, situation, reader)
+    reply = add_observed_differences(reply, question, situation, reader)
+    return add_metric_candidates(reply, situation, sources) if reply.verdict == "unknown" else reply
 
 
 def build_diagnosis_reply(
