@@ -47,6 +47,8 @@ def find_share_split(
     `positions` are the sorted indexes of the matching lines among `total` lines. With `fixed_index`, only that
     index is tested.
     """
+    if len(positions) == total:
+        return 0, 0.0
     if fixed_index is not None:
         candidates = [(fixed_index, bisect_left(positions, fixed_index))]
     else:

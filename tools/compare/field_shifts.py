@@ -31,7 +31,7 @@ from interlock.tools.compare.series import build_series, reduce_to_median, reduc
 from interlock.tools.dependencies.addresses import IP_PATTERN
 
 MIN_LASTING_SECONDS = 60
-_MAX_NAMED_VALUES, _MIN_STEP_LINES = 6, 3
+_MAX_NAMED_VALUES, _MIN_STEP_LINES, _MIN_UNIQUE_VALUES = 6, 3, 20
 _OUTCOME_WEIGHT, _NEUTRAL_WEIGHT = 1.5, 0.6
 
 
@@ -110,12 +110,14 @@ class TopicShifts:
     def _iter_repetition(self, name: str, positions_by_value: dict[str, list[int]]) -> Iterator[Difference]:
         """Yield a difference if an identifier that used to be unique is now logged several times."""
         total = len(self.samples)
+        if len(positions_by_value) < _MIN_UNIQUE_VALUES:
+            return
         repeats = sorted(position for positions in positions_by_value.values() for position in positions[1:])
         index, g = self._find_split(repeats, self.samples)
         count_before = bisect_left(repeats, index)
         unique_before = sum(positions[0] < index for positions in positions_by_value.values())
         # The first lines of any field are all different, so the unique period must be long.
-        if g < self._min_g or unique_before < MAX_LABEL_VALUES / 2 or count_before > index / 10:
+        if g < self._min_g or unique_before < _MIN_UNIQUE_VALUES or count_before > index / 10:
             return
         count_after = len(repeats) - count_before
         # With a fixed pool of customers, repeats grow slowly and are far apart. A retry follows its original.
