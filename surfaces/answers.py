@@ -37,7 +37,7 @@ def render_short_answer(
 ) -> list[str]:
     """Render the short form of an answer, with the evidence that its first paragraph cites.
 
-    For the built-in model, up to four sentences of the brief (the opening summary) and the parts (steps,
+    For the built-in model, the sentences of the brief (the opening summary) and the parts (steps,
     tables, code) are shown. For a language model, its whole text is shown. At most two requested changes are
     listed. `more_hint` tells the user how to see the rest.
     """
@@ -53,7 +53,7 @@ def render_short_answer(
     ]
     footer = " · ".join(part for part in (more_hint, _describe_answer_author(answer)) if part)
     if answer.is_built_in:
-        lines = split_brief_into_lines(answer)[:4]
+        lines = split_brief_into_lines(answer)
         available_lines = MAX_SHORT_ANSWER_LINES - len(lines) - len(requests) - len(answer.notices) - 3
         body = [
             *lines,

@@ -249,6 +249,8 @@ class ToolRunner:
             {"workspace": workspace} if workspace else {}
         )
         request = _build_authorization_request(tool, validated_args, cluster, workspace)
+        if tool.spans_clusters:
+            request = self._select_allowed_cluster_request(request)
         decision = authorize(self._dependencies.policy, self._principal, request)
         is_audited = self.write_audit_event(
             "tool.intent", tool, {"args": redacted_args, "policy": decision.version}
@@ -296,6 +298,15 @@ class ToolRunner:
         log.
         """
         self._enforce_policy_decision(request, authorize(self._dependencies.policy, self._principal, request))
+
+    def _select_allowed_cluster_request(self, request: AuthzRequest) -> AuthzRequest:
+        """Return the request for the first cluster on which it is allowed, or else unchanged."""
+        policy = self._dependencies.policy
+        requests = (replace(request, resource=name) for name in self.cluster_names)
+        return next(
+            (candidate for candidate in requests if authorize(policy, self._principal, candidate).allowed),
+            request,
+        )
 
     @property
     def _has_multiple_clusters(self) -> bool:

@@ -147,6 +147,8 @@ class Tool(ABC, Generic[ArgsT]):
     description: ClassVar[str]
     systems: ClassVar[tuple[str, ...]]
     cost: ClassVar[Cost] = "cheap"
+    spans_clusters: ClassVar[bool] = False
+    """Whether the tool asks the policy for each cluster itself. A call then needs the grant for any one cluster."""
     args: type[ArgsT]
 
     @abstractmethod

@@ -38,6 +38,19 @@ def render_brief(reply: Reply) -> tuple[Statement, ...]:
     return tuple(brief)
 
 
+def prefix_reply_with_cluster(reply: Reply, cluster: str) -> Reply:
+    """Begin the first statement of a reply with the name of the cluster."""
+    if not reply.statements:
+        return reply
+    first, *others = reply.statements
+    preposition = "in" if reply.verdict == "unknown" or first.role == "next" else "In"
+    text = f"{preposition} cluster {cluster}, {lowercase_sentence_start(first.text)}"
+    return replace(
+        reply,
+        statements=(replace(first, text=text, derived_values=(*first.derived_values, cluster)), *others),
+    )
+
+
 def lowercase_sentence_start(sentence: str) -> str:
     """Lowercase the first letter of a sentence so that it can follow a colon.
 

@@ -14,6 +14,7 @@ from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.builtin.exact.semantic_match import SemanticMatcher
 from interlock.agent.builtin.intents import chat_quotes
 from interlock.agent.builtin.model import PreviousAnswer, Reply
+from interlock.agent.builtin.render import prefix_reply_with_cluster
 from interlock.agent.builtin.reply_check import verify_and_render_reply
 from interlock.agent.builtin.route import route_question
 from interlock.agent.builtin.situation import Sources
@@ -31,10 +32,12 @@ def run_built_in_model(
     previous_answer: PreviousAnswer | None = None,
     load_matcher: Callable[[], SemanticMatcher | None] = lambda: None,
     chat: chat_quotes.ChatQuotes | None = None,
+    cluster: str = "",
 ) -> CheckedReply:
     """Answer a question or an alert with the built-in model.
 
-    `load_matcher` opens the embedding model if it is needed.
+    `load_matcher` opens the embedding model if it is needed. A reply that read a cluster begins with `cluster`, if one
+    is given.
     """
     question_text, pasted_output = split_pasted_output(text)
     if chat and not pasted_output and "question" in chat.evidence_by_origin:
@@ -59,5 +62,7 @@ def run_built_in_model(
     if reply is None and pasted_output and alert is None:
         reply = chat_quotes.diagnose_pasted_output(question_text, pasted_output, sources)
     reply = reply or route_with_previous_answer(previous_answer)
+    if cluster and any(call.evidence and call.evidence.args.get("cluster") for call in sources.reader.calls):
+        reply = prefix_reply_with_cluster(reply, cluster)
     limits = (*reply.limits, *sources.reader.calls.list_access_refusals())
     return verify_and_render_reply(replace(reply, limits=limits), evidence_list, sources.reader.now, redact)

@@ -19,6 +19,7 @@ from interlock.core.clusters.connect import (
     build_unknown_cluster_error,
     get_configured_clusters,
 )
+from interlock.core.clusters.directory import ClusterDirectory
 from interlock.core.clusters.policy_transport import TransportWrapper, build_policy_wrapper
 from interlock.core.clusters.reader import ClusterReader, ClusterReads
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
@@ -54,6 +55,7 @@ class Clusters:
         *,
         aliases: Mapping[str, Sequence[str]] | None = None,
         histories: ClusterHistories | None = None,
+        settings: ClustersSettings | None = None,
     ) -> None:
         if default and default not in reader_factories:
             raise build_unknown_cluster_error(default, reader_factories.keys())
@@ -63,6 +65,7 @@ class Clusters:
         self._aliases = aliases or {}
         self.default = default
         self.histories = histories
+        self.directory = ClusterDirectory(self.names, settings or ClustersSettings())
         self.problems = problems if problems is not None else []
 
     @property
@@ -109,12 +112,12 @@ class Clusters:
             slot.reader = slot.reader or self._reader_factories[name](principal)
             return slot.reader
 
-    def create_snapshots(self, principal: Principal) -> Mapping[str, ClusterReads]:
+    def create_snapshots(self, principal: Principal) -> LazySnapshots:
         """Return a snapshot view of every cluster for one question.
 
         Each cluster is connected when it is first accessed.
         """
-        return _LazySnapshots(self, principal)
+        return LazySnapshots(self, principal)
 
     def require_reachable(self, principal: Principal, name: str = "") -> None:
         """Check that a cluster responds. Without `name`, check the default cluster, if there is one.
@@ -143,7 +146,7 @@ class _ReaderSlot:
     lock: threading.Lock = field(default_factory=threading.Lock)
 
 
-class _LazySnapshots(Mapping[str, ClusterReads]):
+class LazySnapshots(Mapping[str, ClusterReads]):
     """The cluster snapshots of one question.
 
     Each is created on first access, so an unreachable cluster does not affect the others.
@@ -161,6 +164,10 @@ class _LazySnapshots(Mapping[str, ClusterReads]):
                 reader = self._clusters.histories.attach_history(reader, self._principal)
             self._snapshots[name] = SnapshotReader(reader)
         return self._snapshots[name]
+
+    def release_snapshot(self, name: str) -> None:
+        """Forget what was read of a cluster, so that a question about many clusters does not hold them all."""
+        self._snapshots.pop(name, None)
 
     def __contains__(self, name: object) -> bool:
         return name in self._clusters.names
@@ -197,6 +204,7 @@ def open_clusters(
             Clusters(
                 *_build_reader_factories(clusters_settings, url, environment, build_wrapper),
                 aliases=aliases,
+                settings=clusters_settings,
                 histories=histories,
             )
         ) as clusters:

@@ -33,6 +33,7 @@ from interlock.core.store import Store
 from interlock.core.store.conversations import Conversations
 from interlock.core.store.evidence import EvidenceStore
 from interlock.replay.manifest import Replay
+from interlock.tools.fleet.survey import Fleet
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.settings import KnowledgeSettings
 from interlock.tools.logs.sources import LogSources
@@ -150,17 +151,17 @@ class Services:
         receives progress messages from long calls. `sources` are the patterns from `Question.sources`.
         """
         question_scope = QuestionScope(origins, tell, sources)
+        snapshots = self.clusters.create_snapshots(principal)
+        source_backends = (
+            backend for source in self.sources for backend in source.bind_backends_to_question(question_scope)
+        )
         wiring = ToolDependencies(
             policy=self.policy,
             redactor=self.redactor,
             clock=self.clock,
-            clusters=self.clusters.create_snapshots(principal),
+            clusters=snapshots,
             default_cluster=cluster or self.clusters.default,
-            backends=tuple(
-                backend
-                for source in self.sources
-                for backend in source.bind_backends_to_question(question_scope)
-            ),
+            backends=(*source_backends, Fleet(self.clusters.directory, snapshots.release_snapshot)),
             evidence=self.evidence,
             audit=self.audit,
             on_evidence=watch,

@@ -229,7 +229,7 @@ class NameDirectory:
 
     def _look_up_unlisted_names(self, text: str) -> None:
         """Ask the server for the words of a text that may be names, for each kind whose list was truncated."""
-        words = _list_possible_names(text)
+        words = list_possible_names(text)
         for resource, kind in self._kinds_by_resource.items():
             names = [word for word in words if (resource, word) not in self._looked_up_names]
             if names and self._list_names(resource).data.get_bool("complete") is False:
@@ -557,7 +557,7 @@ def _parse_name_rows(kind: str, call: CompletedCall) -> list[ObjectRef]:
     return [ObjectRef(kind, row.get_text("namespace"), row.get_text("name")) for row in call.rows]
 
 
-def _list_possible_names(text: str) -> list[str]:
+def list_possible_names(text: str) -> list[str]:
     """Return the words of a text that are most likely to be names, with hyphenated words first."""
     words = [
         word

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from functools import partial
+from typing import Any
 
 from pydantic import JsonValue
 
@@ -25,7 +26,10 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.authorization import EVERY_NAMESPACE
 from interlock.core.policy.egress import Origins
-from interlock.tools.registry import ToolRunner
+from interlock.core.settings import Settings
+from interlock.tools.fleet.report import FLEET_TOOLS
+from interlock.tools.registry import ToolRunner, find_tool
+from interlock.tools.tool import Tool
 
 _MAX_PARALLEL_CHECKS = 8
 _MAX_NAMESPACES_CHECKED_SINGLY = 3
@@ -51,13 +55,24 @@ class ClusterSource(Source):
         "changes": ("recent_changes", "rollout_", "object_history"),
     }
 
+    @classmethod
+    def list_default_tools(cls, settings: Settings) -> Iterable[Tool[Any]]:
+        """Return the fleet tools, if several clusters are configured."""
+        return map(find_tool, FLEET_TOOLS) if len(settings.get_section(ClustersSettings).named) > 1 else ()
+
     def list_unavailable_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
-        """Return the tools that need a cluster or a history, if there is none."""
+        """Return the tools that need a cluster, a history or several clusters, if there are none."""
         if not tool_runner.cluster_names:
             return set(self.list_registry_tools()) - _TOOLS_USABLE_WITHOUT_CLUSTER
         histories = self.runtime.clusters.histories
-        has_history = histories and any(map(histories.has_archive, tool_runner.cluster_names))
-        return () if has_history else ("object_history",)
+        unavailable_tools = set(FLEET_TOOLS if len(tool_runner.cluster_names) == 1 else ())
+        if not (histories and any(map(histories.has_archive, tool_runner.cluster_names))):
+            unavailable_tools.add("object_history")
+        return unavailable_tools
+
+    def build_authorization_request(self, call: CallRecord) -> AuthzRequest | None:
+        """Return None for a fleet tool, whose call records one grant for each cluster that it read."""
+        return None if call.tool in FLEET_TOOLS else super().build_authorization_request(call)
 
     @classmethod
     def plan_recording(cls, request: RecordingRequest) -> Mapping[str, RecordPart]:
@@ -119,7 +134,7 @@ class ClusterSource(Source):
 
     def _iter_authorization_requests(self, call: CallRecord) -> Iterator[AuthzRequest]:
         cluster = call.args.get("cluster") or self.runtime.clusters.default
-        if namespace := call.args.get("namespace"):
+        if call.tool not in FLEET_TOOLS and (namespace := call.args.get("namespace")):
             yield AuthzRequest("kubernetes_get", cluster, namespace=namespace)
         for locator in call.locators:
             if locator.get("kind") == "object" and locator.get("namespace"):

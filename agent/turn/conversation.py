@@ -26,6 +26,7 @@ from interlock.agent.backends.metrics import has_monitors, list_available_metric
 from interlock.agent.backends.platforms import build_connected_platforms_evidence, list_connected_platforms
 from interlock.agent.llm.models import BUILT_IN_MODEL, open_chat_model, validate_model_configuration
 from interlock.agent.offers.offer import Offer
+from interlock.agent.turn import cluster_coverage
 from interlock.agent.turn.change_request import (
     CHANGE_TOOL_NAME,
     build_change_request_tool,
@@ -33,27 +34,32 @@ from interlock.agent.turn.change_request import (
     list_recent_change_events,
 )
 from interlock.agent.turn.offered_tools import build_tool_offering, list_unavailable_tools
+from interlock.agent.turn.fleet_routing import FleetRoute, route_fleet_question
 from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.agent.turn.question import Question, format_question_prompt, parse_question_prompt
 from interlock.agent.turn.quotes import CHAT_TOOL, convert_quotes_to_evidence, format_unread_notices
 from interlock.agent.turn.spend import Spend
-from interlock.agent.turn.target_cluster import describe_unchecked_clusters, resolve_target_cluster
+from interlock.agent.turn.target_cluster import TargetCluster, resolve_target_cluster
 from interlock.agent.visibility.call_records import add_call_records, list_uncited_calls
 from interlock.agent.visibility.data_origins import OriginTracker
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import JsonView
+from interlock.core.clusters.time_limits import ReadTimeLimits
 from interlock.core.errors import StoreFailed
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent, StatusEvent
+from interlock.core.policy.egress import Origins, can_send_to_provider
 from interlock.core.redaction import Redactor
 from interlock.core.store.conversations import Turn
+from interlock.tools.fleet.report import FleetReport
 from interlock.tools.platforms.sources import Platforms
 from interlock.tools.terraform.workspaces import Workspaces
-from interlock.tools.tool import Tool
+from interlock.tools.tool import Tool, ToolCall
 
 if TYPE_CHECKING:
     from interlock.agent.composition.services import Services
+    from interlock.agent.context.calls import CompletedCall
     from interlock.agent.context.reader import Reader
     from interlock.agent.llm.agent_loop import ModelAnswer
     from interlock.agent.llm.model_calls import FallbackModel, ModelCalls
@@ -63,6 +69,10 @@ NO_MODEL_MESSAGE = "no language model is configured: fixed checks ran and source
 NOT_STORED_MESSAGE = "not in the audit log: our own database could not be written"
 UNREAD_CONTENT_PROMPT = (
     "A file, a picture or a part of the thread could not be read. Do not guess what it holds."
+)
+FLEET_PROMPT = (
+    "The question is about several clusters. Name the cluster of each finding, and show several as a table. "
+    "Conclude nothing about a cluster that was not read."
 )
 DIAGNOSIS_TOOL = "diagnose"
 MAX_CHANGE_EVENT_CHARACTERS = 1_000
@@ -76,8 +86,16 @@ def answer_question(
     runtime: Services, question: Question, previous_turns: Sequence[Turn], conversation: str
 ) -> Iterator[Event]:
     """Answer `question`, using `previous_turns` as context. Yield progress events and then the `AnswerEvent`."""
-    turn = _ActiveTurn(runtime, question, previous_turns, conversation)
+    models, spend, time_limits = list_configured_models(runtime), Spend(runtime.limits), ReadTimeLimits()
+    target = resolve_target_cluster(
+        runtime.clusters, question, previous_turns, supports_multiple=bool(models)
+    )
     runtime.budgets.charge_question(question.principal)
+    if target.fleet_question and target.fleet_question.possible_names:
+        yield StatusEvent(text=f"searching {len(target.candidates)} clusters")
+    route = _route_question(runtime, question, target, conversation, time_limits)
+    turn = _ActiveTurn(runtime, question, previous_turns, conversation, models, route, spend)
+    turn.tool_runner.time_limits = time_limits
     change_events = list_recent_change_events(runtime.store, conversation) if previous_turns else []
     yield from change_events
     yield StatusEvent(text=turn.format_status_message())
@@ -96,13 +114,41 @@ def answer_question(
     yield AnswerEvent(answer=answer.model_dump(mode="json"))
 
 
+def _route_question(
+    runtime: Services,
+    question: Question,
+    target: TargetCluster,
+    conversation: str,
+    time_limits: ReadTimeLimits,
+) -> FleetRoute:
+    """Find the clusters of a question that names none. Its evidence joins the turn only if the answer reports it."""
+    if target.fleet_question is None:
+        return FleetRoute(target)
+    seconds = runtime.limits.max_seconds * INITIAL_CONTEXT_TIME_SHARE
+    time_limits.limit_question(seconds, f"{seconds:g} seconds were used up")
+    tool_runner = runtime.calls(question.principal, conversation)
+    tool_runner.time_limits = time_limits
+    # The redactor runs first, so that a pasted secret is never sent to a cluster as a possible name.
+    redacted_text = runtime.redactor.clean_text(target.text).lower()
+    names = tuple(name for name in target.fleet_question.possible_names if name in redacted_text)
+    fleet_question = replace(target.fleet_question, possible_names=names)
+    return route_fleet_question(replace(target, fleet_question=fleet_question), tool_runner)
+
+
 class _ActiveTurn:
     """The state of a question while it is being answered: the evidence read, the budget spent and the model
     in use.
     """
 
     def __init__(
-        self, runtime: Services, question: Question, previous_turns: Sequence[Turn], conversation: str
+        self,
+        runtime: Services,
+        question: Question,
+        previous_turns: Sequence[Turn],
+        conversation: str,
+        models: list[FallbackModel],
+        route: FleetRoute,
+        spend: Spend,
     ) -> None:
         self.runtime, self.question, self.previous_turns, self.conversation = (
             runtime,
@@ -110,15 +156,14 @@ class _ActiveTurn:
             previous_turns,
             conversation,
         )
-        self.models = list_configured_models(runtime)
+        self.models = models
         self.limit_messages: list[str] = []
         self.notices: list[str] = []
         self.initial_evidence_count, self.uncited_calls = 0, list[CallRecord]()
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL
-        self.spend, self.evidence = Spend(runtime.limits), EvidenceList()
-        self.target = resolve_target_cluster(
-            runtime.clusters, question, previous_turns, supports_multiple=bool(self.models)
-        )
+        self.spend, self.evidence = spend, EvidenceList()
+        self.route = self._withhold_lookup_from_model(route)
+        self.target = self.route.target
         self.change_requester = create_change_requester(runtime, question, conversation, self.mode)
         clusters = runtime.clusters
         self.extra_tools: dict[str, Tool[Any]] = (
@@ -162,11 +207,28 @@ class _ActiveTurn:
         ]
         self.alert = _serialize_redacted_alert(question.alert, runtime.redactor)
         self.question_text = runtime.redactor.clean_text(self.target.text)
-        self.question_prompt = format_question_prompt(self.question_text, self.alert, self.target.cluster)
+        self.single_cluster = "" if self.route.fleet_call else self.target.cluster
+        self.question_prompt = format_question_prompt(self.question_text, self.alert, self.single_cluster)
+        self.fleet_report: FleetReport | None = None
+        if self.route.lookup:
+            self._record_evidence(self.route.lookup)
+
+    def _withhold_lookup_from_model(self, route: FleetRoute) -> FleetRoute:
+        """Drop the search for the workload if the policy keeps one of its clusters from the language model."""
+        if route.lookup is None or not self.models:
+            return route
+        origins = Origins(frozenset(FleetReport.model_validate(route.lookup.data).read))
+        if can_send_to_provider(
+            self.runtime.policy, self.question.principal, self.models[0].provider, "model", origins
+        ):
+            return route
+        return FleetRoute(replace(route.target, is_explicit=False))
 
     def format_status_message(self) -> str:
         """Return the progress message that names the model and the cluster."""
         where = f", in cluster {self.target.cluster}" if self.target.cluster else ""
+        if self.route.fleet_call:
+            where = f", in {len(self.target.candidates)} clusters"
         return f"asking {self.mode}{where}" if self.models else f"looking{where}, without a language model"
 
     def stream_reply(self, change_events: Sequence[ProposalEvent]) -> Iterator[Event | CheckedReply]:
@@ -189,7 +251,7 @@ class _ActiveTurn:
         If tools were called but the answer shows no data from the cluster, and the cluster is unreachable,
         raise that error instead.
         """
-        verdict = self._select_diagnosis_verdict(reply)
+        verdict = None if self.route.fleet_call else self._select_diagnosis_verdict(reply)
         if self.mode != BUILT_IN_MODEL:
             model_evidence = (
                 evidence
@@ -209,12 +271,14 @@ class _ActiveTurn:
             else []
         )
         turn_limits += (
-            describe_unchecked_clusters(self.target, self.tool_runner, self.evidence) + self.unread_notices
+            cluster_coverage.describe_unchecked_clusters(self.target, self.tool_runner, self.evidence)
+            + self.unread_notices
         )
         if exceeded_reason := self.tool_runner.time_limits.exceeded_reason:
             turn_limits.append(f"not everything was read: {exceeded_reason}")
             self.notices.append(turn_limits[-1])
         offers = self._build_change_offers(reply)
+        reply = self._report_cluster_coverage(reply)
         answer = Answer(
             mode=self.mode,
             brief=reply.brief,
@@ -231,8 +295,13 @@ class _ActiveTurn:
             offers=offers,
             notices=[*self.notices, *self.unread_notices],
         )
-        if answer.usage.tool_calls and all(
-            shown_evidence.tool in (DIAGNOSIS_TOOL, CHAT_TOOL) for shown_evidence in answer.evidence
+        if (
+            self.route.fleet_call is None
+            and answer.usage.tool_calls
+            and all(
+                shown_evidence.tool in (DIAGNOSIS_TOOL, CHAT_TOOL, "fleet_find")
+                for shown_evidence in answer.evidence
+            )
         ):
             # No cluster data was read. If the reason is an unreachable cluster, raise that error instead of
             # answering.
@@ -252,11 +321,49 @@ class _ActiveTurn:
         )
         return Turn(
             self.conversation,
-            self.question_prompt,
+            self._format_stored_prompt(),
             stored_answer,
             self.origin_tracker.to_json(),
             key=self.question.key,
         )
+
+    def _format_stored_prompt(self) -> str:
+        """Return the prompt to store. If a fleet tool's findings are in one cluster, a follow-up goes there."""
+        clusters = (
+            {cluster_object.cluster for cluster_object in self.fleet_report.objects}
+            if self.fleet_report
+            else set()
+        )
+        if len(clusters) != 1:
+            return self.question_prompt
+        return format_question_prompt(self.question_text, self.alert, clusters.pop())
+
+    def _report_cluster_coverage(self, reply: CheckedReply) -> CheckedReply:
+        """Make the reply name its cluster, the other clusters that have its workload, and those not read."""
+        is_model_reply = self.mode != BUILT_IN_MODEL
+        if (
+            is_model_reply
+            and self.single_cluster
+            and not cluster_coverage.has_read_other_clusters(self.target, self.evidence, self.route.lookup)
+        ):
+            reply = cluster_coverage.name_cluster_in_model_reply(reply, self.single_cluster)
+        if lookup := self.route.lookup:
+            reply = cluster_coverage.cite_workload_lookup(
+                reply, lookup, self.evidence.get_display_id(lookup.id)
+            )
+        sentences = [
+            self.route.note,
+            *cluster_coverage.list_coverage_sentences(self.target, self.tool_runner, self.evidence),
+        ]
+        return cluster_coverage.append_sentences_to_brief(
+            reply, [*filter(None, sentences)], is_markdown=is_model_reply
+        )
+
+    def _call_fleet_tool(self, reader: Reader, fleet_call: ToolCall) -> CompletedCall:
+        call = reader.calls.run_cached_call(fleet_call)
+        if call.evidence:
+            self.fleet_report = FleetReport.model_validate(call.evidence.data)
+        return call
 
     def _require_reachable_cluster(self) -> None:
         clusters, time_limits = self.runtime.clusters, self.tool_runner.time_limits
@@ -267,9 +374,10 @@ class _ActiveTurn:
     def _build_change_offers(self, reply: CheckedReply) -> list[Offer]:
         """Return the redacted offers for a reply: change requests that one button press submits.
 
-        There are none if changes are disabled or the model has already requested a change.
+        There are none if changes are disabled, the model has already requested a change, or the question is
+        about several clusters.
         """
-        if self.change_requester is None or self.change_requester.requested_changes:
+        if self.change_requester is None or self.change_requester.requested_changes or self.route.fleet_call:
             return []
         from interlock.agent.offers.owners import GitOwnershipChecker
         from interlock.agent.offers.remedies import build_offers_for_reply
@@ -407,7 +515,7 @@ class _ActiveTurn:
         preface = (
             f"It is {format_time(self.tool_runner.clock.now())}. The question was: {self.question_prompt}\n\n"
         )
-        diagnosis_id = select_diagnosis_for_answer(text, self.evidence)
+        diagnosis_id = "" if self.route.fleet_call else select_diagnosis_for_answer(text, self.evidence)
         checker = StatementChecker(
             self.evidence,
             lambda prompt: ask_checker_model(
@@ -471,6 +579,8 @@ class _ActiveTurn:
         from interlock.agent.llm.evidence_text import format_evidence_for_model
 
         reader = self._create_context_reader(emit, Spend(self.runtime.limits))
+        if self.route.fleet_call:
+            return self._gather_fleet_context(reader, self.route.fleet_call)
         previous_question = (
             parse_question_prompt(self.previous_turns[-1].question)[0] if self.previous_turns else ""
         )
@@ -491,6 +601,7 @@ class _ActiveTurn:
         extra_evidence = (
             *build_connected_platforms_evidence(self.tool_runner),
             *self.quoted_evidence.values(),
+            *filter(None, [self.route.lookup]),
         )
         evidence_blocks = (
             format_evidence_for_model(self.evidence.get_display_id(evidence.id), evidence)
@@ -511,6 +622,26 @@ class _ActiveTurn:
             else ""
         )
 
+    def _gather_fleet_context(self, reader: Reader, fleet_call: ToolCall) -> str:
+        """Return the text that a language model gets with a question about several clusters."""
+        from interlock.agent.llm.evidence_text import format_evidence_for_model
+
+        call = self._call_fleet_tool(reader, fleet_call)
+        blocks = [f"It is {format_time(reader.now)}.", FLEET_PROMPT]
+        if call.evidence is None:
+            blocks.append(f"{fleet_call.tool} failed, so no cluster was read: {call.error}")
+        for evidence in filter(None, (call.evidence, *self.quoted_evidence.values())):
+            blocks.append(format_evidence_for_model(self.evidence.get_display_id(evidence.id), evidence))
+        if self.unread_notices:
+            blocks.append(UNREAD_CONTENT_PROMPT)
+        context_text = "\n\n".join(blocks)
+        if self.briefing is None:
+            return context_text
+        provider = self.models[0].provider
+        return context_text + self.briefing.load_team_instructions(
+            provider, reader, self.question_prompt, context_text
+        )
+
     def _stream_built_in_reply(self) -> Iterator[Event | CheckedReply]:
         self._limit_cluster_reads()
         reply = yield from stream_events_from_thread(self._run_built_in_model)
@@ -519,12 +650,17 @@ class _ActiveTurn:
 
     def _run_built_in_model(self, emit: Callable[[Event], None]) -> CheckedReply:
         from interlock.agent.builtin.intents.chat_quotes import ChatQuotes
+        from interlock.agent.builtin.intents.fleet import build_fleet_reply
         from interlock.agent.builtin.model import PreviousAnswer
+        from interlock.agent.builtin.reply_check import verify_and_render_reply
         from interlock.agent.builtin.run import run_built_in_model
         from interlock.agent.builtin.situation import Sources
         from interlock.agent.context.names import parse_object_ref
 
         runtime, reader = self.runtime, self._create_context_reader(emit, self.spend)
+        if self.route.fleet_call:
+            reply = build_fleet_reply(self._call_fleet_tool(reader, self.route.fleet_call))
+            return verify_and_render_reply(reply, self.evidence, reader.now, runtime.redactor.clean_text)
         workspaces = self.tool_runner.get_backend(Workspaces)
         sources = Sources(
             reader,
@@ -556,6 +692,7 @@ class _ActiveTurn:
             else None,
             load_matcher=lambda: runtime.meaning,
             chat=ChatQuotes(self.quoted_evidence, self.evidence.get_display_id_map(), has_unread_attachment),
+            cluster=self.target.cluster,
         )
 
     def _create_context_reader(self, emit: Callable[[Event], None], spend: Spend) -> Reader:

@@ -1,24 +1,31 @@
 """Determines which cluster a question is about, and removes the cluster's name from the question text.
 
 `cluster NAME` and `NAME cluster` select a cluster. A bare name selects one only if several clusters are
-configured, and only after `in`, `on`, `at` or `from`, or at the start of the text before `:` or `,`.
+configured, and only after `in`, `on`, `at` or `from`, or at the start of the text before `:` or `,`. An alias
+or a label's value can take the place of the name. Nothing is read here; `fleet_routing` looks for the workload.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from interlock.agent.alerts.alert import Alert
-from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.builtin.watch_request import parse_watch_request
 from interlock.agent.composition.clusters import Clusters
+from interlock.agent.turn.fleet_question import (
+    FleetQuestion,
+    parse_fleet_comparison,
+    parse_fleet_question,
+    remove_all_clusters_words,
+)
 from interlock.agent.turn.question import Question, split_cluster_marker
 from interlock.core.clusters.connect import build_unknown_cluster_error
+from interlock.core.clusters.directory import ClusterDirectory
 from interlock.core.errors import BadInput, UnknownName, find_similar_names
 from interlock.core.store.conversations import Turn
 from interlock.tools.diagnose.inputs.names import extract_possible_object_names
-from interlock.tools.registry import ToolRunner
 
 CLUSTER_LABELS = ("cluster", "kube_cluster", "cluster_name", "k8s_cluster_name", "k8s.cluster.name")
 _MAX_LABEL_LENGTH = 100
@@ -43,12 +50,16 @@ class TargetCluster:
     """The question text and the cluster to query.
 
     `cluster` is '' if there is only one cluster. `is_explicit` is False if the default cluster was chosen
-    from several because none was named.
+    from several because none was named. With `fleet_question`, `cluster` is only the preferred one among
+    `candidates`, and `is_follow_up` says whether the previous turn chose it.
     """
 
     text: str
     cluster: str
     is_explicit: bool
+    fleet_question: FleetQuestion | None = None
+    candidates: tuple[str, ...] = ()
+    is_follow_up: bool = False
 
 
 def resolve_target_cluster(
@@ -64,79 +75,112 @@ def resolve_target_cluster(
     """
     if question.cluster and question.cluster not in clusters.names:
         raise build_unknown_cluster_error(question.cluster, clusters.names)
-    text, mentioned_clusters = extract_cluster_mentions(question.text, clusters.names)
-    if len(mentioned_clusters) > 1 and not supports_multiple:
-        raise BadInput(
-            f"the question names several clusters: {', '.join(mentioned_clusters)}",
-            hint="ask about one at a time",
-        )
-    if len(mentioned_clusters) > 1:
+    directory = clusters.directory
+    text, selectors = extract_cluster_mentions(question.text, directory)
+    if len(clusters.names) > 1 and _is_scheduled_watch(question.text):
+        # Each run resolves the clusters of its questions again, so they keep their wording.
         return TargetCluster(question.text, question.cluster or clusters.default, is_explicit=True)
+    if question.alert is None and (comparison := parse_fleet_comparison(question.text, directory)):
+        candidates = directory.select_clusters(comparison.selectors)
+        return TargetCluster(
+            question.text, _prefer_default(clusters, candidates), True, comparison, candidates
+        )
+    mentioned_clusters = _select_mentioned_clusters(selectors, directory)
+    if len(mentioned_clusters) > 1 and not (question.cluster and len(selectors) == 1):
+        return _resolve_among_mentioned_clusters(
+            clusters, question, text, selectors, supports_multiple=supports_multiple
+        )
     requested_cluster = (
         question.cluster or next(iter(mentioned_clusters), "") or find_alert_cluster(question.alert, clusters)
     )
     if requested_cluster and requested_cluster not in clusters.names:
         raise _build_unknown_alert_cluster_error(requested_cluster, clusters)
     if len(clusters.names) < 2:
-        return TargetCluster(text, "", is_explicit=True)
+        return TargetCluster(remove_all_clusters_words(text), "", is_explicit=True)
+    if mentioned_clusters:
+        return TargetCluster(remove_all_clusters_words(text), requested_cluster, is_explicit=True)
+    return _resolve_unnamed_cluster(clusters, question, previous_turns, requested_cluster)
+
+
+def _resolve_unnamed_cluster(
+    clusters: Clusters, question: Question, previous_turns: Sequence[Turn], requested_cluster: str
+) -> TargetCluster:
+    """Choose the cluster for a question whose text names none. `requested_cluster` comes from outside the text."""
     previous_cluster = split_cluster_marker(previous_turns[-1].question)[1] if previous_turns else ""
-    explicit_cluster = (
-        requested_cluster
-        or (previous_cluster if previous_cluster in clusters.names else "")
-        or _find_cluster_in_quotes(question, clusters.names)
+    previous_cluster = previous_cluster if previous_cluster in clusters.names else ""
+    quoted_cluster = "" if previous_cluster else _find_cluster_in_quotes(question, clusters.names)
+    explicit_cluster = requested_cluster or previous_cluster or quoted_cluster
+    target = TargetCluster(
+        question.text, explicit_cluster or clusters.default, is_explicit=bool(explicit_cluster)
     )
-    return TargetCluster(text, explicit_cluster or clusters.default, is_explicit=bool(explicit_cluster))
+    fleet_question = parse_fleet_question(question.text)
+    if question.alert or ((requested_cluster or quoted_cluster) and not fleet_question.asks_all_clusters):
+        return target
+    return replace(
+        target,
+        is_explicit=target.is_explicit and not fleet_question.asks_all_clusters,
+        fleet_question=fleet_question,
+        candidates=clusters.names,
+        is_follow_up=bool(explicit_cluster),
+    )
 
 
-def describe_unchecked_clusters(
-    target: TargetCluster, tool_runner: ToolRunner, evidence_list: EvidenceList
-) -> list[str]:
-    """Return a message for the answer's limits about the clusters that were not checked.
-
-    The messages name each cluster that did not answer and, if the user named no cluster, those that were not
-    queried. Return no messages if there is only one cluster.
-    """
-    if not target.cluster:
-        return []
-    queried_clusters = {
-        target.cluster,
-        *(str(evidence.args.get("cluster")) for _, evidence in evidence_list.list_with_display_ids()),
-    }
-    skipped_clusters = [
-        name
-        for name in tool_runner.cluster_names
-        if name not in queried_clusters | tool_runner.unreachable_clusters.keys()
-    ]
-    default_note = "the default was asked, " if queried_clusters == {target.cluster} else ""
-    limits = [
-        f"cluster {name} did not answer: {reason}"
-        for name, reason in tool_runner.unreachable_clusters.items()
-    ]
-    if skipped_clusters and not target.is_explicit:
-        limits.append(
-            f"not looked at: cluster {', '.join(skipped_clusters)} ({default_note}name one to ask it)"
-        )
-    return limits
+def _resolve_among_mentioned_clusters(
+    clusters: Clusters, question: Question, text: str, selectors: Sequence[str], *, supports_multiple: bool
+) -> TargetCluster:
+    """Prepare a question that names a group of clusters, or several clusters."""
+    candidates = _select_mentioned_clusters(selectors, clusters.directory)
+    fleet_question, preferred_cluster = parse_fleet_question(text), _prefer_default(clusters, candidates)
+    if len(selectors) > 1 and candidates == clusters.directory.select_clusters(selectors):
+        if fleet_question.topic == "other" and supports_multiple:
+            return TargetCluster(question.text, question.cluster or preferred_cluster, is_explicit=True)
+        if fleet_question.topic == "other":
+            raise BadInput(
+                f"the question names several clusters: {', '.join(candidates)}",
+                hint="ask about one at a time",
+            )
+        fleet_question = replace(fleet_question, asks_all_clusters=True)
+    return TargetCluster(text, preferred_cluster, False, fleet_question, candidates)
 
 
-def extract_cluster_mentions(text: str, cluster_names: Sequence[str]) -> tuple[str, tuple[str, ...]]:
-    """Return the question text without its cluster mentions, and the configured clusters that it mentions.
+def _select_mentioned_clusters(selectors: Sequence[str], directory: ClusterDirectory) -> tuple[str, ...]:
+    """Return the clusters that all selectors match, as for `in prod in eu`, or else those that any matches."""
+    if not selectors:
+        return ()
+    groups = [directory.select_clusters([selector]) for selector in selectors]
+    common_clusters = tuple(name for name in groups[0] if all(name in group for group in groups))
+    return common_clusters or directory.select_clusters(selectors)
+
+
+def _prefer_default(clusters: Clusters, candidates: Sequence[str]) -> str:
+    return clusters.default if clusters.default in candidates else candidates[0]
+
+
+def _is_scheduled_watch(text: str) -> bool:
+    watch_request = parse_watch_request(text)
+    return watch_request is not None and watch_request.operation != "wait"
+
+
+def extract_cluster_mentions(text: str, directory: ClusterDirectory) -> tuple[str, tuple[str, ...]]:
+    """Return the question text without its cluster mentions, and the names, aliases and labels that it mentions.
 
     Raises UnknownName if the text mentions no configured cluster but names an unknown or misspelled one.
     """
-    remaining_text, mentioned_clusters = text, []
-    for name in sorted(cluster_names, key=len, reverse=True):
+    remaining_text, mentioned_selectors = text, []
+    for selector in sorted(directory.selectors, key=len, reverse=True):
+        if selector not in remaining_text.lower():
+            continue
         stripped_text = _compile_cluster_mention_pattern(
-            name, has_multiple_clusters=len(cluster_names) > 1
+            selector, has_multiple_clusters=len(directory.names) > 1
         ).sub(" ", remaining_text)
         if stripped_text != remaining_text:
-            mentioned_clusters.append(name)
+            mentioned_selectors.append(selector)
             remaining_text = stripped_text
-    if not mentioned_clusters:
-        _reject_unknown_cluster_mention(text, cluster_names)
+    if not mentioned_selectors:
+        _reject_unknown_cluster_mention(text, directory.names)
         return text, ()
     return " ".join(remaining_text.split()).replace(" ?", "?").replace(" ,", ",").strip(" ,:") or text, tuple(
-        mentioned_clusters
+        mentioned_selectors
     )
 
 
@@ -184,6 +228,9 @@ def _compile_cluster_mention_pattern(name: str, *, has_multiple_clusters: bool) 
         rf"{prefix_pattern}{name_pattern}\s+cluster\b{_NOT_COMPOUND_TERM}",
     ]
     if has_multiple_clusters:
+        alternatives.append(
+            rf"{prefix_pattern}(?:\b(?:all|any|every|our)\s+)?{name_pattern}\s+(?:clusters?|environment|env|region)\b{_NOT_COMPOUND_TERM}"
+        )
         alternatives.append(rf"\b(?:in|on|at|from)\s+{name_pattern}(?!\s+(?:namespace|ns|node)\b)")
         alternatives.append(rf"^\s*{name_pattern}\s*[:,]")
     return re.compile("|".join(alternatives), re.IGNORECASE)

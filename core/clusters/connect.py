@@ -133,9 +133,13 @@ def resolve_cluster_endpoint(
     Raises BadInput if the URL or the kubeconfig is unusable. Raises PolicyDenied if the kubeconfig needs an
     unlisted credential plugin.
     """
+    clock = clock or SystemClock()
+    if cluster_settings.eks or cluster_settings.aks:
+        from interlock.core.clusters.auth.cloud_identity import build_cloud_endpoint
+
+        return build_cloud_endpoint(cluster_settings, environment, clock), ""
     if cluster_settings.url:
         return _build_anonymous_endpoint(cluster_settings.url), ""
-    clock = clock or SystemClock()
     if cluster_settings.in_cluster:
         pod_endpoint = build_in_cluster_endpoint(environment, clock)
         if pod_endpoint is None:

@@ -2,7 +2,40 @@
 
 from __future__ import annotations
 
-from pydantic import BaseModel, ConfigDict, Field
+from base64 import b64decode
+from typing import Self
+
+from pydantic import BaseModel, ConfigDict, Field, model_validator
+
+
+class EksLogin(BaseModel):
+    """The login to an EKS cluster by AWS identity. `name` is the cluster's name in AWS.
+
+    With `role_arn`, the ServiceAccount token in `token_file` is exchanged for that role. Without it, the
+    process's own AWS identity is used. `sts_url` replaces the regional endpoint of STS.
+    """
+
+    model_config = ConfigDict(extra="forbid")
+
+    name: str = Field(min_length=1)
+    region: str = Field(pattern=r"^[a-z0-9-]+$")
+    role_arn: str = ""
+    token_file: str = ""
+    sts_url: str = ""
+
+
+class AksLogin(BaseModel):
+    """The login to an AKS cluster by Microsoft Entra workload identity.
+
+    Each empty value is taken from the variables that Azure's webhook sets, such as `AZURE_CLIENT_ID`.
+    """
+
+    model_config = ConfigDict(extra="forbid")
+
+    tenant_id: str = ""
+    client_id: str = ""
+    token_file: str = ""
+    authority: str = ""
 
 
 class ClusterSettings(BaseModel):
@@ -11,8 +44,10 @@ class ClusterSettings(BaseModel):
 
     With `impersonate`, every read is made as the requesting user; `users` maps canonical ids to cluster
     users. `namespaces` are queried one by one if the credential may neither read across all namespaces nor
-    list their names. `aliases` are other values of an alert's cluster label that mean this cluster; `*`
-    matches any text.
+    list their names. `aliases` are other names for this cluster in a question or in an alert's cluster label;
+    for alerts, `*` matches any text. A value of `labels`, such as `prod`, selects all clusters that have it.
+
+    With `eks` or `aks`, `url` is the cluster's API server and `ca` its CA certificate, as PEM or in base64.
     """
 
     model_config = ConfigDict(extra="forbid")
@@ -25,6 +60,31 @@ class ClusterSettings(BaseModel):
     users: dict[str, str] = Field(default_factory=dict)
     namespaces: list[str] = Field(default_factory=list)
     aliases: list[str] = Field(default_factory=list)
+    labels: dict[str, str] = Field(default_factory=dict)
+    ca: str = ""
+    eks: EksLogin | None = None
+    aks: AksLogin | None = None
+
+    @property
+    def ca_pem(self) -> str:
+        """The CA certificate as PEM, or '' if none is set."""
+        return self.ca if "-----BEGIN" in self.ca else b64decode(self.ca).decode("ascii")
+
+    @model_validator(mode="after")
+    def _validate_cloud_login(self) -> Self:
+        if self.eks and self.aks:
+            raise ValueError("a cluster has either eks or aks")
+        if (self.eks or self.aks) and not self.url.startswith("https://"):
+            raise ValueError("eks and aks need the https URL of the API server in url")
+        if self.ca and not (self.eks or self.aks):
+            raise ValueError("ca needs eks or aks; any other cluster has its CA in the kubeconfig")
+        try:
+            is_certificate = "-----BEGIN CERTIFICATE" in self.ca_pem
+        except ValueError:
+            is_certificate = False
+        if self.ca and not is_certificate:
+            raise ValueError("ca is not a certificate as PEM or in base64")
+        return self
 
 
 class ClustersSettings(BaseModel):
@@ -45,3 +105,6 @@ class ClustersSettings(BaseModel):
     cache: bool = False
     exec_plugins: list[str] = Field(default_factory=list)
     timeout_seconds: float = Field(default=10.0, gt=0, le=300)
+    fleet_seconds: float = Field(
+        default=30.0, gt=0, le=3600, description="how long a read of several clusters waits for each one"
+    )

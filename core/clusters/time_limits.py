@@ -8,6 +8,7 @@ errors, so a tool reports what it could not read and continues with what it has.
 from __future__ import annotations
 
 import math
+import threading
 import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -22,12 +23,48 @@ class OutOfTime(Unreachable):
     """A read was aborted or not sent because its deadline had passed."""
 
 
+class _WaitBudget:
+    """The time that requests may wait for one cluster.
+
+    Parallel requests count once. Time in which this process computes does not count, because a response then
+    waits for us, for example while other clusters are diagnosed.
+    """
+
+    def __init__(self, seconds: float) -> None:
+        self.reason = f"the cluster did not answer within {seconds:g} seconds"
+        self._remaining_seconds = seconds
+        self._lock = threading.Lock()
+        self._request_count, self._last_idle_clock = 0, 0.0
+
+    @contextmanager
+    def count_request(self) -> Iterator[float]:
+        """Count the block as waiting, and provide the time by which it must end."""
+        deadline = time.monotonic() + self._change_request_count(1)
+        try:
+            yield deadline
+        finally:
+            self._change_request_count(-1)
+
+    def _change_request_count(self, difference: int) -> float:
+        """Charge the wait since the last change, and return the remaining seconds."""
+        with self._lock:
+            idle_clock = time.monotonic() - time.process_time()
+            if self._request_count:
+                self._remaining_seconds -= max(idle_clock - self._last_idle_clock, 0.0)
+            self._request_count += difference
+            self._last_idle_clock = idle_clock
+            return self._remaining_seconds
+
+
+_CURRENT_WAIT_BUDGET: ContextVar[_WaitBudget | None] = ContextVar("cluster_wait_budget", default=None)
+
+
 class ReadTimeLimits:
     """The deadlines of one question, and the clusters that have failed to respond to it."""
 
     def __init__(self) -> None:
         self._deadline, self._reason = math.inf, ""
-        self._cluster_deadlines: dict[str, tuple[float, str]] = {}
+        self._interrupted_clusters: set[str] = set()
         self._responding_clusters: set[str] = set()
         self._failures: dict[str, NoResponse] = {}
         self.exceeded_reason = ""
@@ -37,19 +74,11 @@ class ReadTimeLimits:
         """Let reads run for `seconds` from now. `reason` is the message of the reads that come too late."""
         self._deadline, self._reason = time.monotonic() + seconds, reason
 
-    @contextmanager
-    def limit_cluster(self, cluster: str, seconds: float) -> Iterator[None]:
-        """Give the reads of one cluster `seconds` in total. If they need more, it counts as not responding."""
-        reason = f"the cluster did not answer within {seconds:g} seconds"
-        self._cluster_deadlines[cluster] = time.monotonic() + seconds, reason
-        try:
-            yield
-        finally:
-            del self._cluster_deadlines[cluster]
-
-    def get_failure(self, cluster: str) -> str:
-        """Return why the cluster counts as not responding, or ''."""
-        return self._failures[cluster].message if cluster in self._failures else ""
+    def find_interruption(self, cluster: str) -> str:
+        """Return why reads of the cluster were cut short or not sent, or '' if none was."""
+        if cluster in self._failures:
+            return self._failures[cluster].message
+        return self.exceeded_reason if cluster in self._interrupted_clusters else ""
 
     def raise_if_not_responding(self, cluster: str) -> None:
         """Raise the error of a cluster that has already failed to respond."""
@@ -61,15 +90,19 @@ class ReadTimeLimits:
     ) -> Reply:
         """Send a GET request within the deadlines. Raises OutOfTime or NoResponse if it takes too long."""
         self.raise_if_not_responding(cluster)
-        cluster_deadline, cluster_reason = self._cluster_deadlines.get(cluster, (math.inf, ""))
-        remaining_seconds = min(self._deadline, cluster_deadline) - time.monotonic()
+        budget = _CURRENT_WAIT_BUDGET.get() or _WaitBudget(math.inf)
         try:
-            reply = call_with_timeout(remaining_seconds, lambda: transport.get(path, params, accept=accept))
+            with budget.count_request() as cluster_deadline:
+                remaining_seconds = min(self._deadline, cluster_deadline) - time.monotonic()
+                reply = call_with_timeout(
+                    remaining_seconds, lambda: transport.get(path, params, accept=accept)
+                )
         except TimeoutError:
             if cluster_deadline < self._deadline:
-                self._failures[cluster] = NoResponse(cluster_reason)
-                raise NoResponse(cluster_reason) from None
+                self._failures[cluster] = NoResponse(budget.reason)
+                raise NoResponse(budget.reason) from None
             self.exceeded_reason = self._reason
+            self._interrupted_clusters.add(cluster)
             raise OutOfTime(self._reason, hint="ask about one namespace or workload") from None
         except NoResponse as error:
             # A log comes from a node, which can be down while the cluster is up.
@@ -94,6 +127,25 @@ def use_read_time_limits(limits: ReadTimeLimits) -> Iterator[None]:
         yield
     finally:
         _CURRENT_LIMITS.reset(token)
+
+
+@contextmanager
+def limit_cluster_wait(seconds: float) -> Iterator[None]:
+    """Let the reads inside the block, which go to one cluster, wait `seconds` in total.
+
+    If they need more, the cluster counts as not responding for the rest of the question.
+    """
+    token = _CURRENT_WAIT_BUDGET.set(_WaitBudget(seconds))
+    try:
+        yield
+    finally:
+        _CURRENT_WAIT_BUDGET.reset(token)
+
+
+def find_interruption(cluster: str) -> str:
+    """Return why the running question's reads of the cluster were cut short, or ''."""
+    limits = _CURRENT_LIMITS.get()
+    return limits.find_interruption(cluster) if limits else ""
 
 
 class TimeLimitedTransport:

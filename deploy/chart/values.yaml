@@ -6,6 +6,10 @@ imagePullPolicy: IfNotPresent
 imagePullSecrets: []            # names of Secrets
 
 cluster: local                  # what people call this cluster
+clusterLabels: {}               # such as {environment: prod, region: eu}; a question can name their values
+# Further clusters that the chat reads, by workload identity (docs/fleet.md). NAME: {url: "https://...", ca: BASE64, aliases: [], labels: {}}
+# with eks: {name: NAME_IN_AWS, region: eu-west-1, roleArn: "arn:aws:iam::..."} or aks: {tenantId: ..., clientId: ...}
+clusters: {}
 replicas: 1                     # of the chat; more than one needs postgres
 host: ""                        # the chat's DNS name, served over https
 ca: ""                          # a ConfigMap with ca.crt: your company's CA, trusted beside the public ones

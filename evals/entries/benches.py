@@ -35,6 +35,12 @@ BENCHES = (
     ),
     Entry(
         "bench",
+        "bench-large-cluster",
+        "Seven questions at 1,000 and 10,000 pods and under a namespace policy, beside kubectl",
+        "evals.bench.large_cluster",
+    ),
+    Entry(
+        "bench",
         "bench-diagnose",
         "One diagnosis of 300 pods, and of a workload among 5,000",
         "evals.bench.diagnose",

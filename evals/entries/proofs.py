@@ -74,6 +74,15 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "prove-fleet",
+        "Questions across twelve clusters: two real API servers, one dead and one slow cluster",
+        "pytest",
+        ("-m", "prove", "-rA", "--tb=short", "--no-header", "tests/agent/test_fleet.py"),
+        servers=True,
+        fetch=needs.current_kubernetes,
+    ),
+    Entry(
+        "proof",
         "prove-precision",
         "False alarms on public manifests, served as healthy workloads",
         "tests/cluster/precision.py",

@@ -7,6 +7,7 @@ import os
 import re
 import shutil
 import subprocess
+from base64 import b64encode
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -14,12 +15,14 @@ from typing import Any
 
 import pytest
 import yaml
+from fakes.certificates import Authority
 from lanes import missing
 from prometheus_client import generate_latest
 
 from evals.install import page
 from evals.places import ROOT
 from interlock.approvals.settings import ApprovalsSettings
+from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.settings import load_settings
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.surfaces.http.metrics import ServiceMetrics
@@ -263,3 +266,28 @@ def test_values_that_cannot_work_or_undo_the_split_are_refused(change: Json, mes
     result = helm("template", "interlock", values=json.dumps(values))
     assert result.returncode == 1
     assert message in result.stderr
+
+
+def test_further_clusters_get_their_logins_and_only_the_chat_gets_the_tokens(tmp_path: Path) -> None:
+    values = yaml.safe_load(
+        re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/fleet.md").read_text(), re.DOTALL)[-1]
+    )
+    for cluster in values["clusters"].values():
+        cluster["ca"] = b64encode(Authority(tmp_path).file.read_bytes()).decode()
+    release = rendered(TEAM + yaml.safe_dump({key: values[key] for key in ("clusters", "clusterLabels")}))
+    chat, approvals = (
+        ClustersSettings.model_validate(yaml.safe_load(release.settings(side))["clusters"])
+        for side in ("chat", "approvals")
+    )
+    assert len(approvals.named) == 1
+    assert chat.named[chat.default].labels == values["clusterLabels"]
+    assert chat.named["prod-us"].eks.role_arn == values["clusters"]["prod-us"]["eks"]["roleArn"]
+    pod = release.pods()["chat"]
+    [mount] = [mount for mount in pod["containers"][0]["volumeMounts"] if mount["name"] == "cloud-identity"]
+    [volume] = [volume for volume in pod["volumes"] if volume["name"] == "cloud-identity"]
+    tokens = [source["serviceAccountToken"] for source in volume["projected"]["sources"]]
+    assert {f"{mount['mountPath']}/{token['path']}": token["audience"] for token in tokens} == {
+        chat.named["prod-us"].eks.token_file: "sts.amazonaws.com",
+        chat.named["staging"].aks.token_file: "api://AzureADTokenExchange",
+    }
+    assert "cloud-identity" not in json.dumps(release.pods()["approvals"])

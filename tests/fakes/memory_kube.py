@@ -37,20 +37,14 @@ class MemoryKube:
 
     dump: Dump
     hangs_on: str | None = None
+    delay_seconds: float = 0
     ignores_field_selectors: bool = False
     requests: list = field(default_factory=list)
     url: str = ""
 
     def __enter__(self):
         self._stopping = threading.Event()
-        self._objects = {"namespaces": []}
-        for (_, plural), objects in sorted(self.dump.objects.items()):
-            self._objects.setdefault(plural, []).extend(
-                sorted(objects, key=lambda raw: raw["metadata"]["name"])
-            )
-        namespaces = sorted({namespace for namespace, _ in self.dump.objects} - {""})
-        self._objects["namespaces"] = [{"metadata": {"name": name}} for name in namespaces]
-        self._objects = shift_times_to_now(self._objects)
+        self._objects = group_objects_by_plural(self.dump)
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), _Handler)
         self._server.api = self
         self._server.handle_error = lambda *_: None
@@ -67,6 +61,7 @@ class MemoryKube:
         self.requests.append((path, query))
         if self.hangs_on is not None and self.hangs_on in path:
             self._stopping.wait()
+        self._stopping.wait(self.delay_seconds)
         if path == "/version":
             return 200, {"gitVersion": "v1.34.0"}
         if path in ("/api", "/apis"):
@@ -153,6 +148,21 @@ def describe_kind(kind):
         "scope": scope,
         "verbs": ["get", "list"],
     }
+
+
+def group_objects_by_plural(dump):
+    """Return the objects of a dump, and its namespaces, in the order in which a server lists them."""
+    namespaces = sorted({namespace for namespace, _ in dump.objects} - {""})
+    objects_by_plural = {
+        "namespaces": [
+            {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}} for name in namespaces
+        ]
+    }
+    for (_, plural), objects in sorted(dump.objects.items()):
+        objects_by_plural.setdefault(plural, []).extend(
+            sorted(objects, key=lambda raw: raw["metadata"]["name"])
+        )
+    return shift_times_to_now(objects_by_plural)
 
 
 def shift_times_to_now(objects):

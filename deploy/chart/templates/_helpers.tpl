@@ -146,6 +146,9 @@ annotations:
 - {name: settings, mountPath: /etc/interlock/settings, readOnly: true}
 {{ include "interlock.mounts" $root }}
 {{ include "interlock.accountMount" $root }}
+{{- if and $chat $root.Values.clusters }}
+- {name: cloud-identity, mountPath: /var/run/secrets/interlock, readOnly: true}
+{{- end }}
 {{- if $root.Values.policyBundle }}
 - {name: policy, mountPath: /etc/interlock/policy, readOnly: true}
 {{- end }}

@@ -46,7 +46,17 @@ clusters:
   cache: true
   {{- end }}
   named:
-    {{ quote $values.cluster }}: {in_cluster: true}
+    {{ quote $values.cluster }}: {in_cluster: true{{ with $values.clusterLabels }}, labels: {{ toJson . }}{{ end }}}
+    {{- range $name, $cluster := ternary $values.clusters dict $chat }}
+    {{ quote $name }}:
+      {{- pick $cluster "url" "ca" "aliases" "labels" | toYaml | nindent 6 }}
+      {{- with $cluster.eks }}
+      eks: {{ dict "name" .name "region" .region "role_arn" (.roleArn | default "") "token_file" "/var/run/secrets/interlock/aws-token" | toJson }}
+      {{- end }}
+      {{- with $cluster.aks }}
+      aks: {{ dict "tenant_id" .tenantId "client_id" .clientId "token_file" "/var/run/secrets/interlock/azure-token" | toJson }}
+      {{- end }}
+    {{- end }}
 audit:
   signing_key: {{ $secrets }}/audit-key
   checkpoints: [database, log, /state/audit-checkpoints.jsonl]

@@ -9,6 +9,9 @@
 {{- if and .oidc.issuer (not (and .host .oidc.clientId .oidc.secret)) }}
 {{- fail "oidc.issuer needs host, oidc.clientId and oidc.secret" }}
 {{- end }}
+{{- if hasKey .clusters .cluster }}
+{{- fail (printf "clusters.%s has the name of the pod's own cluster: rename it, or set cluster" .cluster) }}
+{{- end }}
 {{- if and .model.secret (not .model.name) }}
 {{- fail "model.secret needs model.name, such as anthropic:claude-sonnet-5-6" }}
 {{- end }}

@@ -73,6 +73,14 @@ spec:
               {{- if and $restoring $.Values.postgres.url }}{{ include "interlock.ownerPassword" $ | nindent 14 }}{{ end }}
         {{- include "interlock.volumes" $ | nindent 8 }}
         {{- include "interlock.accountVolume" $ | nindent 8 }}
+        {{- if and $chat $.Values.clusters }}
+        # The chart projects these itself, so that a pod in one cloud can read clusters in the other.
+        - name: cloud-identity
+          projected:
+            sources:
+              - serviceAccountToken: {path: aws-token, audience: sts.amazonaws.com, expirationSeconds: 3600}
+              - serviceAccountToken: {path: azure-token, audience: "api://AzureADTokenExchange", expirationSeconds: 3600}
+        {{- end }}
         {{- with $.Values.policyBundle }}
         - {name: policy, configMap: {name: {{ quote . }}}}
         {{- end }}

@@ -12,43 +12,57 @@ from __future__ import annotations
 import threading
 import time
 from collections import OrderedDict, defaultdict
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass
 
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.agent.visibility.cluster_view import describe_cluster_view
+from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.objects import JsonView
+from interlock.core.clusters.reader import Listing
+from interlock.core.clusters.time_limits import limit_cluster_wait, use_read_time_limits
+from interlock.core.clusters.transport import NoResponse
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
+from interlock.core.policy import AuthzRequest
+from interlock.tools.diagnose.problem import parse_problems
 from interlock.tools.diagnose.report.stored_problems import StoredProblem
+from interlock.tools.fleet.diagnosis_slots import DiagnosisSlots, sample_deployments
+from interlock.tools.registry import ToolRunner
 
 CACHE_SECONDS = 60.0
 MAX_PROBLEMS = 6
-_MAX_CACHED_READERS = 1_000
+_MAX_CACHED_READERS, _MAX_PARALLEL_CLUSTERS = 1_000, 16
 
 
 @dataclass(frozen=True)
 class CurrentProblems:
     """The ongoing problems, worst first and at most `MAX_PROBLEMS`.
 
-    If the diagnosis failed, `problem` gives the reason and `hint` says what to do.
+    If the diagnosis failed, `problem` gives the reason and `hint` says what to do. `is_partial`
+    is true if the reader may not see every namespace, or if the cluster stopped answering.
     """
 
     troubles: tuple[StoredProblem, ...] = ()
     problem: str = ""
     hint: str = ""
+    is_partial: bool = False
 
 
 @dataclass(frozen=True)
 class _Diagnosis:
-    """A finished diagnosis. `calls` is None if it failed; only its own reader then sees the error."""
+    """A finished diagnosis. `calls` is None if it failed; only its own reader then sees the error.
+
+    That a cluster does not respond is shared, so that each reader does not wait for it again.
+    """
 
     made_at: float
     overview: CurrentProblems
     evidence_id: str = ""
     calls: tuple[CallRecord, ...] | None = None
+    is_unreachable: bool = False
 
 
 class CurrentProblemsCache:
@@ -59,12 +73,24 @@ class CurrentProblemsCache:
         self._monotonic = monotonic
         self._lock = threading.Lock()
         self._diagnosis_locks: defaultdict[str, threading.Lock] = defaultdict(threading.Lock)
+        self._slots = DiagnosisSlots()
         self._diagnoses: OrderedDict[Hashable, _Diagnosis] = OrderedDict()
 
     def get_cached_problems(self, reader: Principal, cluster: str = "") -> CurrentProblems | None:
         """Return what the reader was shown less than a minute ago, or None. This reads nothing."""
         diagnosis = self._get_recent_diagnosis((reader, cluster or self._runtime.clusters.default))
         return diagnosis.overview if diagnosis else None
+
+    def get_fleet_problems(self, reader: Principal, clusters: Sequence[str]) -> dict[str, CurrentProblems]:
+        """Return the reader's view of each cluster. The clusters are read in parallel, each within its time limit."""
+
+        def get_problems_in_time(cluster: str) -> CurrentProblems:
+            with limit_cluster_wait(self._runtime.clusters.directory.seconds_per_cluster):
+                return self.get_problems(reader, cluster)
+
+        return dict(
+            zip(clusters, map_in_threads(get_problems_in_time, clusters, _MAX_PARALLEL_CLUSTERS), strict=True)
+        )
 
     def get_problems(self, reader: Principal, cluster: str = "") -> CurrentProblems:
         """Return the reader's view of a cluster, and diagnose it unless a recent diagnosis can be shared.
@@ -74,7 +100,9 @@ class CurrentProblemsCache:
         cluster = cluster or self._runtime.clusters.default
         if overview := self.get_cached_problems(reader, cluster):
             return overview
-        view = describe_cluster_view(self._runtime, reader, cluster)
+        tool_runner = self._runtime.calls(reader, "", cluster=cluster)
+        with use_read_time_limits(tool_runner.time_limits):
+            view = describe_cluster_view(self._runtime, reader, cluster)
         with self._lock:
             diagnosis_lock = self._diagnosis_locks[cluster]
         with diagnosis_lock:
@@ -87,8 +115,8 @@ class CurrentProblemsCache:
                 self._runtime.audit.note(
                     "evidence.shared", {"principal": reader.id, "evidence": diagnosis.evidence_id}
                 )
-            else:
-                diagnosis = self._diagnose_cluster(reader, cluster)
+            elif diagnosis is None or not diagnosis.is_unreachable:
+                diagnosis = self._diagnose_cluster(tool_runner, cluster)
                 self._store_diagnosis(view, diagnosis)
         self._store_diagnosis((reader, cluster), diagnosis)
         return diagnosis.overview
@@ -105,16 +133,32 @@ class CurrentProblemsCache:
             while len(self._diagnoses) > _MAX_CACHED_READERS:
                 self._diagnoses.popitem(last=False)
 
-    def _diagnose_cluster(self, reader: Principal, cluster: str) -> _Diagnosis:
+    def _diagnose_cluster(self, tool_runner: ToolRunner, cluster: str) -> _Diagnosis:
         redact = self._runtime.redactor.clean_text
         try:
-            report = self._runtime.calls(reader, "", cluster=cluster).call_tool("diagnose", {})
+            sample = self._sample_cluster_size(tool_runner, cluster)
+            with self._slots.reserve_slot(sample):
+                report = tool_runner.call_tool("diagnose", {})
+            if not parse_problems(report.data):
+                tool_runner.time_limits.raise_if_not_responding(cluster)
         except InterlockError as error:
             failure = CurrentProblems(problem=redact(error.message), hint=redact(error.hint or ""))
-            return _Diagnosis(self._monotonic(), failure)
+            return _Diagnosis(self._monotonic(), failure, is_unreachable=isinstance(error, NoResponse))
         diagnosis = JsonView(report.data if isinstance(report.data, dict) else {})
         troubles = (
             StoredProblem.from_json(node) for node in diagnosis.get_children("verdict", "brief_facts")
         )
-        overview = CurrentProblems(tuple(trouble for trouble in troubles if trouble.active)[:MAX_PROBLEMS])
+        active_troubles = tuple(trouble for trouble in troubles if trouble.active)[:MAX_PROBLEMS]
+        is_partial = bool(tool_runner.time_limits.find_interruption(cluster) or (sample and sample.warnings))
+        overview = CurrentProblems(active_troubles, is_partial=is_partial)
+        if not active_troubles and cluster and diagnosis.get_text("verdict", "state") == "unknown":
+            overview = CurrentProblems(problem=diagnosis.get_text("verdict", "summary"))
         return _Diagnosis(self._monotonic(), overview, report.id, tuple(report.list_call_records()))
+
+    def _sample_cluster_size(self, tool_runner: ToolRunner, cluster: str) -> Listing | None:
+        """Read a sample of a cluster that is one of several. Raises PolicyDenied if it may not be diagnosed."""
+        if len(tool_runner.cluster_names) < 2:
+            return None
+        tool_runner.require_permission(AuthzRequest("diagnose", cluster))
+        with use_read_time_limits(tool_runner.time_limits):
+            return sample_deployments(tool_runner.get_cluster_reader(cluster))

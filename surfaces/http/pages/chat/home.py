@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from urllib.parse import quote
@@ -10,9 +10,9 @@ from urllib.parse import quote
 from interlock.agent.turn.question import parse_question_prompt
 from interlock.core.clock import parse_time
 from interlock.core.store.conversations import Turn
-from interlock.core.text.wording import shorten_with_ellipsis
+from interlock.core.text.wording import format_count, shorten_with_ellipsis
 from interlock.surfaces.http.pages.chat.answer_text import AnswerTextRenderer
-from interlock.surfaces.http.pages.chat.current_problems import CurrentProblems
+from interlock.surfaces.http.pages.chat.current_problems import MAX_PROBLEMS, CurrentProblems
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import (
     STREAM_MARKER,
@@ -168,6 +168,41 @@ def render_current_problems(overview: CurrentProblems, conversation: str, now: d
     return render_section("Current problems", render_tag("ul", *cards, class_="troubles"))
 
 
+def render_fleet_problems(overviews: Mapping[str, CurrentProblems], conversation: str, now: datetime) -> Html:
+    """Render the current problems of several clusters, followed by the state of each cluster."""
+    cards = [
+        _render_problem_card(trouble, conversation, now, cluster)
+        for cluster, overview in overviews.items()
+        for trouble in overview.troubles
+    ]
+    read_count = sum(not overview.problem for overview in overviews.values())
+    if cards:
+        problems = render_tag("ul", *cards, class_="troubles")
+    elif read_count:
+        problems = render_tag(
+            "p",
+            f"The checks find no problem in the clusters that were read: {read_count} of {len(overviews)}.",
+        )
+    else:
+        problems = render_tag("p", "No cluster could be read.")
+    states = (
+        render_tag("li", render_tag("b", cluster), f": {_describe_cluster_state(overview)}")
+        for cluster, overview in sorted(
+            overviews.items(), key=lambda entry: not (entry[1].troubles or entry[1].problem)
+        )
+    )
+    return render_section("Current problems", problems, render_tag("ul", *states, aria_label="Clusters"))
+
+
+def _describe_cluster_state(overview: CurrentProblems) -> str:
+    if overview.problem:
+        return f"not read ({overview.problem})"
+    state = format_count(len(overview.troubles), "problem") if overview.troubles else "no problem found"
+    if len(overview.troubles) == MAX_PROBLEMS:
+        state = f"at least {state}"
+    return f"{state}; read only in part" if overview.is_partial else state
+
+
 def render_past_conversations(first_turns: Sequence[Turn], now: datetime) -> Html:
     """Render the list of the reader's own conversations, each titled with its first question."""
     rows = [
@@ -194,23 +229,24 @@ def _render_turn_time(turn: Turn, now: datetime) -> Html:
     return render_time_element(asked_at, format_utc_time(asked_at, now))
 
 
-def _render_problem_card(trouble: StoredProblem, conversation: str, now: datetime) -> Html:
+def _render_problem_card(trouble: StoredProblem, conversation: str, now: datetime, cluster: str = "") -> Html:
     name = trouble.subject.name
+    place = f" in cluster {cluster}" if cluster else ""
     follow_up = (
-        SuggestedQuestion(f"what changed in {name}?", "What changed", f"in {name}")
+        SuggestedQuestion(f"what changed in {name}{place}?", "What changed", f"in {name}{place}")
         if trouble.change
-        else SuggestedQuestion(f"what do the logs of {name} say?", "Logs", f"of {name}")
+        else SuggestedQuestion(f"what do the logs of {name} say{place}?", "Logs", f"of {name}{place}")
     )
     questions = (
-        SuggestedQuestion(f"why is {name} failing?", "Why", f"is {name} failing"),
-        SuggestedQuestion(f"how do I fix {name}?", "How to fix", name),
+        SuggestedQuestion(f"why is {name} failing{place}?", "Why", f"is {name} failing{place}"),
+        SuggestedQuestion(f"how do I fix {name}{place}?", "How to fix", f"{name}{place}"),
         follow_up,
     )
     prefix, _, condition = trouble.describe_state(now).partition(name)
     condition_html = AnswerTextRenderer(now, lambda _: "").render_text(condition)
     return render_tag(
         "li",
-        render_tag("p", prefix, render_tag("b", name), condition_html),
+        render_tag("p", f"{cluster}: " if cluster else "", prefix, render_tag("b", name), condition_html),
         render_suggestion_buttons(conversation, questions),
     )
 

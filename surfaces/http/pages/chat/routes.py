@@ -31,7 +31,11 @@ from interlock.surfaces.http.pages.chat.conversation_page import (
 )
 from interlock.surfaces.http.pages.chat.current_problems import CurrentProblemsCache
 from interlock.surfaces.http.pages.chat.evidence import render_evidence_article, render_evidence_page
-from interlock.surfaces.http.pages.chat.home import render_current_problems, render_home_page
+from interlock.surfaces.http.pages.chat.home import (
+    render_current_problems,
+    render_fleet_problems,
+    render_home_page,
+)
 from interlock.surfaces.http.pages.chat.incident import render_incident_page
 from interlock.surfaces.http.pages.chat.markdown import render_turn_as_markdown
 from interlock.surfaces.http.pages.chat.sharing import render_share_form, render_shared_by_note
@@ -221,5 +225,8 @@ class ChatPages:
         )
 
     def _render_problems_section(self, caller: Caller, conversation: str) -> str:
+        if clusters := self._context.list_selectable_clusters(caller.principal):
+            overviews = self._problem_cache.get_fleet_problems(caller.principal, clusters)
+            return render_fleet_problems(overviews, conversation, self._context.now()).markup
         overview = self._problem_cache.get_problems(caller.principal)
         return render_current_problems(overview, conversation, self._context.now()).markup
