@@ -33,8 +33,8 @@ from interlock.agent.turn.change_request import (
     create_change_requester,
     list_recent_change_events,
 )
-from interlock.agent.turn.offered_tools import build_tool_offering, list_unavailable_tools
 from interlock.agent.turn.fleet_routing import FleetRoute, route_fleet_question
+from interlock.agent.turn.offered_tools import build_tool_offering, list_unavailable_tools
 from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.agent.turn.question import Question, format_question_prompt, parse_question_prompt
 from interlock.agent.turn.quotes import CHAT_TOOL, convert_quotes_to_evidence, format_unread_notices
