@@ -23,6 +23,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
+from interlock.tools.fleet.report import FLEET_TOOLS
 from interlock.tools.registry import load_all_tools
 
 
@@ -81,4 +82,5 @@ def test_every_tool_is_among_those_asked(every_read: Any) -> None:
     others = {
         name for name, tool in load_all_tools().items() if tool.systems in apart and name != "monitors_list"
     }
+    others |= set(FLEET_TOOLS)  # they need several clusters: tests/agent/test_fleet.py
     assert {name for name, _ in every_read} == set(load_all_tools()) - others

@@ -127,7 +127,7 @@ def test_an_aks_token_is_exchanged_for_the_token_of_the_pod(authority, token_fil
 def test_the_login_waits_for_the_first_request_and_names_a_missing_token(tmp_path):
     login = {"tenant_id": "tenant", "client_id": "client", "token_file": str(tmp_path / "absent")}
     endpoint, _ = resolve_cluster_endpoint("c", ClusterSettings(url="https://127.0.0.1:1", aks=login), (), {})
-    with pytest.raises(BadInput, match="cannot read the workload identity token"):
+    with pytest.raises(BadInput, match="the workload identity token"):
         endpoint.logins.get_credentials()
 
 

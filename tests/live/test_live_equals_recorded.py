@@ -17,6 +17,7 @@ from live.stage import Stage
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
+from interlock.tools.fleet.report import FLEET_TOOLS
 from interlock.tools.registry import ToolRunner, load_all_tools
 
 # An evidence has its own id and handle, and counts what was hidden on the way to it. A recording was redacted when it was
@@ -28,6 +29,7 @@ EVIDENCE_ID = re.compile(r"\bev_[0-9a-f]{16}\b")
 
 def test_every_tool_that_reads_a_cluster_is_compared() -> None:
     left_out = {name for name, tool in load_all_tools().items() if set(tool.systems) <= set(NO_CLUSTER)}
+    left_out |= set(FLEET_TOOLS)  # they need several clusters: `python -m evals run prove-fleet`
     assert set(load_all_tools()) - left_out == set(ARGUMENTS)
 
 

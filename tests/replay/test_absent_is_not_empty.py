@@ -25,6 +25,7 @@ from interlock.core.store import Store, open_default_sqlite_store
 from interlock.core.store.evidence import EvidenceStore
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
+from interlock.tools.fleet.report import FLEET_TOOLS
 from interlock.tools.registry import ToolDependencies, ToolRunner, load_all_tools
 
 Ask = Callable[[str, str, dict[str, Any]], str]
@@ -139,4 +140,5 @@ def test_a_tool_says_what_was_not_recorded(ask: Ask, tool: str, lacking: str, ar
 
 def test_every_tool_that_reads_a_cluster_is_asked() -> None:
     reading = {name for name, tool in load_all_tools().items() if "kubernetes" in tool.systems}
+    reading -= set(FLEET_TOOLS)  # they need several clusters: tests/agent/test_fleet.py
     assert reading - {"kubernetes_kinds"} == {tool for tool, _, _ in LACKING}  # which lists what was recorded

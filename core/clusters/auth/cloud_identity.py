@@ -19,6 +19,7 @@ from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint
 from interlock.core.clusters.settings import AksLogin, ClusterSettings, EksLogin
 from interlock.core.errors import BadInput, Forbidden
 from interlock.core.extensions.extras import require_extra_for_import
+from interlock.core.formats.text_file import read_text_file
 from interlock.core.http.service_auth import get_aws_credentials
 
 if TYPE_CHECKING:
@@ -156,10 +157,8 @@ class _AksTokenReader:
 
 def _read_token_file(path: str) -> str:
     """Read a projected ServiceAccount token. The kubelet rotates the file, so it is read for every login."""
-    try:
-        return Path(path).read_text("utf-8").strip()
-    except (OSError, UnicodeError):
+    if not path:
         raise BadInput(
-            f"cannot read the workload identity token {path!r}",
-            hint="set token_file to a projected ServiceAccount token",
-        ) from None
+            "no workload identity token is set", hint="set token_file to a projected ServiceAccount token"
+        )
+    return read_text_file(Path(path), "the workload identity token").strip()
