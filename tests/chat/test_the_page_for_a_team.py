@@ -36,7 +36,7 @@ class Team:
     dev_answers: threading.Event
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture  # one for each test, because readers share the diagnosis of the home page
 def team(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Team]:
     folder, dev_answers = tmp_path_factory.mktemp("team"), threading.Event()
     (folder / "policy.yaml").write_text(
