@@ -93,12 +93,12 @@ class IncidentClient:
             return {}
 
     def get(self, principal: Principal, id: str) -> Incident:
-        """Return one incident with its alerts and timeline.
+        """Return one incident with its alerts and timeline. The id of a merged incident leads to its successor.
 
         Raises NotFound if there is no such incident. Raises PolicyDenied if the principal may not read its
         namespaces or its evidence.
         """
-        incident = self.incidents.get(id)
+        incident = self.incidents.get(self.incidents.resolve_merged_id(id))
         for request in _build_read_authz_requests(incident):
             enforce(self._runtime.policy, principal, request)
         visible_incident = restrict_incident_to_reader(
@@ -145,7 +145,7 @@ class IncidentClient:
         fix_text = self._runtime.redactor.clean_text(" ".join(text.split()))
         if not fix_text or len(fix_text) > MAX_FIX_CHARACTERS:
             raise BadInput(f"say what fixed it in 1 to {MAX_FIX_CHARACTERS} characters")
-        self.get(principal, id)
+        id = self.get(principal, id).id
         fix = Fix(fix_text, "person", principal.id).to_json()
 
         def store_fix(connection: Connection) -> None:

@@ -5,7 +5,7 @@ The functions are pure: they use only the open incidents, the settings and the t
 One problem causes many alerts. Alerts with the same group key (`alerts.group_by`) join one incident while it
 still accepts alerts. Alerts from the same rule or node that arrive close together also join one incident,
 whatever their group key, so that an alert storm creates one thread. Closeness in time alone never groups
-alerts.
+alerts. `correlation` later corrects this grouping by cause.
 """
 
 from __future__ import annotations

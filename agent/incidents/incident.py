@@ -9,7 +9,7 @@ from typing import Literal
 
 from pydantic import JsonValue
 
-from interlock.agent.alerts.alert import AlertStatus
+from interlock.agent.alerts.alert import Alert, AlertStatus
 from interlock.agent.incidents.settings import Care
 
 EventKind = Literal[
@@ -18,8 +18,20 @@ EventKind = Literal[
 
 
 @dataclass(frozen=True)
+class AlertCause:
+    """What the checks found behind an alert. `roots` are objects as `namespace/name`; none means not found.
+
+    `signature` names the way of failing if no change explains it. Alerts that fail in the same way may have a
+    common cause outside the cluster.
+    """
+
+    roots: tuple[str, ...] = ()
+    signature: str = ""
+
+
+@dataclass(frozen=True)
 class IncidentAlert:
-    """One redacted alert of an incident."""
+    """One redacted alert of an incident. `cause` is None until it has been looked for."""
 
     fingerprint: str
     name: str
@@ -30,6 +42,24 @@ class IncidentAlert:
     ends_at: datetime | None
     labels: Mapping[str, str]
     annotations: Mapping[str, str]
+    cause: AlertCause | None = None
+
+    @property
+    def namespace(self) -> str:
+        return self.to_alert().label("namespace")
+
+    def to_alert(self) -> Alert:
+        return Alert(
+            name=self.name,
+            status=self.status,
+            summary=self.annotations.get("summary", ""),
+            description=self.annotations.get("description", ""),
+            starts_at=self.starts_at,
+            ends_at=self.ends_at,
+            labels=dict(self.labels),
+            annotations=dict(self.annotations),
+            fingerprint=self.fingerprint,
+        )
 
     def to_json(self) -> dict[str, JsonValue]:
         """Return the alert in the JSON shape that docs/json.md describes."""

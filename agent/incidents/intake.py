@@ -16,7 +16,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from pydantic import JsonValue
-from sqlalchemy import ColumnElement, Connection, Row, delete, func, insert, or_, select, text, update
+from sqlalchemy import ColumnElement, Connection, Row, delete, func, insert, or_, select, update
 
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.incidents.grouping import (
@@ -35,14 +35,18 @@ from interlock.agent.incidents.rules import (
     rank_severity,
 )
 from interlock.agent.incidents.settings import AlertsSettings, TriageRule
-from interlock.agent.incidents.store import IncidentStore, format_stored_time, parse_stored_time
+from interlock.agent.incidents.store import (
+    IncidentStore,
+    format_stored_time,
+    lock_incident_intake,
+    parse_stored_time,
+)
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store.tables import incident, incident_alert
 
 INCIDENT_JOB_KIND = "incident"
 THREAD_UPDATE_DELAY = timedelta(seconds=5)
 """How long an existing incident waits for more alerts before its thread is updated."""
-_INTAKE_LOCK_KEY = 0x696E7467  # key of the PostgreSQL advisory lock that serializes writers
 _QUERY_CHUNK_SIZE = 500
 _EARLY_RESOLUTION_RETENTION = timedelta(days=1)
 
@@ -86,8 +90,7 @@ class AlertIntake:
         """
         now = self._incidents.clock.now()
         with self._incidents.store.write() as connection:
-            if connection.dialect.name == "postgresql":
-                connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _INTAKE_LOCK_KEY})
+            lock_incident_intake(connection)
             delivery = _Delivery(self._incidents, connection, self._settings, now)
             delivery.load_known_alerts_and_incidents(alerts)
             for alert in sorted(
@@ -306,17 +309,7 @@ class _Delivery:
         }
 
     def _open_new_incident(self, alert: Alert, cluster: str) -> OpenIncident:
-        incident_id, opened_at = f"inc_{secrets.token_hex(4)}", format_stored_time(self._now)
-        self._connection.execute(
-            insert(incident).values(
-                id=incident_id, state="firing", opened_at=opened_at, joined_at=opened_at, cluster=cluster, title=_format_incident_title(alert),
-                severity=alert.labels.get(SEVERITY_LABEL, "")[:64], care="list", channel="", triages=0, conversation="",
-                brief="", problem="", namespaces=[], replies=0,
-            )
-        )  # fmt: skip
-        self._incidents.add_timeline_event(
-            self._connection, incident_id, "opened", f"{_format_incident_title(alert)} fires"
-        )
+        incident_id = insert_incident(self._incidents, self._connection, alert, cluster, self._now)
         return OpenIncident(incident_id, cluster, frozenset(), self._now, None)
 
     def _update_incident_state(self, incident_id: str, incident_update: _IncidentUpdate) -> bool:
@@ -373,6 +366,22 @@ class _Delivery:
             self._incidents.add_timeline_event(self._connection, row.id, "joined", event_text)
 
 
+def insert_incident(
+    incidents: IncidentStore, connection: Connection, alert: Alert, cluster: str, now: datetime
+) -> str:
+    """Insert an incident that is named after `alert` and has no alerts yet. Return its id."""
+    incident_id, opened_at = f"inc_{secrets.token_hex(4)}", format_stored_time(now)
+    connection.execute(
+        insert(incident).values(
+            id=incident_id, state="firing", opened_at=opened_at, joined_at=opened_at, cluster=cluster, title=format_incident_title(alert),
+            severity=alert.labels.get(SEVERITY_LABEL, "")[:64], care="list", channel="", triages=0, conversation="",
+            brief="", problem="", namespaces=[], replies=0,
+        )
+    )  # fmt: skip
+    incidents.add_timeline_event(connection, incident_id, "opened", f"{format_incident_title(alert)} fires")
+    return incident_id
+
+
 def format_name_list(names: Iterable[str], max_names: int = 3) -> str:
     """Join the unique names with commas. Names beyond `max_names` are shown only as a count."""
     unique_names = list(dict.fromkeys(names))
@@ -381,6 +390,6 @@ def format_name_list(names: Iterable[str], max_names: int = 3) -> str:
     )
 
 
-def _format_incident_title(alert: Alert) -> str:
+def format_incident_title(alert: Alert) -> str:
     namespace = alert.label(NAMESPACE_LABEL)
     return f"{alert.name} in {namespace}" if namespace else alert.name

@@ -66,6 +66,9 @@ class AlertsSettings(StrictModel):
     group_by: tuple[str, ...] = Field(
         ("namespace",), description="alerts with the same values for these labels form one incident"
     )
+    group_by_cause: bool = Field(
+        True, description="merge incidents that the checks trace to one cause, and separate alerts of another"
+    )
     triages_per_hour: int = Field(
         20, ge=0, description="incidents above this limit are listed but not triaged"
     )

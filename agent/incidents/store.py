@@ -10,11 +10,13 @@ from datetime import UTC, datetime
 from typing import Any
 
 from pydantic import JsonValue
-from sqlalchemy import Connection, Row, func, insert, select, update
+from sqlalchemy import ColumnElement, Connection, Row, func, insert, select, update
+from sqlalchemy import text as sql_text
 
 from interlock.agent.alerts.alert import AlertStatus
-from interlock.agent.incidents.incident import EventKind, Incident, IncidentAlert, IncidentEvent
+from interlock.agent.incidents.incident import AlertCause, EventKind, Incident, IncidentAlert, IncidentEvent
 from interlock.core.clock import Clock
+from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotFound
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX
 from interlock.core.store import Store
@@ -23,6 +25,10 @@ from interlock.core.store.tables import incident, incident_alert, incident_event
 MAX_LOADED_ALERTS = 1_000
 MAX_PRINCIPAL_LENGTH = 256
 """Maximum number of characters in the principal column. PostgreSQL rejects a longer value."""
+MERGED_STATE = "merged"
+"""The state of a row that only leads to the incident which got its alerts."""
+_IS_NOT_MERGED = incident.c.state != MERGED_STATE
+_INTAKE_LOCK_KEY = 0x696E7467  # key of the PostgreSQL advisory lock that serializes writers
 _FIRING_COUNT_SUBQUERY = (
     select(func.count())
     .select_from(incident_alert)
@@ -47,14 +53,46 @@ class IncidentStore:
         Raises NotFound if no incident has this id.
         """
         with self.store.read() as connection:
-            row = connection.execute(
-                select(incident, _FIRING_COUNT_SUBQUERY).where(incident.c.id == id)
-            ).first()
-            if row is None:
-                raise NotFound(f"there is no incident {id!r}", hint="interlock incidents")
-            return _parse_incident_row(
-                row, _load_incident_alerts(connection, id), _load_incident_events(connection, id)
+            return self.load(connection, id)
+
+    def load(self, connection: Connection, id: str) -> Incident:
+        """Return one incident as `get` does, in the caller's transaction."""
+        row = connection.execute(
+            select(incident, _FIRING_COUNT_SUBQUERY).where(incident.c.id == id, _IS_NOT_MERGED)
+        ).first()
+        if row is None:
+            raise NotFound(f"there is no incident {id!r}", hint="interlock incidents")
+        return _parse_incident_row(
+            row, _load_incident_alerts(connection, id), _load_incident_events(connection, id)
+        )
+
+    def resolve_merged_id(self, id: str) -> str:
+        """Return the id of the incident that this one was merged into, or else the id itself."""
+        with self.store.read() as connection:
+            return (
+                connection.execute(select(incident.c.merged_into).where(incident.c.id == id)).scalar() or id
             )
+
+    def list_firing_ids(
+        self, connection: Connection, cluster: str, since: datetime, limit: int
+    ) -> Sequence[str]:
+        """Return the firing incidents of a cluster that are triaged and got an alert since then, oldest first."""
+        query = select(incident.c.id).where(
+            incident.c.state == "firing",
+            incident.c.care == "triage",
+            incident.c.cluster == cluster,
+            incident.c.joined_at >= format_stored_time(since),
+        )
+        return connection.execute(query.order_by(incident.c.opened_at).limit(limit)).scalars().all()
+
+    def save_alert_causes(self, causes: Sequence[tuple[IncidentAlert, AlertCause]]) -> None:
+        with self.store.write() as connection:
+            lock_incident_intake(connection)
+            for alert, cause in causes:
+                statement = update(incident_alert).where(build_alert_condition(alert))
+                connection.execute(
+                    statement.values(cause={"roots": [*cause.roots], "signature": cause.signature})
+                )
 
     def list(
         self,
@@ -68,6 +106,7 @@ class IncidentStore:
         """Return incidents without their alerts and timelines. Incidents with the newest alerts come first."""
         query = (
             select(incident, _FIRING_COUNT_SUBQUERY)
+            .where(_IS_NOT_MERGED)
             .order_by(incident.c.joined_at.desc())
             .limit(limit)
             .offset(offset)
@@ -119,6 +158,19 @@ class IncidentStore:
         )
 
 
+def lock_incident_intake(connection: Connection) -> None:
+    """Wait until no other transaction assigns alerts to incidents. SQLite has only one writer anyway."""
+    if connection.dialect.name == "postgresql":
+        connection.execute(sql_text("SELECT pg_advisory_xact_lock(:key)"), {"key": _INTAKE_LOCK_KEY})
+
+
+def build_alert_condition(alert: IncidentAlert) -> ColumnElement[bool]:
+    """Build the condition that selects an alert's row."""
+    return (incident_alert.c.fingerprint == alert.fingerprint) & (
+        incident_alert.c.starts_at == format_stored_time(alert.starts_at)
+    )
+
+
 def format_stored_time(at: datetime) -> str:
     """Format a time for the incident tables.
 
@@ -165,7 +217,15 @@ def _parse_alert_row(row: Row[Any]) -> IncidentAlert:
         ends_at=parse_stored_time(row.ends_at) if row.ends_at else None,
         labels=_coerce_to_string_map(row.labels),
         annotations=_coerce_to_string_map(row.annotations),
+        cause=_parse_alert_cause(row.cause),
     )
+
+
+def _parse_alert_cause(column_value: object) -> AlertCause | None:
+    if not isinstance(column_value, dict):
+        return None
+    cause = JsonView(column_value)
+    return AlertCause(tuple(cause.get_string_list("roots")), cause.get_text("signature"))
 
 
 def _coerce_to_string_map(column_value: object) -> Mapping[str, str]:

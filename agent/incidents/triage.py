@@ -2,8 +2,8 @@
 
 The triage runs as the configured service principal, and the policy applies to it as to any other principal.
 Results are stored only while the job's lease is held, so only one of two processes reports. An incident is
-triaged again when it fires again, or when a more severe alert or an alert from another namespace joins, up to
-three triages in total.
+triaged again when it fires again, or when a more severe alert or an alert from another namespace joins that is
+not known to have the same cause, up to three triages in total.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from sqlalchemy import Connection
 
 from interlock.agent.alerts.alert import Alert, build_alert_group
 from interlock.agent.incidents.answers import load_triage_answer
+from interlock.agent.incidents.causes import collect_roots
 from interlock.agent.incidents.fix import describe_fix, infer_incident_fix
 from interlock.agent.incidents.incident import Incident, IncidentAlert
 from interlock.agent.incidents.next_step import NO_CLUSTER_STEP, suggest_next_step
@@ -213,20 +214,7 @@ def combine_incident_alerts(incident: Incident) -> Alert:
     firing_alerts = [alert for alert in incident.alerts if alert.status == "firing"] or [*incident.alerts]
     selected_alerts = _sort_distinct_alerts_first(firing_alerts)[:MAX_TRIAGED_ALERTS]
     return build_alert_group(
-        [
-            Alert(
-                name=alert.name,
-                status=alert.status,
-                summary=alert.annotations.get("summary", ""),
-                description=alert.annotations.get("description", ""),
-                starts_at=alert.starts_at,
-                ends_at=alert.ends_at,
-                labels=dict(alert.labels),
-                annotations=dict(alert.annotations),
-                fingerprint=alert.fingerprint,
-            )
-            for alert in selected_alerts
-        ],
+        [alert.to_alert() for alert in selected_alerts],
         omitted_count=len(firing_alerts) - len(selected_alerts),
     )
 
@@ -241,13 +229,18 @@ def _sort_distinct_alerts_first(alerts: Sequence[IncidentAlert]) -> list[Inciden
 
 def _has_worsened_since_triage(incident: Incident, triaged_at: datetime) -> bool:
     """Return whether, since the last triage, the incident fired again or got a firing alert that is more
-    severe or in a new namespace.
+    severe or in a new namespace, and is not known to have the same cause.
     """
     if any(event.kind == "again" and event.at > triaged_at for event in incident.events):
         return True
     triaged_alerts = [alert for alert in incident.alerts if alert.joined_at <= triaged_at]
+    triaged_roots = collect_roots(triaged_alerts)
     new_alerts = [
-        alert for alert in incident.alerts if alert.joined_at > triaged_at and alert.status == "firing"
+        alert
+        for alert in incident.alerts
+        if alert.joined_at > triaged_at
+        and alert.status == "firing"
+        and not collect_roots([alert]) & triaged_roots
     ]
     worst_rank = min((rank_severity(alert.severity) for alert in triaged_alerts), default=99)
     triaged_namespaces = {alert.labels.get(NAMESPACE_LABEL) for alert in triaged_alerts}

@@ -11,6 +11,7 @@ import time
 from contextlib import suppress
 from datetime import timedelta
 
+from interlock.agent.incidents.correlation import AlertCorrelator
 from interlock.agent.incidents.intake import INCIDENT_JOB_KIND
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.thread import IncidentThread
@@ -39,11 +40,13 @@ class IncidentWorker:
         triage: IncidentTriage,
         thread: IncidentThread | None,
         *,
+        correlator: AlertCorrelator | None = None,
         progress_notice_seconds: float = PROGRESS_NOTICE_SECONDS,
     ) -> None:
         self._incidents = incidents
         self._triage = triage
         self._thread = thread
+        self._correlator = correlator
         self._progress_notice_seconds = progress_notice_seconds
         self._loop = JobLoop(
             "incidents", self.run_next_due_job, thread_count=WORKER_THREADS, pause_seconds=POLL_SECONDS
@@ -69,7 +72,7 @@ class IncidentWorker:
             return False
 
         def run_incident_job() -> None:
-            # another process took over, or retention removed the incident.
+            # another process took over, or the incident was merged or removed by retention.
             with suppress(LeaseLost, NotFound):
                 self._process_incident_job(job, jobs)
 
@@ -78,6 +81,8 @@ class IncidentWorker:
 
     def _process_incident_job(self, job: Job, jobs: JobQueue) -> None:
         incident_id = job.name.partition(":")[2]
+        if self._correlator and job.attempts < MAX_ATTEMPTS:
+            self._correlator.regroup_incident(self._incidents.get(incident_id), jobs, job)
         incident = self._incidents.get(incident_id)
         if self._triage.is_triage_due(incident) and job.attempts < MAX_ATTEMPTS:
             started_at, is_notice_posted = time.monotonic(), False

@@ -19,7 +19,7 @@ from sqlalchemy import (
     UniqueConstraint,
 )
 
-HEAD_REVISION = "r0015"
+HEAD_REVISION = "r0016"
 metadata = MetaData()
 
 evidence = Table(
@@ -233,6 +233,7 @@ incident = Table(
     Column("message", JSON(none_as_null=True)),
     Column("replies", Integer, nullable=False),
     Column("fix", JSON(none_as_null=True)),
+    Column("merged_into", String(16)),
     Index("incident_joined", "joined_at"),
 )
 incident_alert = Table(
@@ -248,6 +249,7 @@ incident_alert = Table(
     Column("ends_at", String(40)),
     Column("labels", JSON, nullable=False),
     Column("annotations", JSON, nullable=False),
+    Column("cause", JSON(none_as_null=True)),
     Index("incident_alert_incident", "incident"),
 )
 incident_event = Table(

@@ -9,6 +9,7 @@ from pydantic import JsonValue
 
 from interlock.agent.incidents.answers import load_triage_answer, load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.correlation import AlertCorrelator
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.triage import IncidentTriage
@@ -60,4 +61,7 @@ def create_incident_worker(
         if poster
         else None
     )
-    return IncidentWorker(client.incidents, triage, thread, progress_notice_seconds=triage_wait_seconds)
+    correlator = AlertCorrelator(runtime, client.incidents, client.settings, triage.principal)
+    return IncidentWorker(
+        client.incidents, triage, thread, correlator=correlator, progress_notice_seconds=triage_wait_seconds
+    )
