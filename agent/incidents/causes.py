@@ -10,8 +10,9 @@ from datetime import timedelta
 
 from interlock.agent.incidents.incident import AlertCause, IncidentAlert
 from interlock.core.clusters.objects import ObjectRef
+from interlock.tools.diagnose.inputs.hosts import iter_hosts_in_text
 from interlock.tools.diagnose.inputs.scope import AlertIn, Scope, build_diagnosis_scope
-from interlock.tools.diagnose.problem import Problem
+from interlock.tools.diagnose.problem import Problem, Symptom
 
 _GENERATED_NAME_KINDS = ("Pod", "ReplicaSet", "Job")
 """Kinds whose names begin with the name of their workload."""
@@ -22,6 +23,12 @@ _MAX_ONSET_DISTANCE = timedelta(hours=1)
 def build_alert_scope(alert: IncidentAlert) -> Scope:
     """Return the namespace and the objects that an alert's labels name."""
     return build_diagnosis_scope("", "", "", AlertIn(labels=dict(alert.labels)))
+
+
+def get_alert_subject(alert: IncidentAlert) -> str:
+    """Return the name of the pod or workload that an alert's labels name, or ''."""
+    names_by_kind = build_alert_scope(alert).names_by_kind
+    return next((min(names_by_kind[kind]) for kind in ("Pod", *_WORKLOAD_KINDS) if kind in names_by_kind), "")
 
 
 def find_alert_cause(alert: IncidentAlert, problems: Sequence[Problem]) -> AlertCause:
@@ -102,9 +109,14 @@ def _measure_match(scope: Scope, problem: Problem) -> int:
 def _describe_problem_cause(problem: Problem) -> AlertCause:
     cause = problem.cause if problem.cause and problem.cause.certainty != "coincident" else None
     refs = (problem.subject, *([cause.subject] if cause else problem.related))
-    return AlertCause(
-        tuple(dict.fromkeys(map(_format_root, refs))), "" if cause and cause.change else problem.check
-    )
+    roots = [*map(_format_root, refs)]
+    if cause is None and problem.symptom is Symptom.UNREACHABLE:
+        roots += [
+            f"host {host}"
+            for host, port in iter_hosts_in_text(problem.quote)
+            if port and "." in host and not host.startswith("127.")
+        ][:1]
+    return AlertCause(tuple(dict.fromkeys(roots)), "" if cause and cause.change else problem.check)
 
 
 def _format_root(ref: ObjectRef) -> str:

@@ -10,19 +10,17 @@ triage is never merged away, and alerts move only to an incident that has the ch
 from __future__ import annotations
 
 import threading
-import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta
-from itertools import chain, islice, zip_longest
+from datetime import datetime
+from itertools import chain, zip_longest
 from typing import TYPE_CHECKING
 
 from sqlalchemy import Connection
 
+from interlock.agent.incidents.cause_finder import CauseFinder
 from interlock.agent.incidents.causes import (
-    build_alert_scope,
     collect_roots,
-    find_alert_cause,
     group_alerts_by_cause,
 )
 from interlock.agent.incidents.grouping import JOIN_WINDOW
@@ -32,21 +30,14 @@ from interlock.agent.incidents.regrouping import AlertMover
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore, lock_incident_intake
 from interlock.agent.incidents.triage import LeaseLost
-from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import Job, JobQueue
-from interlock.tools.diagnose.inputs.scope import MAX_ALERTS, AlertIn
-from interlock.tools.diagnose.problem import Problem, parse_problems
 
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
-    from interlock.tools.registry import ToolRunner
 
-MAX_EXAMINATION_SECONDS = 15.0
-"""Time for diagnoses before the incident goes on to its triage. The remaining alerts get another turn."""
 MAX_NEW_INCIDENTS = 5
 """Limit for one regrouping. The alerts of further causes stay until the next."""
-_DIAGNOSIS_REUSE = timedelta(minutes=2)
 _MAX_COMPARED_INCIDENTS = 50
 
 
@@ -59,20 +50,22 @@ class AlertCorrelator:
     settings: AlertsSettings
     principal: Principal
     _lock: threading.Lock = field(default_factory=threading.Lock)
-    _diagnoses: dict[tuple[str, str], tuple[datetime, tuple[Problem, ...]]] = field(default_factory=dict)
+    _finders: dict[str, CauseFinder] = field(default_factory=dict)
+
+    def has_pending_alerts(self, incident: Incident) -> bool:
+        """Return whether the incident has alerts whose cause its next job will look for."""
+        return (
+            self._can_regroup(incident)
+            and incident.firing > 1
+            and any(alert.cause is None for alert in _list_firing_alerts(incident))
+        )
 
     def regroup_incident(self, incident: Incident, jobs: JobQueue, job: Job) -> None:
         """Move the incident's alerts to where their cause is. Afterwards the incident may be merged away.
 
         Raises LeaseLost if another process has taken over the job.
         """
-        cluster = self.runtime.clusters.resolve_alias(incident.cluster)
-        if not (
-            self.settings.group_by_cause
-            and cluster
-            and incident.state == "firing"
-            and incident.care == "triage"
-        ):
+        if not self._can_regroup(incident):
             return
         # One at a time, so that the incidents of a storm share their diagnoses.
         with self._lock:
@@ -80,7 +73,9 @@ class AlertCorrelator:
                 neighbours = self._load_recent_incidents(connection, incident)
             if sum(neighbour.firing for neighbour in neighbours) < 2:
                 return
-            has_unexamined_alerts = self._examine_alerts(cluster, neighbours)
+            has_unexamined_alerts = self._examine_alerts(
+                self.runtime.clusters.resolve_alias(incident.cluster), neighbours
+            )
             with self.incidents.store.write() as connection:
                 lock_incident_intake(connection)
                 if not jobs.has_lease(connection, job):
@@ -90,6 +85,15 @@ class AlertCorrelator:
                     jobs.schedule_job(
                         connection, f"{INCIDENT_JOB_KIND}:{incident_id}", self.incidents.clock.now()
                     )
+
+    def _can_regroup(self, incident: Incident) -> bool:
+        is_cluster_known = bool(self.runtime.clusters.resolve_alias(incident.cluster))
+        return (
+            self.settings.group_by_cause
+            and is_cluster_known
+            and incident.state == "firing"
+            and incident.care == "triage"
+        )
 
     def _load_recent_incidents(self, connection: Connection, incident: Incident) -> list[Incident]:
         """Load the incident, followed by the other firing incidents of its cluster that still accept alerts."""
@@ -104,33 +108,18 @@ class AlertCorrelator:
 
     def _examine_alerts(self, cluster: str, incidents: Sequence[Incident]) -> bool:
         """Store the cause of each alert that has none yet. Return whether time ran out before the last one."""
-        runner = self.runtime.calls(self.principal, "", cluster=cluster)
-        deadline, now = time.monotonic() + MAX_EXAMINATION_SECONDS, self.incidents.clock.now()
-        self._diagnoses = {
-            key: entry for key, entry in self._diagnoses.items() if now - entry[0] < _DIAGNOSIS_REUSE
-        }
         # The incidents take turns, so that each has a cause even if time runs out.
         queues = (
             [alert for alert in _list_firing_alerts(incident) if alert.cause is None]
             for incident in incidents
         )
-        alerts_by_namespace: dict[str, list[IncidentAlert]] = {}
-        for alert in filter(None, chain.from_iterable(zip_longest(*queues))):
-            alerts_by_namespace.setdefault(next(iter(build_alert_scope(alert).namespaces), ""), []).append(
-                alert
-            )
-        causes, has_run_out = [], False
-        for namespace, alerts in alerts_by_namespace.items():
-            _, problems = self._diagnoses.get((cluster, namespace), (now, ()))
-            if namespace and not all(find_alert_cause(alert, problems).roots for alert in alerts):
-                if time.monotonic() > deadline:
-                    has_run_out = True
-                    continue
-                problems = _diagnose_alerts(runner, alerts)
-                self._diagnoses[cluster, namespace] = now, problems
-            causes += [(alert, find_alert_cause(alert, problems)) for alert in alerts]
+        alerts = [*filter(None, chain.from_iterable(zip_longest(*queues)))]
+        runner = self.runtime.calls(self.principal, "", cluster=cluster)
+        causes = self._finders.setdefault(cluster, CauseFinder()).find_causes(
+            runner, alerts, self.incidents.clock.now()
+        )
         self.incidents.save_alert_causes(causes)
-        return has_run_out
+        return len(causes) < len(alerts)
 
     def _move_alerts(self, connection: Connection, stale_incident: Incident) -> list[str]:
         """Move each group of alerts whose cause belongs elsewhere. Return the ids of the incidents that got some."""
@@ -160,27 +149,6 @@ class AlertCorrelator:
             mover.merge_incident(incident, target)
             changed_ids.append(target.id)
         return changed_ids
-
-
-def _diagnose_alerts(runner: ToolRunner, alerts: Sequence[IncidentAlert]) -> tuple[Problem, ...]:
-    """Return the problems behind alerts of one namespace. If it cannot be read, there are none."""
-    if runner.unreachable_clusters:
-        return ()
-    # A diagnosis takes few alerts, so the pods of one workload count once.
-    alerts_by_subject = {
-        alert.labels.get("pod", "").rpartition("-")[0] or alert.fingerprint: alert for alert in alerts
-    }
-    first, *others = [
-        AlertIn(name=alert.name, starts_at=alert.starts_at, labels=dict(alert.labels))
-        for alert in islice(alerts_by_subject.values(), MAX_ALERTS)
-    ]
-    group = first.model_copy(update={"others": tuple(others)}).model_dump(mode="json", exclude_defaults=True)
-    try:
-        return parse_problems(runner.call_tool("diagnose", {"alert": group}).data)
-    except StoreFailed:
-        raise
-    except InterlockError:
-        return ()
 
 
 def _list_firing_alerts(incident: Incident) -> list[IncidentAlert]:

@@ -19,7 +19,7 @@ EventKind = Literal[
 
 @dataclass(frozen=True)
 class AlertCause:
-    """What the checks found behind an alert. `roots` are objects as `namespace/name`; none means not found.
+    """What the checks found behind an alert. `roots` are objects as `namespace/name`, or an unreachable host; none means not found.
 
     `signature` names the way of failing if no change explains it. Alerts that fail in the same way may have a
     common cause outside the cluster.

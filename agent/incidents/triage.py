@@ -47,6 +47,7 @@ It runs in the writing transaction.
 """
 MAX_TRIAGES = 3
 MAX_RECALL_CANDIDATES = 500
+_MAX_NAMESPACES_PER_CAUSE = 2
 MAX_TRIAGED_ALERTS = 20
 """Maximum number of alerts that one triage uses.
 
@@ -212,11 +213,26 @@ def combine_incident_alerts(incident: Incident) -> Alert:
     Only firing alerts are used, unless none is firing. One alert of each name and namespace comes first.
     """
     firing_alerts = [alert for alert in incident.alerts if alert.status == "firing"] or [*incident.alerts]
-    selected_alerts = _sort_distinct_alerts_first(firing_alerts)[:MAX_TRIAGED_ALERTS]
+    selected_alerts = _sort_distinct_alerts_first(_drop_repeated_effects(firing_alerts))[:MAX_TRIAGED_ALERTS]
     return build_alert_group(
         [alert.to_alert() for alert in selected_alerts],
         omitted_count=len(firing_alerts) - len(selected_alerts),
     )
+
+
+def _drop_repeated_effects(alerts: Sequence[IncidentAlert]) -> list[IncidentAlert]:
+    """Of the alerts with one known cause, keep those of its own namespace and of a few others."""
+    namespaces_by_root: dict[str, list[str]] = {}
+    selected_alerts = []
+    for alert in alerts:
+        root = alert.cause.roots[0] if alert.cause and alert.cause.roots else ""
+        namespaces = namespaces_by_root.setdefault(root, [])
+        if not root or root.startswith(f"{alert.namespace}/") or alert.namespace in namespaces:
+            selected_alerts.append(alert)
+        elif len(namespaces) < _MAX_NAMESPACES_PER_CAUSE:
+            namespaces.append(alert.namespace)
+            selected_alerts.append(alert)
+    return selected_alerts
 
 
 def _sort_distinct_alerts_first(alerts: Sequence[IncidentAlert]) -> list[IncidentAlert]:

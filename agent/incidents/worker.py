@@ -84,7 +84,9 @@ class IncidentWorker:
         if self._correlator and job.attempts < MAX_ATTEMPTS:
             self._correlator.regroup_incident(self._incidents.get(incident_id), jobs, job)
         incident = self._incidents.get(incident_id)
-        if self._triage.is_triage_due(incident) and job.attempts < MAX_ATTEMPTS:
+        # A further triage waits until it is known whether the new alerts have the cause that was found.
+        is_waiting = incident.triages and self._correlator and self._correlator.has_pending_alerts(incident)
+        if self._triage.is_triage_due(incident) and not is_waiting and job.attempts < MAX_ATTEMPTS:
             started_at, is_notice_posted = time.monotonic(), False
 
             def post_notice_if_triage_is_slow() -> None:

@@ -142,6 +142,8 @@ class HistoryRecorder:
             if not self._has_lease(connection):
                 raise RecordingInterrupted("another replica has taken over the history")
             yield connection
+        if self._history.has_used_spare_size(self._settings):
+            self.enforce_limits()
 
     def _write_listed_objects(self, listed: _Listed) -> None:
         watcher = listed.watcher

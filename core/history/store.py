@@ -27,8 +27,10 @@ from interlock.core.store.tables import history_period, history_record, hold
 MAX_VERSIONS_PER_OBJECT = 100
 ROW_OVERHEAD_BYTES = 400
 """An estimate of the space that a row's other columns and its index entries take."""
-_SIZE_SHARES = ((VERSIONED_RESOURCES, 0.3), ((POD_LOGS,), 0.35), ((EVENTS,), 0.35))
+_SIZE_SHARES = ((VERSIONED_RESOURCES, 0.3), ((POD_LOGS,), 0.35), ((EVENTS,), 0.3))
 """Each type of record has its own share of the size limit, so that a flood of events evicts no version."""
+_SPARE_SHARE = 0.05
+"""The share of the size limit that may be written before the limits must be enforced again."""
 _NEVER = "9999"
 """The `ended_at` of an object's current version. It sorts after every time."""
 _ID_BATCH_SIZE = 500
@@ -48,6 +50,7 @@ class HistoryStore:
 
     def __init__(self, store: Store, cluster: str) -> None:
         self._store, self.cluster = store, cluster
+        self._bytes_since_enforcement = 0
         self._is_own_record = _record.cluster == cluster
         self._is_own_period = history_period.c.cluster == cluster
 
@@ -143,12 +146,17 @@ class HistoryStore:
         with self._store.read() as connection:
             return HistoryUsage(*map(int, connection.execute(query).one()))
 
+    def has_used_spare_size(self, settings: HistorySettings) -> bool:
+        """Return whether so much was written that the limits must be enforced now."""
+        return self._bytes_since_enforcement > _SPARE_SHARE * settings.max_megabytes * 1_000_000
+
     def enforce_limits(self, now: datetime, settings: HistorySettings) -> bool:
         """Delete the records beyond the limits, oldest first, and shorten the recorded periods to match.
 
         Return whether the history is within its size limit. A legal hold on everything prevents all deletion.
         """
         max_age, max_bytes = timedelta(days=settings.max_days), settings.max_megabytes * 1_000_000
+        self._bytes_since_enforcement = 0
         with self._store.write() as connection:
             is_held = connection.execute(
                 select(hold.c.id).where(hold.c.subject == ALL_SUBJECTS, hold.c.released_at.is_(None))
@@ -262,6 +270,7 @@ class HistoryStore:
         }
 
     def _upsert_rows(self, connection: Connection, rows: list[dict[str, Any]]) -> None:
+        self._bytes_since_enforcement += sum(row["size"] for row in rows)
         statement = (
             postgresql.insert(history_record) if self._store.is_shared else sqlite.insert(history_record)
         )

@@ -73,6 +73,18 @@ BENCHES = (
         "evals.bench.index_store",
         fetch=needs.embedder,
     ),
+    Entry(
+        "bench",
+        "bench-warm",
+        "A service with history and cache on 10,000 changing pods",
+        "evals.bench.warm_service",
+    ),
+    Entry(
+        "bench",
+        "bench-storm",
+        "520 alerts of two causes: incidents, threads, model calls",
+        "evals.bench.storm",
+    ),
     Entry("bench", "bench-growth", "The cost of ten times the pages of a wiki", "evals.bench.growth"),
     Entry(
         "bench",

@@ -94,11 +94,14 @@ def test_one_cause_is_one_incident_whatever_the_rules_and_their_order(replay, tm
         }
 
 
-def test_alerts_of_one_rule_that_fail_alike_are_not_divided(replay, tmp_path, indexed, chat):
+def test_workloads_that_miss_one_outside_host_are_one_incident_after_one_diagnosis(
+    replay, tmp_path, indexed, chat
+):
     with open_incidents(replay, tmp_path, indexed, chat) as (client, deliver):
-        deliver(*(build_alert("Errors", namespace, "api") for namespace in OUTSIDE_NAMESPACES))
-        (incident,) = client.list(ANA)
-        assert all(member.cause.roots for member in client.get(ANA, incident.id).alerts)
+        deliver(*(build_alert(f"Errors{namespace}", namespace, "api") for namespace in OUTSIDE_NAMESPACES))
+        assert list_alerted_namespaces(client) == [[*OUTSIDE_NAMESPACES]]
+        calls = [entry.body for entry in client._runtime.audit.tail(500) if entry.kind == "tool.intent"]
+        assert sum(call["tool"] == "diagnose" and not call["conversation"] for call in calls) == 1
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,139 @@
+"""Reads a cluster to find the causes of many alerts, with as few diagnoses as possible.
+
+A diagnosis takes seconds, and a storm may cover a hundred workloads. Their newest error lines are cheap to read.
+If a diagnosis traced one workload's problem to something else, every workload whose errors name the same peers
+gets that cause without a diagnosis of its own.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta
+
+from pydantic import JsonValue
+
+from interlock.agent.incidents.causes import build_alert_scope, find_alert_cause, get_alert_subject
+from interlock.agent.incidents.incident import AlertCause, IncidentAlert
+from interlock.core.clusters.objects import JsonView
+from interlock.core.errors import InterlockError, StoreFailed
+from interlock.tools.diagnose.inputs.hosts import iter_hosts_in_text
+from interlock.tools.diagnose.inputs.scope import MAX_ALERTS, AlertIn
+from interlock.tools.diagnose.problem import Problem, parse_problems
+from interlock.tools.registry import ToolRunner
+
+MAX_SECONDS = 20.0
+"""Time for reading, after which the incident goes on to its triage. The remaining alerts get another turn."""
+_REUSE_PERIOD = timedelta(minutes=5)
+_ERROR_MINUTES, _ERROR_LINES = 5, 20
+
+
+@dataclass
+class CauseFinder:
+    """Finds the causes of one cluster's alerts, and remembers what it found for a few minutes."""
+
+    _started_at: datetime | None = None
+    _problems_by_namespace: dict[str, tuple[Problem, ...]] = field(default_factory=dict)
+    _cause_by_peers: dict[frozenset[str], AlertCause] = field(default_factory=dict)
+
+    def find_causes(
+        self, runner: ToolRunner, alerts: Sequence[IncidentAlert], now: datetime
+    ) -> list[tuple[IncidentAlert, AlertCause]]:
+        """Return the alerts with their causes. Those for which time ran out are missing."""
+        if self._started_at is None or now - self._started_at > _REUSE_PERIOD:
+            self._started_at, self._problems_by_namespace, self._cause_by_peers = now, {}, {}
+        alerts_by_namespace: dict[str, list[IncidentAlert]] = {}
+        for alert in alerts:
+            alerts_by_namespace.setdefault(next(iter(build_alert_scope(alert).namespaces), ""), []).append(
+                alert
+            )
+        deadline, causes = time.monotonic() + MAX_SECONDS, []
+        for namespace, namespace_alerts in alerts_by_namespace.items():
+            if time.monotonic() < deadline:
+                causes += zip(
+                    namespace_alerts,
+                    self._find_namespace_causes(runner, namespace, namespace_alerts),
+                    strict=True,
+                )
+        return causes
+
+    def _find_namespace_causes(
+        self, runner: ToolRunner, namespace: str, alerts: Sequence[IncidentAlert]
+    ) -> list[AlertCause]:
+        known_problems = self._problems_by_namespace.get(namespace, ())
+        open_alerts = {
+            _build_subject_key(alert): alert
+            for alert in alerts
+            if namespace and not find_alert_cause(alert, known_problems).roots
+        }
+        sampled_alerts = dict(list(open_alerts.items())[:MAX_ALERTS])
+        peers_by_subject = {
+            subject: _read_failing_peers(runner, namespace, alert)
+            for subject, alert in sampled_alerts.items()
+        }
+        shared_causes = {
+            subject: self._cause_by_peers[peers]
+            for subject, peers in peers_by_subject.items()
+            if peers in self._cause_by_peers
+        }
+        if unexplained_alerts := {
+            subject: alert for subject, alert in sampled_alerts.items() if subject not in shared_causes
+        }:
+            new_problems = _diagnose_alerts(runner, [*unexplained_alerts.values()])
+            known_problems = self._problems_by_namespace[namespace] = (*new_problems, *known_problems)
+            for subject, alert in unexplained_alerts.items():
+                self._remember_outside_cause(
+                    namespace, peers_by_subject[subject], find_alert_cause(alert, new_problems)
+                )
+        return [
+            shared_causes.get(_build_subject_key(alert)) or find_alert_cause(alert, known_problems)
+            for alert in alerts
+        ]
+
+    def _remember_outside_cause(self, namespace: str, peers: frozenset[str], cause: AlertCause) -> None:
+        outside_roots = tuple(root for root in cause.roots if not root.startswith(f"{namespace}/"))
+        if peers and outside_roots:
+            self._cause_by_peers[peers] = AlertCause(outside_roots, cause.signature)
+
+
+def _build_subject_key(alert: IncidentAlert) -> str:
+    """Return a key that is equal for the alerts about one workload, or about its pods."""
+    return alert.labels.get("pod", "").rpartition("-")[0] or get_alert_subject(alert) or alert.name
+
+
+def _read_failing_peers(runner: ToolRunner, namespace: str, alert: IncidentAlert) -> frozenset[str]:
+    """Return the hosts, with their ports, that the newest errors of the alert's pod or workload name."""
+    if not (subject := get_alert_subject(alert)):
+        return frozenset()
+    search: dict[str, JsonValue] = {
+        "source": "pods", "namespace": namespace, "workload": subject, "level": "warning",
+        "since_minutes": _ERROR_MINUTES, "limit": _ERROR_LINES,
+    }  # fmt: skip
+    lines = _call_tool_or_skip(runner, "log_search", search).get_text("text").splitlines()
+    # A host without a dot is another Service in each namespace.
+    return frozenset(
+        f"{host if '.' in host else f'{host}.{namespace}'}:{port}"
+        for line in lines
+        for host, port in iter_hosts_in_text(line)
+        if port or ".svc" in host
+    )
+
+
+def _diagnose_alerts(runner: ToolRunner, alerts: Sequence[IncidentAlert]) -> tuple[Problem, ...]:
+    first, *others = [
+        AlertIn(name=alert.name, starts_at=alert.starts_at, labels=dict(alert.labels)) for alert in alerts
+    ]
+    group = first.model_copy(update={"others": tuple(others)}).model_dump(mode="json", exclude_defaults=True)
+    return parse_problems(dict(_call_tool_or_skip(runner, "diagnose", {"alert": group}).raw))
+
+
+def _call_tool_or_skip(runner: ToolRunner, tool: str, args: dict[str, JsonValue]) -> JsonView:
+    """Return a tool's data, or an empty view if it cannot be read. The labels then group the alerts alone."""
+    try:
+        data = None if runner.unreachable_clusters else runner.call_tool(tool, args).data
+    except StoreFailed:
+        raise
+    except InterlockError:
+        data = None
+    return JsonView(data if isinstance(data, dict) else {})

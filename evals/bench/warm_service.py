@@ -1,0 +1,134 @@
+"""A service with history and cache on 10,000 pods: its start, repeated questions, twenty people, churn and a 410.
+
+    python -m evals run bench-warm [--pods 10000] [--no-churn]
+
+The API server and the model are stand-ins, and the logs are regular, so they compress better than real ones.
+"""
+
+from __future__ import annotations
+
+import sqlite3
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any
+
+import click
+
+from evals.bench.large_service import MEMORY_LIMIT_MB, PEOPLE, run_large_service
+from evals.bench.report import Figure, report
+from evals.prove.alerting import asked, until
+
+MAX_MEGABYTES = 50
+"""Less than the events of the large cluster need, so that the limit acts."""
+_RECORDED_RESOURCE_COUNT = 8
+_PATIENCE_SECONDS = 900
+_IDLE_SECONDS = 20
+
+
+@click.command()
+@click.option("--pods", default=10_000, show_default=True, help="The size of the cluster.")
+@click.option("--no-churn", is_flag=True, help="Leave out the churn and the expired watches.")
+def main(pods: int, no_churn: bool) -> None:
+    """Measure the CPU, memory and requests of a service that watches a large cluster."""
+    with run_large_service(pods, {"history": {"enabled": True, "max_megabytes": MAX_MEGABYTES}}) as (
+        service,
+        folder,
+    ):
+        database = next(folder.rglob("interlock.db"))
+        _wait_for_periods(database, _RECORDED_RESOURCE_COUNT)
+        start_cpu, start_memory = service.used()
+        time.sleep(_IDLE_SECONDS)
+        figures = [
+            _build_figure("start, until recorded", start_cpu, "CPU s"),
+            _build_figure("memory after the start", start_memory, "MB", MEMORY_LIMIT_MB),
+            _build_figure("idle", 100 * (service.used()[0] - start_cpu) / _IDLE_SECONDS, "% of a core"),
+            *_measure_repeated_question(service),
+            *_measure_twenty_people(service),
+        ]
+        if not no_churn:
+            figures += [*_measure_churn(service, database), *_measure_expired_watches(service, database)]
+    report(figures)
+
+
+def _build_figure(name: str, value: float, unit: str, limit: float | None = None) -> Figure:
+    return Figure(
+        name, value, unit, "" if limit is None else f"<= {limit:g}", "", limit is None or value <= limit
+    )
+
+
+def _query_number(database: Path, query: str, *parameters: str) -> float:
+    with closing(sqlite3.connect(database, timeout=60)) as connection:
+        return float(connection.execute(query, parameters).fetchone()[0] or 0)
+
+
+def _wait_for_periods(database: Path, count: int) -> None:
+    def has_periods() -> bool:
+        time.sleep(1)
+        return _query_number(database, "SELECT count(*) FROM history_period") >= count
+
+    until(has_periods, _PATIENCE_SECONDS)
+
+
+def _measure_repeated_question(service: Any) -> Iterator[Figure]:  # noqa: ANN401 - served.Service
+    cpu_url = f"{service.url}/_cpu?pid={service.child.pid}"
+    service.step("why")
+    asked(cpu_url)
+    cpu_before = service.used()[0]
+    _, stats = service.step("why")
+    lists = [path for *_, path in stats["requests"] if "limit=" in path]
+    click.echo(f"lists of the repeated question: {lists}", err=True)
+    yield _build_figure("repeated question: lists", len(lists), "requests", 0)
+    yield _build_figure("until its first model request", asked(cpu_url)[0] - cpu_before, "CPU s", 1)
+
+
+def _measure_twenty_people(service: Any) -> Iterator[Figure]:  # noqa: ANN401
+    def open_home_and_ask(person: str) -> bool:
+        has_seen_problem = "checkout" in service.ask("home", person)[1]
+        while (status := service.ask("why", person)[0]) == 429:
+            time.sleep(1)
+        return has_seen_problem and bool(status == 200)
+
+    cpu_before, service.peak = service.used()
+    with ThreadPoolExecutor(len(PEOPLE)) as pool:
+        served_count = sum(pool.map(open_home_and_ask, PEOPLE))
+    yield _build_figure("twenty people: not served", len(PEOPLE) - served_count, "people", 0)
+    yield _build_figure("twenty people: peak memory", service.peak, "MB", MEMORY_LIMIT_MB)
+    yield _build_figure("twenty people: CPU", service.used()[0] - cpu_before, "CPU s")
+
+
+def _measure_churn(service: Any, database: Path) -> Iterator[Figure]:  # noqa: ANN401
+    started_at = datetime.now(UTC).isoformat(timespec="seconds").removesuffix("+00:00")
+    cpu_before, memory_before = service.used()
+    asked(f"{service.url}/_churn")
+    time.sleep(_IDLE_SECONDS)
+    cpu_after, memory_after = service.used()
+    added_bytes = _query_number(database, "SELECT sum(size) FROM history_record WHERE at >= ?", started_at)
+    log_count = _query_number(database, "SELECT count(*) FROM history_record WHERE resource = 'pods/log'")
+    yield _build_figure("an hour's churn: CPU", cpu_after - cpu_before, "CPU s")
+    yield _build_figure("an hour's churn: memory", memory_after - memory_before, "MB more")
+    yield _build_figure("an hour's churn: logs", log_count, "containers")
+    yield _build_figure("growth", 24 * added_bytes / 1e6, "MB a day")
+
+
+def _measure_expired_watches(service: Any, database: Path) -> Iterator[Figure]:  # noqa: ANN401
+    period_count = int(_query_number(database, "SELECT count(*) FROM history_period"))
+    cpu_before, service.peak = service.used()
+    asked(f"{service.url}/_expire")
+    _wait_for_periods(database, period_count + _RECORDED_RESOURCE_COUNT)
+    time.sleep(_IDLE_SECONDS)
+    versions = _query_number(
+        database, "SELECT count(*) FROM history_record WHERE resource = 'configmaps' AND name = 'checkout'"
+    )
+    yield _build_figure("after 410: CPU", service.used()[0] - cpu_before, "CPU s")
+    yield _build_figure("after 410: peak memory", service.peak, "MB", MEMORY_LIMIT_MB)
+    yield _build_figure("after 410: edits missed", 2 - versions, "edits", 0)
+    yield _build_figure(
+        "size of the records",
+        _query_number(database, "SELECT sum(size) FROM history_record") / 1e6,
+        "MB",
+        MAX_MEGABYTES,
+    )
