@@ -39,6 +39,15 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-history",
+        "In the lab, an old value, its manager and a dead pod's log outlast a restart, and a restore helps",
+        "evals.lab.history",
+        arguments=("--all",),
+        written_by=A_MODEL,
+        judged_by="a program",
+    ),
+    Entry(
+        "proof",
         "lab-changes",
         "In the lab, a change that gets the pod killed is not verified, and a rollback is",
         "evals.lab.changes",
