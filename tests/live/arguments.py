@@ -29,6 +29,9 @@ rolebindings quota limits events podtemplates controllerrevisions
 CLUSTER_KINDS = "nodes ns pv sc ingressclasses clusterroles priorityclasses runtimeclasses validatingwebhookconfigurations"
 
 ARGUMENTS: dict[str, list[Json]] = {
+    "compare": [{"namespace": "$A"}, {"namespace": "$A", "name": "wbe"}],
+    "dependencies": [{"namespace": "$A", "name": "web"}, {"namespace": "$B"}, {"namespace": "nowhere"}],
+    "kubernetes_related": [{"namespace": "$A"}, {"kind": "deployment", "name": "web", "namespace": "$A"}],
     "diagnose": [
         {},
         {"namespace": "$A"},

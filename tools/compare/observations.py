@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_count, shorten_with_ellipsis
 from interlock.tools.compare.change_points import get_quantile
 from interlock.tools.compare.effects import index_label_positions, is_outcome_field
@@ -22,7 +22,7 @@ _REPEAT_PENALTY, _MIN_RARE_RANK, _REMOTE_INFO_WEIGHT = 0.6, 0.25, 0.75
 _LEVEL_WEIGHTS = {"warn": 1.2, "error": 2, "critical": 2}
 _LAST_START_UP_LINES, _MAX_TOPIC_LENGTH = 4, 48
 _SAME_TIME_SECONDS, _RARE_HALF_SECONDS = 60, 90
-_TOKEN_PATTERN = re.compile(r'"?[\w.-]+"?[:=] ?(?:"[^"]*"|\[[^\]]*\]|[^\s,{}]+)')
+_TOKEN_PATTERN = compile_linear(r'"?[\w.-]+"?[:=] ?(?:"[^"]*"|\[[^\]]*\]|[^\s,{}]+)')
 
 
 def format_workload(workload: ObjectRef, namespace: str) -> str:
@@ -155,7 +155,8 @@ def _describe_changed_fields(sample: Sample, start_up_sample: Sample | None) -> 
     if start_up_sample is None or sample.is_problem:
         return ""
     new_pairs, old_pairs = (
-        _TOKEN_PATTERN.findall(entry.format_line(4_000)) for entry in (sample, start_up_sample)
+        [match[0] for match in _TOKEN_PATTERN.finditer(entry.format_line(4_000))]
+        for entry in (sample, start_up_sample)
     )
     added = [pair for pair in new_pairs if pair not in old_pairs]
     removed = [pair for pair in old_pairs if pair not in new_pairs]
