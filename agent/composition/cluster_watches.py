@@ -8,6 +8,7 @@ from contextlib import ExitStack, closing, suppress
 
 from interlock.agent.composition.cluster_cache import CACHED_RESOURCES
 from interlock.agent.composition.services import Services
+from interlock.agent.visibility.own_secrets import collect_own_secrets
 from interlock.core.cancellation import Stop, Stopped
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.connect import build_cluster_transport, build_unknown_cluster_error
@@ -17,6 +18,7 @@ from interlock.core.clusters.watch import ResourceWatcher
 from interlock.core.errors import InterlockError
 from interlock.core.history.settings import HistorySettings
 from interlock.core.history.worker import HistoryWorker, list_history_resources
+from interlock.core.redaction import Redactor
 
 _RECONNECT_SECONDS = 30.0
 _log = logging.getLogger(__name__)
@@ -98,9 +100,11 @@ class ClusterWatches:
                 cleanup.callback(thread.join)
             cleanup.callback(stop_watchers.set)
             if history_scopes:
+                # A redactor numbers a limited count of values. Stored logs must not use up those of the answers.
+                redactor = Redactor(own_secrets=collect_own_secrets(services.settings, services.environment))
                 worker = HistoryWorker(
                     histories.resolve_storage_name(cluster), transport, [watchers[scope] for scope in history_scopes],
-                    self._settings, services.store, services.audit, services.redactor, SystemClock(),
+                    self._settings, services.store, services.audit, redactor, SystemClock(),
                 )  # fmt: skip
                 worker.start()
                 cleanup.callback(worker.stop)

@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
+from functools import partial
 
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.clock import Clock
@@ -166,15 +167,16 @@ class LogCollector:
             if run.has_ended:
                 is_recent = run.ended_at is None or self._clock.now() - run.ended_at <= _RECENT_END
                 if (run.log.container, run.log.run) not in known_ends and (old or is_recent):
-                    self._request_read(run)
+                    self._submit_task(partial(self._read_and_save, run))
             elif has_begun_deletion:
-                self._request_read(run)
+                self._submit_task(partial(self._read_and_save, run))
                 if self._follower_slots.acquire(blocking=False):
-                    self._start_thread(lambda followed_run=run: self._follow_until_exit(followed_run))  # type: ignore[misc]
+                    self._start_thread(partial(self._follow_until_exit, run))
 
-    def _request_read(self, run: _Run) -> None:
+    def _submit_task(self, task: Callable[[], None]) -> None:
+        """Queue work for the reader threads, so that a watch never waits. Beyond the limit the log is lost."""
         if self._pending_reads.qsize() < _MAX_PENDING_READS:
-            self._pending_reads.put(lambda: self._read_and_save(run))
+            self._pending_reads.put(task)
 
     def _read_and_save(self, run: _Run) -> None:
         # If the container restarted since its status was written, the run has become the previous one.
@@ -256,8 +258,12 @@ class LogCollector:
             }
         for container, sample in samples.items():
             if sample and (run := runs.get((container, sample.run))):
-                text = zlib.decompress(sample.compressed_text).decode()
-                self._save_text(run, text, sample.read_at, has_last_line=False)
+                self._submit_task(partial(self._save_sample, run, sample))
+
+    def _save_sample(self, run: _Run, sample: _Sample) -> None:
+        self._save_text(
+            run, zlib.decompress(sample.compressed_text).decode(), sample.read_at, has_last_line=False
+        )
 
     def _iter_runs(self, pod: KubeObject) -> Iterator[_Run]:
         """Yield the runs that a pod's status shows. An init container that succeeded is left out."""

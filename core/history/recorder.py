@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import queue
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from datetime import datetime
 from itertools import groupby
@@ -36,6 +36,7 @@ from interlock.core.store import Store
 
 _MAX_PENDING_CHANGES, _MAX_PENDING_LOGS = 50_000, 500
 _BATCH_SIZE = 500
+_STOP_CHECK_SECONDS = 0.2
 _EVENT_FIELDS = (
     "kind", "apiVersion", "type", "reason", "count", "firstTimestamp", "lastTimestamp", "eventTime", "series",
     "involvedObject", "source", "reportingComponent",
@@ -96,11 +97,12 @@ class HistoryRecorder:
             self._pending_changes.put(_Changed(old, new, self._clock.now()))
 
     def add_log(self, log: RetainedLog) -> None:
-        """Queue a log. If too many logs are waiting, it is dropped and the recorded period ends."""
-        try:
-            self._pending_logs.put_nowait(log)
-        except queue.Full:
-            self._has_overflowed = True
+        """Queue a log, and wait while too many are queued. Raises Stopped if the caller's work is cancelled."""
+        while True:
+            raise_if_stopped()
+            with suppress(queue.Full):
+                self._pending_logs.put(log, timeout=_STOP_CHECK_SECONDS)
+                return
 
     def write_pending(self, *, extend_periods: bool) -> None:
         """Store the changes and logs that have arrived.

@@ -261,7 +261,8 @@ class HistoryStore:
             "cluster": self.cluster,
             "resource": record.resource,
             "namespace": record.namespace,
-            "name": record.name[:253],
+            # Whoever creates an event chooses its object's name, and PostgreSQL refuses NUL in a text.
+            "name": record.name.replace("\0", "")[:253],
             "owner": record.owner[:253],
             "at": _format_stored_time(record.at),
             "ended_at": ended_at,

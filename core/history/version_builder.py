@@ -36,7 +36,9 @@ class VersionBuilder:
         redacted = redact_content(content, self.redactor)
         if old is None:
             writer = find_newest_write(new)
-            version = self._build_version(new, content, redacted, new.created_at or seen_at, stored, [writer])
+            version = self._build_version(
+                new, content, redacted, min(new.created_at or seen_at, seen_at), stored, [writer]
+            )
             return version.model_copy(update={"change": "created"})
         old_content = extract_content(old)
         redacted_old = redact_content(old_content, self.redactor)
@@ -44,7 +46,7 @@ class VersionBuilder:
         writers = find_change_writers(new, old_content, content) or _find_later_write(
             new, previous_write_time
         )
-        at = _find_write_time(writers, previous_write_time) or seen_at
+        at = min(_find_write_time(writers, previous_write_time) or seen_at, seen_at)
         hidden_paths = list_hidden_changes(old_content, content, redacted_old, redacted)
         return self._build_version(new, content, redacted, at, stored, writers[:1]).model_copy(
             update={
@@ -63,7 +65,7 @@ class VersionBuilder:
         redacted = redact_content(content, self.redactor)
         if stored is None or stored.content is None:
             writer = find_newest_write(kube_object)
-            at = writer.get_time("time") or kube_object.created_at or seen_at
+            at = min(writer.get_time("time") or kube_object.created_at or seen_at, seen_at)
             version = self._build_version(kube_object, content, redacted, at, None, [writer])
             return version.model_copy(update={"change": "baseline"})
         if stored.content == redacted:
@@ -71,7 +73,7 @@ class VersionBuilder:
         writers = find_change_writers(kube_object, stored.content, redacted) or _find_later_write(
             kube_object, stored.at
         )
-        at = _find_write_time(writers, stored.at) or seen_at
+        at = min(_find_write_time(writers, stored.at) or seen_at, seen_at)
         return self._build_version(kube_object, content, redacted, at, stored, writers).model_copy(
             update={"previous_content": stored.content, "is_after_gap": True}
         )

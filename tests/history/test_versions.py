@@ -134,3 +134,11 @@ def test_without_a_history_or_for_a_secret_the_tool_says_so(runtime):
         runtime.call_tool("object_history", SETTINGS)
     with pytest.raises(BadInput, match="no versions of secrets"):
         runtime.call_tool("object_history", {**SETTINGS, "kind": "secret"})
+
+
+def test_a_write_time_in_the_future_does_not_hide_an_edit(api, runtime):
+    put_config_map(api, {"POOL": "20"}, at=LONG_AGO)
+    with record(api, runtime.store) as recording:
+        put_config_map(api, {"POOL": "2"}, at="2999-01-01T00:00:00Z")
+        recording.step()
+    assert list_change_lines(runtime) == ["ConfigMap shop/settings edited by helm: POOL: 20 -> 2"]
