@@ -233,6 +233,7 @@ def every_read(world: World) -> tuple[tuple[str, dict[str, JsonValue]], ...]:
             ("recent_changes", {"namespace": namespace, "minutes": 600}),
         ]
         reads += [("kubernetes_summary", {"namespace": namespace}), ("diagnose", {"namespace": namespace})]
+        reads += [(tool, {"namespace": namespace, "minutes": 600}) for tool in ("compare", "dependencies")]
         reads += [
             (
                 "kubernetes_search",
@@ -256,6 +257,7 @@ def every_read(world: World) -> tuple[tuple[str, dict[str, JsonValue]], ...]:
         ("log_search", {"source": "pods", "namespace": "agents", "since_minutes": None, "group_by": ["message"]}),
         ("kubernetes_uses", {"kind": "configmap", "name": "planner", "namespace": "agents"}),
         ("kubernetes_query", {"kind": "pods", "namespace": "agents"}),
+        ("kubernetes_related", {"kind": "deployment", "name": "tool-router", "namespace": "agents"}),
         ("kubernetes_facts", {"name": "tool-router", "namespace": "agents"}),
         ("diagnose", {"alert": None, "namespace": "agents", "kind": "deployment", "name": "tool-router"}),
     ]  # fmt: skip

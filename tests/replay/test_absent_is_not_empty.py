@@ -33,6 +33,10 @@ SAYS_SO = re.compile(r"not recorded|not looked at|does not hold|the server holds
 
 # tool, what the recording lacks, what is asked
 LACKING: list[tuple[str, str, dict[str, Any]]] = [
+    ("compare", "pods", {"namespace": "checkout"}),
+    ("dependencies", "services", {"namespace": "checkout"}),
+    ("dependencies", "configmaps", {"namespace": "checkout"}),
+    ("kubernetes_related", "pods", {"kind": "deployment", "name": "checkout-api", "namespace": "checkout"}),
     ("diagnose", "pods", {"namespace": "checkout"}),
     ("diagnose", "events", {"namespace": "checkout"}),
     ("diagnose", "nodes", {}),

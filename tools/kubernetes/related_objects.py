@@ -17,7 +17,7 @@ from interlock.tools.kubernetes.related.catalogue import Catalogue, is_custom_ob
 from interlock.tools.kubernetes.related.walk import Step, walk_related_objects
 from interlock.tools.tool import Args, Context, Result, Tool
 
-_MAX_STARTS, _MAX_EVENTS, _MAX_CONDITIONS, _MAX_ANNOTATIONS, _MAX_MESSAGE_LENGTH = 6, 2, 3, 4, 260
+_MAX_STARTS, _MAX_EVENTS, _MAX_CONDITIONS, _MAX_ANNOTATIONS, _MAX_MESSAGE_LENGTH = 6, 2, 3, 4, 300
 _NEGATIVE_CONDITION_WORDS = (
     "Fail",
     "Error",
@@ -110,7 +110,11 @@ def render_related_object(entry: JsonView) -> str:
     """Render an object, how it is related, and what it reports, as one line."""
     relation = f" ({entry.get_text('relation')})" if entry.get_text("relation") else ""
     annotations = [f"annotation {key}={value}" for key, value in entry.get_string_map("annotations").items()]
-    facts = [*entry.get_string_list("facts"), *annotations]
+    # Messages are cut here, after redaction, because half a secret is not recognised.
+    facts = [
+        truncate_words_with_ellipsis(" ".join(fact.split()), _MAX_MESSAGE_LENGTH)
+        for fact in (*entry.get_string_list("facts"), *annotations)
+    ]
     return f"{entry.get_text('object')}{relation}: {'; '.join(facts) or 'reports nothing'}"
 
 
@@ -183,9 +187,7 @@ def _serialise_step(step: Step, events: Sequence[KubeEvent]) -> dict[str, JsonVa
     new_events = [
         event for event in events if event.message not in messages and (is_custom or event.type != "Normal")
     ]
-    event_texts = [
-        f"event {event.reason}: {_shorten_message(event.message)}" for event in new_events[-_MAX_EVENTS:]
-    ]
+    event_texts = [f"event {event.reason}: {event.message}" for event in new_events[-_MAX_EVENTS:]]
     annotations = [
         entry
         for entry in kube_object.annotations.items()
@@ -205,9 +207,7 @@ def _serialise_step(step: Step, events: Sequence[KubeEvent]) -> dict[str, JsonVa
 
 
 def _describe_condition(condition: JsonView) -> str:
-    explanation = ": ".join(
-        filter(None, (condition.get_text("reason"), _shorten_message(condition.get_text("message"))))
-    )
+    explanation = ": ".join(filter(None, (condition.get_text("reason"), condition.get_text("message"))))
     return f"{condition.get_text('type')} is {condition.get_text('status')}" + (
         f" ({explanation})" if explanation else ""
     )
@@ -221,10 +221,6 @@ def _iter_container_states(pod: KubeObject) -> Iterator[str]:
         elif waiting := status.get_child("state", "waiting"):
             state = f"is waiting ({waiting.get_text('reason')})"
         yield f"container {status.get_text('name')} {state}"
-
-
-def _shorten_message(message: str) -> str:
-    return truncate_words_with_ellipsis(" ".join(message.split()), _MAX_MESSAGE_LENGTH)
 
 
 TOOL = RelatedObjects()

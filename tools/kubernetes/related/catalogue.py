@@ -131,7 +131,10 @@ class Catalogue:
     ) -> tuple[Sequence[KubeObject], bool]:
         try:
             listing = self.cluster.list_objects(resource, namespace or None, limit=limit)
-        except (UnknownName, NotServed, NotFound):
+        except (UnknownName, NotFound):
+            return (), False
+        except NotServed as error:
+            self.limits.append(f"not looked at: {error.message}")
             return (), False
         except Forbidden:
             self.limits.append(f"not looked at: {resource}, which you may not list")
