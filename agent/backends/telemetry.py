@@ -91,7 +91,7 @@ class TelemetrySource(Source):
         names |= {getattr(self._entries[name], "upstream", "") for name in names} & self._entries.keys()
         clusters = ("", args.get("cluster") or default_cluster)
         entries = [self._entries[name] for name in names] or [
-            e for e in self._entries.values() if e.cluster in clusters
+            entry for entry in self._entries.values() if entry.cluster in clusters
         ]
         return self._build_origins(entries)
 

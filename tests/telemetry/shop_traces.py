@@ -58,14 +58,14 @@ def build_traces(*periods):
     return [
         Trace(
             builder.build_span(
-                (s["trace"], s["id"], s["parent"]),
-                s["service"],
-                s["name"],
-                (s["start"], s["end"]),
-                s["kind"],
-                s["tags"],
+                (span["trace"], span["id"], span["parent"]),
+                span["service"],
+                span["name"],
+                (span["start"], span["end"]),
+                span["kind"],
+                span["tags"],
             )
-            for s in spans
+            for span in spans
         )
         for period in periods
         for spans in period

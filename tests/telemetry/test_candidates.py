@@ -42,6 +42,7 @@ def write_replay(folder, *, has_traces, prices_namespace="shop"):
     return folder
 
 
+@pytest.mark.system
 def test_calls_in_traces_join_the_map_and_put_callers_below_what_they_call(open_product, tmp_path):
     product = open_product(replay=write_replay(tmp_path / "replay", has_traces=True))
     text = call_tool(product, "dependencies", name="web", namespace="shop").text

@@ -23,6 +23,7 @@ SETUP = (
     "GRANT UPDATE ON shop.* TO plain",
     "CREATE TABLE shop.orders (id INT PRIMARY KEY, card TEXT) SELECT 1 AS id",
     "CREATE TABLE shop.stock (id INT)",
+    "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'primary.test'",  # it is never started
 )
 
 
@@ -67,6 +68,7 @@ def test_row_and_metadata_locks_are_traced_with_only_the_listed_statements(
         f"(named api, login root) waits behind session {holder_id} for a row lock in shop.orders",
         f"(named migrate, login root) waits behind session {holder_id} for a metadata lock (EXCLUSIVE) on shop.stock",
         "4 of 151 connections",
+        "replication to this server from primary.test is stopped (IO and SQL thread), lag unknown",
     )
     check_contract("databases", {"orders": entry}, facts)
 

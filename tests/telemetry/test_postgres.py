@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import os
 import re
+import subprocess
 import tempfile
 from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 
 import psycopg
@@ -12,7 +15,7 @@ import pytest
 from database.postgres import NotHere, running
 from lanes import missing
 from telemetry.conftest import ACCESS, CARD, PASSWORD, call_tool, check_health
-from telemetry.servers import run_pgbouncer, wait_until
+from telemetry.servers import find_free_port, run_pgbouncer, wait_until
 
 from interlock.tools.databases.kinds import pgbouncer, postgres
 
@@ -141,6 +144,59 @@ def test_the_limit_of_a_login_and_sequential_scans_are_anomalies(server, connect
     assert "! login capped uses 2 of the 2 connections" in text
     assert "sequential scans of 20000 rows each, and 0 index scans; its indexes are on nothing" in text
     assert 'too many connections for role "capped"' in text.partition("full (postgres)\nnot read: ")[2]
+
+
+def test_waits_for_a_row_and_for_an_advisory_lock_are_told_apart(server, connect, open_sources):
+    holder, observer = connect("report"), connect(user="interlock")
+    for statement in ("BEGIN", "UPDATE orders SET card = 'x' WHERE id = 1", "SELECT pg_advisory_lock(7)"):
+        holder.execute(statement)
+    connect("api").pgconn.send_query(b"UPDATE orders SET card = 'y' WHERE id = 1")
+    connect("cron").pgconn.send_query(b"SELECT pg_advisory_lock(7)")
+    wait_until(lambda: observer.execute("SELECT count(*) FROM pg_locks WHERE NOT granted").fetchone()[0] == 2)
+    text = call_tool(open_sources("databases", orders=build_entry(server)), "database_status").text
+    waits = f"login shop) waits behind session {holder.info.backend_pid} for"
+    assert f"api, {waits} a row lock in public.orders" in text and f"cron, {waits} an advisory lock" in text
+
+
+def test_a_paused_replica_shows_its_lag_on_both_servers(server, cleanup, open_sources):
+    replica = replace(server, port=find_free_port(), data=server.data.with_name("replica"))
+    source = [
+        "-h",
+        "127.0.0.1",
+        "-p",
+        str(server.port),
+        "-U",
+        "interlock",
+        "-R",
+        "-N",
+        "-c",
+        "fast",
+        "-C",
+        "-S",
+        "standby",
+    ]
+    owner = "postgres" if os.geteuid() == 0 else None
+    subprocess.run(
+        [server.bin / "pg_basebackup", "-D", replica.data, *source], check=True, user=owner, cwd="/"
+    )
+    replica.start()
+    cleanup.callback(replica.kill)
+    replica.execute("SELECT pg_wal_replay_pause()")
+    server.execute("SELECT pg_logical_emit_message(true, 'filler', repeat('x', 20000000))")
+    product = open_sources("databases", primary=build_entry(server), replica=build_entry(replica))
+    patterns = (
+        r"! replication to walreceiver at 127.0.0.1 is streaming, lag .*\d\d\.\d MiB",
+        r"! replication to this server is paused \(pg_wal_replay_pause\), lag .*\d\d\.\d MiB",
+        "the server is a replica and refuses writes",
+        "replication slot standby is active",
+    )
+
+    def shows_lag():
+        evidence = call_tool(product, "database_status")
+        assert evidence.limits == ()
+        return all(re.search(pattern, evidence.text) for pattern in patterns)
+
+    wait_until(shows_lag, 30)
 
 
 def test_pool_waits_name_who_waits_and_who_holds(server, pooler, connect, check_contract):

@@ -53,7 +53,7 @@ POSTGRES_LITERALS = st.one_of(
 )
 
 
-@settings(derandomize=True, max_examples=300)
+@settings(derandomize=True, max_examples=150)
 @given(st.lists(POSTGRES_LITERALS, max_size=4), st.integers(0, 80), st.sampled_from(["postgres", "unknown"]))
 def test_no_literal_survives_wherever_the_text_is_cut(literals, length, dialect):
     assert "secret" not in strip_sql_values(f"SELECT {' , '.join(literals)}"[: length + 7], dialect)

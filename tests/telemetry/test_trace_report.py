@@ -92,6 +92,12 @@ def test_errors_that_retries_have_always_hidden_are_no_anomaly():
     )
 
 
+def test_an_error_that_the_sample_misses_is_searched_for_and_not_counted_as_sampled():
+    busy = build_period(NOW, 1500, 0.02)
+    [anomaly] = list_anomalies(busy, build_period(NOW - 9 * SECOND - 7, 1, error="timeout"))
+    assert ", in 0 of " in anomaly and "1 found by a search for errors" in anomaly
+
+
 def test_a_caller_whose_ways_to_two_services_slow_alike_is_named():
     def build_trace(start, delay):
         rows = [("1", "", "api", 0, 2 * delay + 9000, "server")]

@@ -11,7 +11,7 @@ import pytest
 from fakes.http_service import Reply
 from telemetry.conftest import ACCESS, call_tool, check_health
 from telemetry.servers import run_jaeger, wait_until
-from telemetry.shop_traces import PASSWORD, SECOND, build_period
+from telemetry.shop_traces import CARD, PASSWORD, SECOND, build_period
 
 from interlock.core.errors import BadInput
 
@@ -27,7 +27,7 @@ FACTS = (
 def build_incident():
     """Healthy requests, then more slow ones than one search returns, all within a minute."""
     now = int(time.time()) * SECOND
-    failures = build_period(now - 40 * SECOND, 2, 0.3, error=f"no price for '{PASSWORD}'")
+    failures = build_period(now - 40 * SECOND, 2, 0.3, error=f"no price for '{PASSWORD}' with card {CARD}")
     return [
         *build_period(now - 20 * SECOND, 30, 0.5),
         *failures,
@@ -73,6 +73,8 @@ def build_tempo(requests):
     def answer(request):
         assert (request.method, request.headers["x-scope-orgid"]) == ("GET", "shop")
         if request.path == "/api/v2/search/tag/resource.service.name/values":
+            if "start" not in request.query:  # only the most recent traces
+                return Reply.of({"tagValues": [{"type": "string", "value": name} for name in "abc"]})
             return Reply.of(
                 {"tagValues": [{"type": "string", "value": name} for name in ("web", "checkout", "prices")]}
             )

@@ -92,8 +92,8 @@ class RedisSnapshot(Snapshot):
             )
         if commands := sorted(self.commands, key=lambda cost: -cost.total_seconds)[:_MAX_COMMANDS]:
             costs = (
-                f"{c.command} {format_seconds(c.total_seconds)} in {format_count(c.calls, 'call')}"
-                for c in commands
+                f"{cost.command} {format_seconds(cost.total_seconds)} in {format_count(cost.calls, 'call')}"
+                for cost in commands
             )
             yield Observation(f"costliest commands since the start: {', '.join(costs)}")
 
@@ -125,7 +125,7 @@ class RedisSnapshot(Snapshot):
         )
         observations = []
         for (command, label), group in sorted(
-            groups.items(), key=lambda entry: -sum(s.seconds for s in entry[1])
+            groups.items(), key=lambda entry: -sum(slow.seconds for slow in entry[1])
         ):
             latest = datetime.fromtimestamp(max(slow.epoch_seconds for slow in group), UTC)
             observations.append(

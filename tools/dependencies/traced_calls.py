@@ -46,15 +46,14 @@ def add_edges_from_traces(graph: DependencyGraph, subjects: Sequence[ObjectRef],
 
 def _search_subject_traces(source: TraceSource, subjects: Sequence[ObjectRef], end: int) -> list[Trace]:
     names = [f"{subject.namespace}/{subject.name}" for subject in subjects]
-    services = source.match_services(names, source.store.list_services())
+    start = end - _LOOKBACK_SECONDS * MICROSECONDS
+    services = source.match_services(names, source.store.list_services(start, end))
     traces: dict[str, Trace] = {}
     for _ in range(_MAX_SEARCHES):
         if not services:
             break
         service = services.pop(0)
-        for trace in source.store.search_traces(
-            service, end - _LOOKBACK_SECONDS * MICROSECONDS, end, _TRACES_PER_SEARCH
-        ):
+        for trace in source.store.search_traces(service, start, end, _TRACES_PER_SEARCH):
             traces[trace.id] = trace
         seen_services = {span.service for trace in traces.values() for span in trace.spans.values()}
         services = [name for name in services if name not in seen_services]

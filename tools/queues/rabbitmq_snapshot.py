@@ -95,7 +95,8 @@ class RabbitSnapshot(Snapshot):
                 f"{format_count(len(blocked), 'connection')} blocked from publishing: {shares}", True
             )
         queues = sorted(
-            self.queues, key=lambda q: (not q.is_unhealthy, -(q.ready or 0) - (q.unacknowledged or 0))
+            self.queues,
+            key=lambda queue: (not queue.is_unhealthy, -(queue.ready or 0) - (queue.unacknowledged or 0)),
         )
         yield from limit_observations(
             [_describe_queue(queue, clients) for queue in queues], _MAX_QUEUES, "queues"

@@ -76,7 +76,8 @@ def build_server_result(server_set: ServerSet, args: ServerArgs, context: Contex
     cluster = context.resolve_cluster_name(args.cluster)
     services, selected = set(args.services.split(",")), dict[str, Server]()
     for server in sorted(
-        server_set.select_entries(args.source, cluster), key=lambda s: services.isdisjoint(s.services)
+        server_set.select_entries(args.source, cluster),
+        key=lambda server: services.isdisjoint(server.services),
     ):
         selected.setdefault(server.name, server)
         if upstream := server_set.readable.get(server.upstream):

@@ -8,7 +8,7 @@ from datetime import datetime
 
 from interlock.core.http.service_reader import ServiceReader
 from interlock.tools.traces.digest import DEFAULT_MINUTES
-from interlock.tools.traces.sampling import sample_traces
+from interlock.tools.traces.sampling import BASELINE, sample_traces
 from interlock.tools.traces.settings import TraceStoreSettings
 from interlock.tools.traces.spans import MICROSECONDS, SpanBuilder, Trace
 from interlock.tools.traces.store import TraceSource
@@ -38,7 +38,6 @@ def build_trace_source(
 def sample_for_recording(source: TraceSource, now: datetime) -> list[Trace]:
     """Return the traces that a digest of all services would be made of at this time."""
     end = int(now.timestamp() * MICROSECONDS)
-    sample = sample_traces(
-        source.store, source.store.list_services(), end - DEFAULT_MINUTES * 60 * MICROSECONDS, end
-    )
-    return sample.traces
+    window_start = end - DEFAULT_MINUTES * 60 * MICROSECONDS
+    services = source.store.list_services(window_start - BASELINE, end)
+    return sample_traces(source.store, services, window_start, end).traces

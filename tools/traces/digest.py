@@ -15,9 +15,10 @@ from interlock.tools.telemetry.digest import Digest, render_digests
 from interlock.tools.telemetry.entries import MAX_ENTRIES_PER_CALL
 from interlock.tools.tool import Args, Context, Result, Tool
 from interlock.tools.traces.calls import ServiceCall, list_service_calls
-from interlock.tools.traces.report import describe_sample, describe_trace, format_span_time
+from interlock.tools.traces.report import describe_sample, describe_trace
 from interlock.tools.traces.sampling import BASELINE, sample_traces
 from interlock.tools.traces.slowdowns import find_slowdowns
+from interlock.tools.traces.span_text import format_span_time
 from interlock.tools.traces.spans import MICROSECONDS, Trace
 from interlock.tools.traces.store import TraceSource, TraceSources
 
@@ -72,8 +73,8 @@ class TraceDigest(Tool[TraceArgs]):
                 ],
             },
             locators=tuple(
-                QueryLocator(system=backend.prefix + s.name, query=query, start=start, end=end)
-                for s in sources
+                QueryLocator(system=backend.prefix + source.name, query=query, start=start, end=end)
+                for source in sources
             ),
             limits=tuple(limits),
             summary=format_count(sum(len(digest.anomalies) for digest, _ in replies), "finding"),
@@ -124,7 +125,8 @@ def _digest_one_trace(source: TraceSource, trace_id: str, digest: Digest) -> lis
 
 
 def _digest_sample(source: TraceSource, args: TraceArgs, end: int, digest: Digest) -> list[Trace]:
-    traced_services = source.store.list_services()
+    window_start = end - args.minutes * 60 * MICROSECONDS
+    traced_services = source.store.list_services(window_start - BASELINE, end)
     requested_names = list(filter(None, map(str.strip, args.service.split(","))))
     services = source.match_services(requested_names, traced_services)
     if requested_names and not services:
@@ -132,7 +134,6 @@ def _digest_sample(source: TraceSource, args: TraceArgs, end: int, digest: Diges
             f"no traced service is named {format_name_list(requested_names)}, so all were sampled: "
             f"{format_name_list(traced_services, _MAX_NAMED_SERVICES) or 'there is none'}"
         )
-    window_start = end - args.minutes * 60 * MICROSECONDS
     sample = sample_traces(source.store, services or traced_services, window_start, end)
     recent_count = sum(trace.start >= window_start for trace in sample.traces)
     digest.heading += (

@@ -4,17 +4,24 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from datetime import UTC, datetime
 
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.telemetry.digest import Observation, format_seconds, group_by, limit_observations
+from interlock.tools.traces.error_origins import describe_error_origins, iter_origin_spans
 from interlock.tools.traces.sampling import Sample
 from interlock.tools.traces.slowdowns import MIN_TRACES_BEFORE, Slowdown, compute_quantile
-from interlock.tools.traces.spans import MESSAGE, MICROSECONDS, STATEMENT, Span, Trace
+from interlock.tools.traces.span_text import (
+    describe_distinguishing_attributes,
+    format_attributes,
+    format_span_time,
+)
+from interlock.tools.traces.spans import STATEMENT, Span, Trace
 from interlock.tools.traces.timing import Step, compute_critical_path
 
-_MAX_SLOWDOWNS, _MAX_ORIGINS, _MAX_ENDPOINTS, _MAX_STEPS, _MAX_ATTRIBUTES = 3, 3, 3, 4, 8
-_MIN_TIME_SHARE, _MIN_GROUP_SIZE, _RECOVERED_POINTS = 0.03, 3, 10
+_MAX_SLOWDOWNS, _MAX_ORIGINS, _MAX_ENDPOINTS, _MAX_STEPS = 3, 3, 3, 4
+_MIN_TIME_SHARE = 0.03
+_MIN_MISSING_SLOW_POINTS = 5
+"""A slowdown is over when this many slow traces were to be expected since the last one."""
 _SLOW_REQUEST_SECONDS = 0.5
 
 
@@ -32,7 +39,9 @@ def describe_sample(
     yield from limit_observations(
         [_describe_slowdown(slowdown) for slowdown in slowdowns], _MAX_SLOWDOWNS, "other slower steps"
     )
-    yield from _describe_error_origins(sample, window_start)
+    yield from limit_observations(
+        describe_error_origins(sample, window_start), _MAX_ORIGINS, "other origins of errors"
+    )
     has_slow_requests = bool(slowdowns) or _compute_duration(after, 0.95) >= _SLOW_REQUEST_SECONDS
     yield Observation(_describe_time_shares(after, shows_attributes=not slowdowns), has_slow_requests)
     if not slowdowns:
@@ -43,7 +52,8 @@ def describe_sample(
         )
     earlier_by_endpoint = group_by(before, lambda trace: trace.endpoint)
     endpoints = sorted(
-        group_by(after, lambda t: t.endpoint).values(), key=lambda group: -sum(t.seconds for t in group)
+        group_by(after, lambda trace: trace.endpoint).values(),
+        key=lambda group: -sum(trace.seconds for trace in group),
     )
     latencies = [
         _describe_endpoint(group, earlier_by_endpoint.get(group[0].endpoint, []), split)
@@ -64,19 +74,14 @@ def describe_sample(
 def describe_trace(trace: Trace) -> Iterator[Observation]:
     """Describe one trace: its critical path, its longest spans, and where its errors begin."""
     yield Observation(_describe_critical_path(trace), True)
-    for span in list(_iter_error_origins(trace))[:_MAX_ORIGINS]:
+    for span in list(iter_origin_spans(trace))[:_MAX_ORIGINS]:
         yield Observation(
-            f"an error begins in {span.service} {span.operation}{_format_attributes(span)}", True
+            f"an error begins in {span.service} {span.operation}{format_attributes(span)}", True
         )
     for timing in sorted(compute_critical_path(trace), key=lambda timing: -timing.seconds)[:_MAX_STEPS]:
         yield Observation(
-            f"{format_seconds(timing.seconds)} in {timing.step}{_format_attributes(timing.span)}"
+            f"{format_seconds(timing.seconds)} in {timing.step}{format_attributes(timing.span)}"
         )
-
-
-def format_span_time(microseconds: int) -> str:
-    """Format the time of a span as a time of day."""
-    return f"{datetime.fromtimestamp(microseconds / MICROSECONDS, UTC):%H:%M:%S} UTC"
 
 
 def _describe_slowdown(slowdown: Slowdown) -> Observation:
@@ -105,113 +110,18 @@ def _describe_slowdown(slowdown: Slowdown) -> Observation:
             f"the ways from {slowdown.service} to {callees} slowed alike, which points to {slowdown.service}"
         )
     usual_spans = [
-        p.span for p in (*slowdown.before, *slowdown.after) if p.span and p.seconds <= slowdown.slow_seconds
+        point.span
+        for point in (*slowdown.before, *slowdown.after)
+        if point.span and point.seconds <= slowdown.slow_seconds
     ]
     slow_spans = [point.span for point in slow_points if point.span]
-    parts += _describe_distinguishing_attributes(slow_spans, usual_spans, "slow")
+    parts += describe_distinguishing_attributes(slow_spans, usual_spans, "slow")
     if statements := Counter(filter(None, (span.attributes.get(STATEMENT) for span in slow_spans))):
         parts.append(f"statement: {statements.most_common(1)[0][0]}")
     later_count = sum(point.start > slow_points[-1].start for point in slowdown.after)
-    if later_count * len(slow_points) / len(slowdown.after) >= _RECOVERED_POINTS / 2:
+    if later_count * len(slow_points) / len(slowdown.after) >= _MIN_MISSING_SLOW_POINTS:
         parts.append(f"not slow in the {later_count} traces after {format_span_time(slow_points[-1].start)}")
     return Observation("; ".join(parts), True)
-
-
-def _describe_distinguishing_attributes(
-    affected: Sequence[Span], others: Sequence[Span], adjective: str
-) -> list[str]:
-    """Name the attribute values that most affected spans have and few of the others, such as one pod."""
-    if min(len(affected), len(others)) < _MIN_GROUP_SIZE:
-        return []
-    affected_counts, other_counts = (
-        Counter(
-            pair for span in spans for pair in span.attributes.items() if pair[0] not in (STATEMENT, MESSAGE)
-        )
-        for spans in (affected, others)
-    )
-    descriptions = []
-    for (name, value), count in affected_counts.most_common():
-        other_count = other_counts[name, value]
-        if (
-            count >= 0.8 * len(affected)
-            and other_count <= 0.6 * len(others)
-            and count / len(affected) - other_count / len(others) >= 0.4
-        ):
-            other_values = Counter(span.attributes.get(name, value) for span in others)
-            usual_value = next((text for text, _ in other_values.most_common() if text != value), "")
-            descriptions.append(
-                f"{count} of {len(affected)} {adjective} spans have {name}={value}, but {other_count} of {len(others)} others"
-                + (f" (mostly {usual_value})" if usual_value else "")
-            )
-    return descriptions[:3]
-
-
-def _iter_error_origins(trace: Trace) -> Iterator[Span]:
-    """Yield the failed spans that have no failed span below them."""
-    above_error_ids: set[str] = set()
-    for span in trace.spans.values():
-        ancestor = trace.spans.get(span.parent_id) if span.is_error else None
-        while ancestor and ancestor.id not in above_error_ids:
-            above_error_ids.add(ancestor.id)
-            ancestor = trace.spans.get(ancestor.parent_id)
-    return (span for span in trace.spans.values() if span.is_error and span.id not in above_error_ids)
-
-
-def _describe_error_origins(sample: Sample, window_start: int) -> Iterator[Observation]:
-    recent = [trace for trace in sample.traces if trace.start >= window_start]
-    sampled_ids = {trace.id for trace in recent}
-    origins: dict[tuple[str, str], list[tuple[Trace, Span]]] = defaultdict(list)
-    for trace in (*sample.traces, *sample.error_examples):
-        for span in _iter_error_origins(trace):
-            origins[span.service, span.operation].append((trace, span))
-    ranked_observations = []
-    for (service, operation), occurrences in origins.items():
-        failures = [(trace, span) for trace, span in occurrences if trace.start >= window_start]
-        if not failures:
-            continue
-        trace_ids = {trace.id for trace, _ in failures}
-        failed_count = len({trace.id for trace, _ in failures if trace.root.is_error})
-        earlier_count = len({trace.id for trace, _ in occurrences} - trace_ids)
-        example, span = max(failures, key=lambda failure: (failure[0].root.is_error, failure[0].start))
-        extra = (
-            f" and {len(trace_ids - sampled_ids)} found by a search for errors"
-            if trace_ids - sampled_ids
-            else ""
-        )
-        outcome = (
-            f"{failed_count} of these requests failed" if failed_count else "these requests still succeeded"
-        )
-        parts = [
-            f"errors begin in {Step(service, operation, peer=span.peer)}, in {len(trace_ids & sampled_ids)} of {len(recent)} traces{extra}, "
-            f"from {format_span_time(min(s.start for _, s in failures))} to {format_span_time(max(s.start for _, s in failures))}",
-            outcome,
-        ]
-        if len(failures) >= 2 * len(trace_ids):
-            parts.append(f"about {len(failures) // len(trace_ids)} failed calls in each")
-        if earlier_count:
-            parts.append(f"also in {earlier_count} of {len(sample.traces) - len(recent)} earlier traces")
-        healthy_spans = [
-            other for trace in sample.traces for other in trace.spans.values()
-            if (other.service, other.operation) == (service, operation) and not other.is_error
-        ]  # fmt: skip
-        parts += _describe_distinguishing_attributes([s for _, s in failures], healthy_spans, "failed")
-        details = ", ".join(filter(None, map(span.attributes.get, (MESSAGE, STATEMENT))))
-        parts.append(
-            f"in trace {example.id} after {format_seconds((span.end - span.start) / MICROSECONDS)}"
-            + (f": {details}" if details else "")
-        )
-        ranked_observations.append(
-            (
-                (-failed_count, -len(trace_ids)),
-                Observation("; ".join(parts), bool(failed_count) or not earlier_count),
-            )
-        )
-    if not ranked_observations:
-        yield Observation("no sampled span has an error")
-    ranked_observations.sort(key=lambda entry: entry[0])
-    yield from limit_observations(
-        [observation for _, observation in ranked_observations], _MAX_ORIGINS, "other origins of errors"
-    )
 
 
 def _describe_time_shares(traces: Sequence[Trace], *, shows_attributes: bool) -> str:
@@ -233,7 +143,7 @@ def _describe_time_shares(traces: Sequence[Trace], *, shows_attributes: bool) ->
             calls = round(calls_by_step[step] / traces_by_step[step])
             repeats = f" in {calls} calls" if calls > 1 else ""
             if shows_attributes and not shares:
-                repeats += _format_attributes(span_by_step[step])
+                repeats += format_attributes(span_by_step[step])
             shares.append(
                 f"{seconds / total_seconds:.0%} in {step}, {format_seconds(seconds / traces_by_step[step])} a request{repeats}"
             )
@@ -268,8 +178,3 @@ def _describe_critical_path(trace: Trace) -> str:
         f"trace {trace.id} of {trace.endpoint} at {format_span_time(trace.start)} with {format_count(len(trace.spans), 'span')}, "
         f"{outcome} {format_seconds(trace.seconds)}; longest on its critical path: {' > '.join(segments) or 'no single step'}"
     )
-
-
-def _format_attributes(span: Span) -> str:
-    names = sorted(span.attributes, key=lambda name: name not in (MESSAGE, STATEMENT))[:_MAX_ATTRIBUTES]
-    return f" ({', '.join(f'{name}={span.attributes[name]}' for name in names)})" if names else ""

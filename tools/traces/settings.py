@@ -17,6 +17,7 @@ class TraceStoreSettings(EntrySettings, ServiceAccess):
     kind: Literal["jaeger", "tempo"]
     url: str = Field(description="with the path before /api")
     tenant: str = Field("", description="Tempo: sent as X-Scope-OrgID")
+    seconds: float = Field(10.0, gt=0, le=300, description="time limit of a request")
     workloads: dict[str, QualifiedName] = Field(
         default_factory=dict, description="NAMESPACE/WORKLOAD by service.name, where the names differ"
     )

@@ -69,7 +69,8 @@ class Slowdown:
     def added_seconds(self) -> float:
         """The median of the slow points less the median before."""
         slow, usual = (
-            compute_quantile((p.seconds for p in points), 0.5) for points in (self.slow_points, self.before)
+            compute_quantile((point.seconds for point in points), 0.5)
+            for points in (self.slow_points, self.before)
         )
         return slow - usual
 
@@ -150,8 +151,8 @@ def _find_slowdown(step: Step, points: Sequence[Point], endpoint: str = "") -> S
         return None
     seconds = [point.seconds for point in points]
     splits = {
-        MIN_TRACES_BEFORE + (last_split - MIN_TRACES_BEFORE) * n // _SPLIT_COUNT
-        for n in range(_SPLIT_COUNT + 1)
+        MIN_TRACES_BEFORE + (last_split - MIN_TRACES_BEFORE) * position // _SPLIT_COUNT
+        for position in range(_SPLIT_COUNT + 1)
     }
     # A step that an endpoint did not have has no spread of its own, so that of the endpoint's duration is used.
     min_spread = _MIN_SPREAD_SECONDS

@@ -16,8 +16,8 @@ class TraceStore(Protocol):
 
     product: str
 
-    def list_services(self) -> list[str]:
-        """Return the names of the traced services."""
+    def list_services(self, start: int = 0, end: int = 0) -> list[str]:
+        """Return the names of the traced services, at least those of this time if one is given."""
 
     def search_traces(
         self, service: str, start: int, end: int, limit: int, *, only_errors: bool = False

@@ -75,7 +75,8 @@ class KafkaSnapshot(Snapshot):
 
 def _describe_group(group: ConsumerGroup, clients: ClientDirectory) -> Observation:
     committed = sorted(
-        (p for p in group.partitions if p.committed is not None), key=lambda offsets: -offsets.lag
+        (offsets for offsets in group.partitions if offsets.committed is not None),
+        key=lambda offsets: -offsets.lag,
     )
     lag = sum(offsets.lag for offsets in committed)
     parts = [f"group {group.name} has no committed offset"]
@@ -89,7 +90,9 @@ def _describe_group(group: ConsumerGroup, clients: ClientDirectory) -> Observati
         if offsets.lag
     ]
     if uncommitted := [
-        f"{p.topic} partition {p.partition}" for p in group.partitions if p.committed is None and p.end
+        f"{offsets.topic} partition {offsets.partition}"
+        for offsets in group.partitions
+        if offsets.committed is None and offsets.end
     ]:
         parts.append(f"the lag is unknown where it never committed: {format_name_list(uncommitted)}")
     if group.members is not None:
@@ -139,9 +142,9 @@ class _GroupReader:
             if (reply := self._await(future, f"offsets of group {name}"))
         }
         partitions = {
-            TopicPartition(c.topic, c.partition): OffsetSpec.latest()  # type: ignore[no-untyped-call]
+            TopicPartition(commit.topic, commit.partition): OffsetSpec.latest()  # type: ignore[no-untyped-call]
             for group in commits.values()
-            for c in group
+            for commit in group
         }
         end_futures = self.admin.list_offsets(partitions, request_timeout=timeout) if partitions else {}
         ends = {
@@ -154,18 +157,19 @@ class _GroupReader:
             group = ConsumerGroup(name=name)
             group.partitions = [
                 PartitionOffsets(
-                    topic=c.topic,
-                    partition=c.partition,
-                    committed=c.offset if c.offset >= 0 else None,
+                    topic=commit.topic,
+                    partition=commit.partition,
+                    committed=commit.offset if commit.offset >= 0 else None,
                     end=end,
                 )
-                for c in group_commits
-                if (end := ends.get((c.topic, c.partition))) is not None
+                for commit in group_commits
+                if (end := ends.get((commit.topic, commit.partition))) is not None
             ]
             if description := self._await(descriptions[name], "members of the groups"):
                 group.state = description.state.name.lower().replace("_", " ")
                 group.members = [
-                    Client(address=m.host.lstrip("/"), name=m.client_id) for m in description.members
+                    Client(address=member.host.lstrip("/"), name=member.client_id)
+                    for member in description.members
                 ]
             if group.partitions or not group_commits:
                 groups.append(group)

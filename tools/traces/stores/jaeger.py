@@ -22,7 +22,7 @@ class JaegerStore:
     def __init__(self, reader: ServiceReader, builder: SpanBuilder) -> None:
         self._reader, self._builder = reader, builder
 
-    def list_services(self) -> list[str]:
+    def list_services(self, start: int = 0, end: int = 0) -> list[str]:
         """Return the traced services, without Jaeger itself."""
         return sorted(
             set(JsonView(self._reader.get_json("/api/services")).get_string_list("data")) - _OWN_SERVICES

@@ -26,7 +26,7 @@ class RecordedTraces:
     def __init__(self, load_traces: Callable[[], Sequence[Trace]]) -> None:
         self._load_traces = load_traces
 
-    def list_services(self) -> list[str]:
+    def list_services(self, start: int = 0, end: int = 0) -> list[str]:
         """Return the services that have a span."""
         return sorted({span.service for trace in self._traces for span in trace.spans.values()})
 

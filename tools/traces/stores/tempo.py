@@ -23,20 +23,22 @@ class TempoStore:
     def __init__(self, reader: ServiceReader, builder: SpanBuilder) -> None:
         self._reader, self._builder = reader, builder
 
-    def list_services(self) -> list[str]:
-        """Return the services of the recent traces."""
-        response = JsonView(self._reader.get_json("/api/v2/search/tag/resource.service.name/values"))
+    def list_services(self, start: int = 0, end: int = 0) -> list[str]:
+        """Return the services of that time. Without one, Tempo looks only at its most recent traces."""
+        time_range = _format_time_range(start, end) if end else {}
+        response = JsonView(
+            self._reader.get_json("/api/v2/search/tag/resource.service.name/values", time_range)
+        )
         return sorted({value.get_text("value") for value in response.get_children("tagValues")} - {""})
 
     def search_traces(
         self, service: str, start: int, end: int, limit: int, *, only_errors: bool = False
     ) -> list[Trace]:
-        """Return the traces that Tempo finds first. It takes whole seconds, and refuses an empty range."""
+        """Return the traces that Tempo finds first."""
         condition = f"resource.service.name = {json.dumps(service, ensure_ascii=False)}"
         query = {
             "q": f"{{ {condition} && status = error }}" if only_errors else f"{{ {condition} }}",
-            "start": str(start // MICROSECONDS),
-            "end": str(end // MICROSECONDS + 1),
+            **_format_time_range(start, end),
             "limit": str(limit),
         }
         matches = JsonView(self._reader.get_json("/api/search", query)).get_children("traces")[:limit]
@@ -59,3 +61,8 @@ class TempoStore:
     def close(self) -> None:
         """Close the connections."""
         self._reader.close()
+
+
+def _format_time_range(start: int, end: int) -> dict[str, str]:
+    """Return the range in whole seconds, and never empty."""
+    return {"start": str(start // MICROSECONDS), "end": str(end // MICROSECONDS + 1)}
