@@ -16,7 +16,7 @@ from interlock.agent.context.language import translate_words_to_english
 from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.agent.context.reader import Reader
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.text.wording import format_count
+from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.telemetry.digest import Digest, parse_digests
 
 TRACE_TOOL, SERVER_TOOLS = "trace_digest", ("database_status", "queue_status")
@@ -117,6 +117,8 @@ def iter_telemetry_facts(
             for digest in parse_digests(call.data)
         ]
     )
+    if omitted_names := [name for call in calls for name in call.data.get_string_list("omitted")]:
+        yield Fact(f"not read, until a call names them as source: {format_name_list(omitted_names, 10)}", ())
     for namespace in namespaces if RANKING_TOOL in tools else ():
         ranking = reader.calls.call_tool(RANKING_TOOL, namespace=namespace)
         for candidate in ranking.data.get_children("candidates")[:_MAX_CANDIDATES]:

@@ -51,7 +51,7 @@ def test_a_dependency_comes_first_and_other_servers_show_only_anomalies(open_pro
         "checkout", "shop", container={"env": [{"name": "BROKER", "value": "mine.data"}]}
     )
     folder = cluster.service("mine", "data", {"app": "mine"}).write(tmp_path / "replay")
-    servers = [build_broker(f"quiet{number}", f"other/quiet{number}", 0) for number in range(7)]
+    servers = [build_broker(f"quiet{number}", f"other/quiet{number}", 0) for number in range(15)]
     servers = [build_broker("busy", "other/busy", 7), *servers, build_broker("mine", "data/mine", 900)]
     (folder / "queues.json").write_text(json.dumps({"servers": servers}))
     (folder / "replay.yaml").write_text((folder / "replay.yaml").read_text() + "queues: queues.json\n")
@@ -63,7 +63,8 @@ def test_a_dependency_comes_first_and_other_servers_show_only_anomalies(open_pro
         "mine (RabbitMQ, behind Service data/mine):\n- in mine, queue mine-0 has 900 ready"
     )
     assert "not known to be a dependency; 7 more lines in E" in section and section.count("- in busy") == 2
-    assert "quiet" not in section and len(section) < MAX_CHARACTERS
+    assert section.endswith("not read, until a call names them as source: quiet14")
+    assert "in quiet" not in section and len(section) < MAX_CHARACTERS
 
     product.ask_question("is there a runbook for rotating certificates?")
     assert "mine-0" not in product.received

@@ -60,6 +60,20 @@ def test_healthy_traces_and_a_few_slow_ones_name_nobody():
     assert list_anomalies(HEALTHY, build_period(NOW, 30), burst) == []
 
 
+def test_a_burst_that_chance_explains_names_nobody():
+    burst = build_period(NOW + SECOND // 2, 3, 3, prices=100)
+    assert list_anomalies(build_period(NOW, 24), burst) == []
+
+
+def test_a_rise_that_adds_little_to_its_requests_names_nobody():
+    assert (
+        list_anomalies(
+            build_period(NOW - 60 * SECOND, 30, query=300), build_period(NOW, 30, query=300, prices=40)
+        )
+        == []
+    )
+
+
 def test_a_slowdown_that_is_over_says_so():
     anomalies = list_anomalies(
         HEALTHY, build_period(NOW - 20 * SECOND, 30, prices=300), build_period(NOW, 15)

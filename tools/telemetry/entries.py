@@ -19,7 +19,7 @@ from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy, authorize
 
-MAX_ENTRIES_PER_CALL = 8
+MAX_ENTRIES_PER_CALL = 16
 
 
 @dataclass(frozen=True)

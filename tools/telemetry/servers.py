@@ -111,7 +111,7 @@ def build_server_result(server_set: ServerSet, args: ServerArgs, context: Contex
     return Result(
         kind="report",
         subject="",
-        data={"digests": [digest.model_dump(mode="json") for digest in digests]},
+        data={"digests": [digest.model_dump(mode="json") for digest in digests], "omitted": [*omitted_names]},
         locators=tuple(
             QueryLocator(system=server_set.prefix + server.name, query="status") for server in servers
         ),
