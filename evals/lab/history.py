@@ -58,7 +58,11 @@ def main(where: ClusterOptions) -> Iterator[Scored]:
             )
             yield _score("manager", f"the answer names {MANAGER}", MANAGER in answer, answer)
             log = _run_interlock(
-                cluster, settings, "ask", "--full", f"show the error logs of api in namespace {NAMESPACE}"
+                cluster,
+                settings,
+                "ask",
+                "--full",
+                f"search the logs of api for FATAL in namespace {NAMESPACE}",
             )
             yield _score(
                 "dead pod", "the answer has its last line", f"must be positive on {dead_pod}" in log, log
