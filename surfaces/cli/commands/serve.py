@@ -49,11 +49,13 @@ def serve(
     If no authentication is configured (identity.oidc, identity.tokens, serve.client_ca), it listens on this
     machine only.
     """
+    from interlock.surfaces.http.allocator import limit_retained_memory
     from interlock.surfaces.http.app import create_app
     from interlock.surfaces.http.server import build_service_uvicorn_config, run_server
     from interlock.surfaces.http.service_log import configure_service_logging
     from interlock.surfaces.http.settings import ServeSettings
 
+    limit_retained_memory(os.environ)
     token = secrets.token_urlsafe(32) if new_token else ""
     with source.open_runtime(_build_admin_token_settings(token) if token else None) as runtime:
         if runtime.store_problem:
