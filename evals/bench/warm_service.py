@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import sqlite3
 import time
+import urllib.request
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
@@ -103,7 +104,8 @@ def _measure_twenty_people(service: Any) -> Iterator[Figure]:  # noqa: ANN401
 def _measure_churn(service: Any, database: Path) -> Iterator[Figure]:  # noqa: ANN401
     started_at = datetime.now(UTC).isoformat(timespec="seconds").removesuffix("+00:00")
     cpu_before, memory_before = service.used()
-    asked(f"{service.url}/_churn")
+    with urllib.request.urlopen(f"{service.url}/_churn", timeout=_PATIENCE_SECONDS) as response:
+        response.read()
     time.sleep(_IDLE_SECONDS)
     cpu_after, memory_after = service.used()
     added_bytes = _query_number(database, "SELECT sum(size) FROM history_record WHERE at >= ?", started_at)
