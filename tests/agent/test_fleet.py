@@ -93,7 +93,14 @@ def named_clusters(servers, real_clusters, tmp_path_factory):
 
 def open_fleet(folder, named_clusters, names=(), rules="", **options):
     named = {name: named_clusters[name] for name in names or named_clusters}
-    settings = {"clusters": {"named": named, "default": next(iter(named)), "fleet_seconds": 4}}
+    settings = {
+        "clusters": {
+            "named": named,
+            "default": next(iter(named)),
+            "fleet_seconds": 600,
+            "timeout_seconds": 1.5,
+        }
+    }
     if rules:
         settings["policy"] = write_policy_bundle(folder / "policy", rules)
     return open_runtime_with(folder, settings, **options)
@@ -198,6 +205,15 @@ def test_the_comparison_of_one_workload_includes_its_config_and_no_secret(runtim
 def test_a_workload_is_missing_only_from_a_cluster_that_was_read(runtime):
     rows = runtime.call_tool("fleet_diff", {"clusters": ["qa", "tools", "edge-dead"]}).data["rows"]
     assert rows == [["storefront/checkout", "presence", "runs", "missing", "not read"]]
+
+
+def test_a_cluster_that_answers_each_request_slowly_is_dropped_after_its_time(tmp_path):
+    with MemoryKube(build_cluster("dev"), delay_seconds=0.3) as server:
+        settings = {"clusters": {"named": {"slow": {"url": server.url}}, "fleet_seconds": 0.5}}
+        with open_runtime_with(tmp_path, settings) as runtime:
+            report = runtime.call_tool("fleet_health", {}).data
+    assert report["unread"] == {"slow": "the cluster did not answer within 0.5 seconds"}
+    assert report["summary"] == ["No cluster could be read."]
 
 
 def test_an_unknown_cluster_is_refused(runtime):

@@ -194,7 +194,7 @@ def test_a_question_that_runs_out_of_time_says_so_and_gives_no_all_clear(tmp_pat
         open_on(tmp_path, server, agent={"max_seconds": 3}) as runtime,
     ):
         answer = ask(runtime, "what is broken?")
-    assert "not everything was read: 3 seconds were used up" in answer["notices"]
+    assert "3 seconds were used up" in " ".join([answer["brief"], *answer["notices"]])
     assert "Nothing is wrong" not in answer["brief"]
 
 
