@@ -23,7 +23,7 @@ from pydantic import JsonValue
 from interlock.core.clusters.discovery import Discovery
 from interlock.core.clusters.namespace_fallback import NamespaceCache, format_forbidden_namespaces
 from interlock.core.clusters.objects import JsonView
-from interlock.core.clusters.reader import PAGE_SIZE, WITHHELD_NAMESPACES_HEADER
+from interlock.core.clusters.reader import MAX_PAGE_SIZE, PAGE_SIZE, WITHHELD_NAMESPACES_HEADER
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Reply, Transport
 from interlock.core.errors import BadInput, Forbidden, InterlockError
 from interlock.core.formats.large_json import encode_compact_json
@@ -118,6 +118,8 @@ class PolicedTransport:
         refused = [namespace for namespace in namespaces if not is_allowed(namespace)]
         if "continue" not in params and _is_cheaper_by_namespace(params, len(namespaces), len(refused)):
             raise Forbidden(_LIST_REFUSAL)
+        if "includeObject" in params:
+            params = _request_row_metadata(path, params)
         try:
             reply = self._inner.get(path, _add_namespace_exclusions(params, refused), accept=accept)
         except BadInput:
@@ -187,9 +189,17 @@ def _add_namespace_exclusions(params: Mapping[str, str], refused: list[str]) -> 
     terms = [f"metadata.namespace!={namespace}" for namespace in refused[:MAX_EXCLUDED_NAMESPACES]]
     if field_selector := ",".join(filter(None, [params.get("fieldSelector", ""), *terms])):
         restricted_params["fieldSelector"] = field_selector
-    if params.get("includeObject") == "None":
-        restricted_params["includeObject"] = "Metadata"  # only metadata shows the namespace of a row
     return restricted_params
+
+
+def _request_row_metadata(path: str, params: Mapping[str, str]) -> dict[str, str]:
+    """Return the parameters of a table whose rows all have metadata, which alone shows their namespace.
+
+    A table is always read to its end, so the page size is free. Pods are many and their metadata is small.
+    Other kinds may hold a copy of the whole object in an annotation.
+    """
+    page_size = MAX_PAGE_SIZE if path.endswith("/pods") else PAGE_SIZE
+    return {**params, "includeObject": "Metadata", "limit": str(page_size)}
 
 
 def _drop_refused_entries(reply: Reply, is_allowed: Callable[[str], bool]) -> tuple[bytes, set[str]]:
@@ -207,11 +217,13 @@ def _drop_refused_entries(reply: Reply, is_allowed: Callable[[str], bool]) -> tu
         if not namespace:
             raise Forbidden(_LIST_REFUSAL)
         if is_allowed(namespace):
+            if object_path and isinstance(row_metadata := entry.get_value("object", "metadata"), dict):
+                row_metadata.pop("managedFields", None)  # most of a row's bytes, and no table shows them
             allowed_entries.append(dict(entry.raw))
         else:
             dropped_namespaces.add(namespace)
     metadata = dict(page.get_child("metadata").raw)
-    if metadata.pop("remainingItemCount", None) is None and not dropped_namespaces:
+    if metadata.pop("remainingItemCount", None) is None and not dropped_namespaces and not object_path:
         return reply.body, dropped_namespaces
     return encode_compact_json({**page.raw, "metadata": metadata, key: allowed_entries}), dropped_namespaces
 
