@@ -16,7 +16,7 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from pydantic import JsonValue
 
@@ -72,6 +72,16 @@ class _ListDecisions:
     is_allowed_by_namespace: dict[str, bool] = field(default_factory=dict)
 
 
+@dataclass(frozen=True)
+class _ParsedReply(Reply):
+    """A reply that keeps its document, so that a large page is not parsed a second time."""
+
+    document: dict[str, JsonValue] = field(default_factory=dict, repr=False)
+
+    def parse_json(self) -> dict[str, JsonValue]:
+        return self.document
+
+
 class PolicedTransport:
     """A transport that passes on only the reads, and the parts of lists, that the policy allows."""
 
@@ -125,9 +135,11 @@ class PolicedTransport:
         except BadInput:
             # An aggregated API need not support the field selector.
             raise Forbidden(_LIST_REFUSAL) from None
-        body, dropped_namespaces = _drop_refused_entries(reply, is_allowed)
-        withheld = sorted({*refused, *dropped_namespaces})
-        return replace(reply, body=body, headers=_add_withheld_headers(reply.headers, path, withheld))
+        document, dropped_namespaces = _drop_refused_entries(reply, is_allowed)
+        headers = _add_withheld_headers(reply.headers, path, sorted({*refused, *dropped_namespaces}))
+        return _ParsedReply(
+            reply.status, encode_compact_json(document), headers, reply.received_bytes, document
+        )
 
     def _build_namespace_filter(self, policy_version: str) -> Callable[[str], bool]:
         """Return a function that says whether a namespace may be listed.
@@ -202,8 +214,10 @@ def _request_row_metadata(path: str, params: Mapping[str, str]) -> dict[str, str
     return {**params, "includeObject": "Metadata", "limit": str(page_size)}
 
 
-def _drop_refused_entries(reply: Reply, is_allowed: Callable[[str], bool]) -> tuple[bytes, set[str]]:
-    """Return the body of a list or table without the entries of refused namespaces, and those namespaces.
+def _drop_refused_entries(
+    reply: Reply, is_allowed: Callable[[str], bool]
+) -> tuple[dict[str, JsonValue], set[str]]:
+    """Return a list or table without the entries of refused namespaces, and those namespaces.
 
     The count of remaining items is removed, because it may include refused objects. Raises Forbidden if an
     entry does not show its namespace.
@@ -223,9 +237,8 @@ def _drop_refused_entries(reply: Reply, is_allowed: Callable[[str], bool]) -> tu
         else:
             dropped_namespaces.add(namespace)
     metadata = dict(page.get_child("metadata").raw)
-    if metadata.pop("remainingItemCount", None) is None and not dropped_namespaces and not object_path:
-        return reply.body, dropped_namespaces
-    return encode_compact_json({**page.raw, "metadata": metadata, key: allowed_entries}), dropped_namespaces
+    metadata.pop("remainingItemCount", None)
+    return {**page.raw, "metadata": metadata, key: allowed_entries}, dropped_namespaces
 
 
 def _add_withheld_headers(headers: Mapping[str, str], path: str, withheld: list[str]) -> Mapping[str, str]:
