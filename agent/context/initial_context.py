@@ -40,6 +40,7 @@ from interlock.agent.context.words import extract_content_words, select_topic_wo
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import JsonView, ObjectRef
 from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis
+from interlock.tools.diagnose.inputs.large_cluster import MIN_DEPLOYMENTS_FOR_SELECTED_HISTORY
 from interlock.tools.diagnose.report.sentences import (
     describe_problem_cause,
     describe_problem_impact,
@@ -127,6 +128,21 @@ class _InitialContextReader:
         """The namespaces to read. '' means all namespaces."""
         return self.scope.namespaces or ("",)
 
+    @cached_property
+    def is_large_unscoped(self) -> bool:
+        """Whether the question names nothing, and the cluster is too large to read all of its history and text."""
+        deployment_count = sum(ref.kind == "Deployment" for ref in self.reader.names.objects)
+        return not self.scope.namespaces and deployment_count >= MIN_DEPLOYMENTS_FOR_SELECTED_HISTORY
+
+    @property
+    def detail_namespaces(self) -> tuple[str, ...]:
+        """The namespaces whose changes and notes are read. In a large cluster, those of the first problems."""
+        if not self.is_large_unscoped:
+            return self.namespaces
+        diagnosis = self.reader.diagnose_alert(self.alert) if self.alert else self.reader.diagnose()
+        namespaces = (cited.problem.subject.namespace for cited in diagnosis.ongoing_problems)
+        return tuple(dict.fromkeys(filter(None, namespaces)))[:MAX_NAMESPACES]
+
     @property
     def dependency_workloads(self) -> list[ObjectRef]:
         """The workloads behind the dependencies in other namespaces, at most `MAX_DEPENDENCIES`."""
@@ -208,7 +224,7 @@ class _InitialContextReader:
         if not any(call.data.get_bool("has_custom_resources") for call in calls):
             calls = [
                 self.reader.calls.call_tool("kubernetes_related", namespace=namespace)
-                for namespace in self.namespaces
+                for namespace in self.detail_namespaces
             ]
         for call in calls:
             if call.data.get_bool("has_custom_resources"):
@@ -223,6 +239,11 @@ class _InitialContextReader:
             return
         for namespace in self.namespaces:
             yield from self._describe_diagnosis(self.reader.diagnose(namespace=namespace))
+        if self.is_large_unscoped:
+            yield Fact(
+                "the cluster is large: its text was not searched, and changes were read only beside the first problems",
+                (),
+            )
 
     def _describe_diagnosis(self, diagnosis: Diagnosis) -> Iterator[Fact]:
         related_problems = [
@@ -337,7 +358,7 @@ class _InitialContextReader:
     def list_recent_change_facts(self) -> list[Fact]:
         changes = [
             cited_change
-            for namespace in self.namespaces
+            for namespace in self.detail_namespaces
             for cited_change in self.reader.list_recent_changes(namespace, _WEEK_MINUTES)
         ]
         for namespace in dict.fromkeys(workload.namespace for workload in self.dependency_workloads):
@@ -388,6 +409,8 @@ class _InitialContextReader:
         words: Sequence[str] = select_topic_words(
             extract_content_words(translate_words_to_english(self.question))
         )
+        if self.is_large_unscoped:
+            return
         counts_by_owner = Counter[ObjectRef]()
         for passage in self.reader.search_passages(words) if words and not self.scope.namespaces else ():
             counts_by_owner[passage.owner] += 1
@@ -398,7 +421,7 @@ class _InitialContextReader:
                 return
 
     def iter_object_note_facts(self) -> Iterator[Fact]:
-        for namespace in self.namespaces:
+        for namespace in self.detail_namespaces:
             call = self.reader.calls.call_tool(
                 "kubernetes_search", words=[], notes=True, namespace=namespace, limit=_MAX_NOTES
             )

@@ -4,6 +4,7 @@ import pytest
 from fakes.memory_kube import ANA, MemoryKube, ask, open_runtime_with, write_policy_bundle
 from fakes.small_cluster import DAY, SmallCluster, ago, crashing
 
+from evals.scripted import Says, ScriptedModel
 from interlock.agent.context.names import MAX_LISTED_OBJECTS
 from interlock.core.clusters.time_limits import OutOfTime
 from interlock.core.errors import Unreachable
@@ -80,6 +81,23 @@ def test_a_diagnosis_of_everything_lists_each_kind_once_and_reads_little_history
     assert "/apis/apps/v1/replicasets" not in list_paths(api, "replicasets")
     assert len(api.requests) < 100
     assert any("earlier revisions in 38" in limit for limit in answer["limits"])
+
+
+@pytest.mark.system
+def test_a_model_starts_with_the_history_of_the_problems_alone(tmp_path, api):
+    requests = []
+
+    def script(messages, tools):
+        requests.append(str(messages[-1].content))
+        return Says("I do not know.")
+
+    api.requests.clear()
+    settings = {"clusters": {"named": {"big": {"url": api.url}}}}
+    with open_runtime_with(tmp_path, settings, model=lambda: ScriptedModel(script=script)) as runtime:
+        ask(runtime, "what is broken?")
+    assert "512Mi" in requests[0]
+    assert "the cluster is large" in requests[0]
+    assert "/apis/apps/v1/replicasets" not in list_paths(api, "replicasets")
 
 
 @pytest.mark.system
