@@ -48,7 +48,8 @@ class CauseFinder:
             alerts_by_namespace.setdefault(next(iter(build_alert_scope(alert).namespaces), ""), []).append(
                 alert
             )
-        deadline, causes = time.monotonic() + MAX_SECONDS, []
+        deadline = time.monotonic() + MAX_SECONDS
+        causes: list[tuple[IncidentAlert, AlertCause]] = []
         for namespace, namespace_alerts in alerts_by_namespace.items():
             if time.monotonic() < deadline:
                 causes += zip(
