@@ -21,7 +21,9 @@ def parse_large_json(json_text: bytes | str) -> Any:  # noqa: ANN401 - JSON of a
     was_gc_enabled = gc.isenabled()
     # JSON has no reference cycles, and searching for them during parsing takes longer than the parsing
     # itself. No context manager is used, because entering one takes longer than parsing a log line.
-    gc.disable()
+    # Only the thread that found it enabled disables it. Otherwise it could stay disabled for good.
+    if was_gc_enabled:
+        gc.disable()
     try:
         return orjson.loads(json_text)
     except orjson.JSONDecodeError:

@@ -18,7 +18,8 @@ def pause_garbage_collection() -> Iterator[None]:
     It is enabled again only if it was enabled before.
     """
     was_enabled = gc.isenabled()
-    gc.disable()
+    if was_enabled:
+        gc.disable()
     try:
         yield
     finally:

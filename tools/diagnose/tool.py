@@ -133,7 +133,8 @@ def pause_garbage_collector() -> Iterator[None]:
     If several threads pause it at once, the thread that disabled it enables it again.
     """
     was_enabled = gc.isenabled()
-    gc.disable()
+    if was_enabled:
+        gc.disable()
     try:
         yield
     finally:
