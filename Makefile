@@ -13,7 +13,7 @@ PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/pytest --dist loadgroup
 # every start would then take twice as long.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help demo test test-system test-all test-deps lint format docs eval lock clean embedder kube-apiserver
+.PHONY: help demo test test-system test-all test-deps test-servers lint format docs eval lock clean embedder kube-apiserver
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -27,7 +27,7 @@ test: $(VENV)/dev.done embedder ## The quick tests: no root, no servers, nothing
 	$(PYTEST) -n $(or $(WORKERS),auto) -m 'not system and not prove'
 
 # Three workers, also on two cores: these tests often wait for a server or a child process.
-test-system: test-deps ## The tests with real servers, a browser and the sandbox; installs what they need
+test-system: test-deps test-servers ## The tests with real servers, a browser and the sandbox; installs what they need
 	$(PYTEST) -n $(or $(WORKERS),3) -m 'system and not prove'
 
 test-all: lint test test-system ## Everything that CI runs
@@ -37,11 +37,13 @@ test-deps: $(VENV)/dev.done embedder ## Install what test-system needs: Debian p
 	@bash tests/conda-programs.sh
 	@bash tests/moto.sh $(BIN)/python
 	@bash tests/conda-programs.sh helm kubernetes-helm=4.2.0
+	@$(BIN)/python -m evals.bench.node tests/mcp/proofs/npm/conformance tests/browser/npm/axe || true
+
+test-servers: # The stores and brokers of tests/telemetry, from conda-forge
 	@bash tests/conda-programs.sh redis redis-server=8.8
 	@bash tests/conda-programs.sh jaeger jaeger=1.31
 	@bash tests/conda-programs.sh rabbitmq rabbitmq-server=4.2.5
 	@bash tests/conda-programs.sh mysql mysql-server=9.6
-	@$(BIN)/python -m evals.bench.node tests/mcp/proofs/npm/conformance tests/browser/npm/axe || true
 
 lint: $(VENV)/dev.done ## ruff, mypy --strict and the import rules
 	$(BIN)/ruff check .

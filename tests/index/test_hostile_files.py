@@ -109,13 +109,17 @@ HOSTILE: dict[str, str] = {
 @pytest.mark.system
 @pytest.mark.parametrize("kind", HOSTILE)
 @pytest.mark.parametrize("name", NAMES)
-def test_a_megabyte_of_one_thing_takes_a_moment(name: str, kind: str, tmp_path: Path) -> None:
-    (tmp_path / name).write_text(HOSTILE[kind], newline="")
+@pytest.mark.parametrize("share", [0.25, pytest.param(1, marks=pytest.mark.prove)])
+def test_a_megabyte_of_one_thing_takes_a_moment(name: str, kind: str, share: float, tmp_path: Path) -> None:
+    text = HOSTILE[kind]
+    dropped_length = int(len(text) * (1 - share))
+    text = text[: (len(text) - dropped_length) // 2] + text[(len(text) + dropped_length) // 2 :]
+    (tmp_path / name).write_text(text, newline="")
     start = time.process_time()
     corpus = sources.load_folder_corpus(tmp_path, redact=str)
-    Index.from_corpora([corpus]).search(HOSTILE[kind][:5000])
-    # Linear code took at most a second when this was written; what is quadratic takes minutes on this much.
-    assert time.process_time() - start < 10
+    Index.from_corpora([corpus]).search(text[:5000])
+    # Linear code takes at most a second for a megabyte. Quadratic code takes minutes, and a sixteenth for a quarter.
+    assert time.process_time() - start < 2 + 8 * share
 
 
 @pytest.mark.parametrize("name", NAMES)
