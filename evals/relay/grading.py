@@ -194,7 +194,7 @@ def _measure_ranks(arm: str, ranked: Sequence[Graded], arms: int) -> Iterator[Me
         return
     is_ours = arm == "interlock"
     first = _share(f"{ARMS[arm]}: ranked first", sum(answer.rank == 1 for answer in ranked), len(ranked))
-    yield first.model_copy(update={"target": "at least 60", "holds": first.value >= 60}) if is_ours else first
+    yield first.model_copy(update={"target": "at least 75", "holds": first.value >= 75}) if is_ours else first
     last = sum(answer.rank == arms for answer in ranked)
     yield _share(f"{ARMS[arm]}: ranked last", last, len(ranked), 15 if is_ours else None)
 
