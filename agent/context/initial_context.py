@@ -129,10 +129,14 @@ class _InitialContextReader:
         return self.scope.namespaces or ("",)
 
     @cached_property
+    def is_large_cluster(self) -> bool:
+        deployment_count = sum(ref.kind == "Deployment" for ref in self.reader.names.objects)
+        return deployment_count >= MIN_DEPLOYMENTS_FOR_SELECTED_HISTORY
+
+    @property
     def is_large_unscoped(self) -> bool:
         """Whether the question names nothing, and the cluster is too large to read all of its history and text."""
-        deployment_count = sum(ref.kind == "Deployment" for ref in self.reader.names.objects)
-        return not self.scope.namespaces and deployment_count >= MIN_DEPLOYMENTS_FOR_SELECTED_HISTORY
+        return not self.scope.namespaces and self.is_large_cluster
 
     @property
     def detail_namespaces(self) -> tuple[str, ...]:
@@ -430,7 +434,7 @@ class _InitialContextReader:
     def iter_workload_name_facts(self) -> Iterator[Fact]:
         """Yield the names of the workloads in scope and of the other namespaces.
 
-        Also yield how many workloads in those other namespaces are not ready.
+        Unless the cluster is large, also yield how many workloads in those other namespaces are not ready.
         """
         all_workloads = [ref for ref in self.reader.names.objects if ref.kind in CONTROLLER_KINDS]
         workloads = [
@@ -440,7 +444,8 @@ class _InitialContextReader:
         for row in (
             row
             for kind in ("cronjobs", "deployments", "statefulsets")
-            for row in self.reader.list_objects(kind).rows
+            for namespace in (self.namespaces if self.is_large_cluster else ("",))
+            for row in self.reader.list_objects(kind, namespace).rows
         ):
             ready, _, desired = row.get_text("ready").partition("/")
             if row.get_bool("suspend") or desired == "0":

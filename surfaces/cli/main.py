@@ -27,8 +27,17 @@ _DEFAULT_GC_THRESHOLD = 50_000
 
 With Python's default of 700, a tenth of the startup time is spent scanning modules, which leave no garbage.
 """
-_GC_THRESHOLDS_BY_COMMAND = {"ask": 5_000_000, "triage": 5_000_000}
-"""Higher thresholds for commands that exit soon and use nearly everything that they load until then."""
+_GC_THRESHOLDS_BY_COMMAND = {
+    "ask": 5_000_000,
+    "triage": 5_000_000,
+    "serve": 2_000,
+    "slack": 2_000,
+    "mcp": 2_000,
+}
+"""Higher thresholds for commands that exit soon and use nearly everything that they load until then.
+
+Lower ones for services: a question leaves its lists in reference cycles, which only a full collection frees.
+"""
 
 
 class EntryPointCommands(click.Group):

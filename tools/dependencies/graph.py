@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Literal
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.clusters.pod_template import get_pod_template
+from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.strict_model import StrictModel
 from interlock.tools.dependencies.addresses import (
@@ -20,6 +20,7 @@ from interlock.tools.dependencies.addresses import (
 from interlock.tools.dependencies.inventory import WORKLOAD_RESOURCES, Inventory, build_ref, is_cron_job_run
 from interlock.tools.diagnose.inputs.telemetry import is_telemetry_setting
 from interlock.tools.kubernetes.names import suggest_similar_object_names
+from interlock.tools.relations.callers import iter_env_vars_and_args
 
 _MAX_DEPTH, _MAX_FOLLOWED_WORKLOADS = 3, 60
 
@@ -172,14 +173,17 @@ class DependencyGraph:
             return any(address in text for address in targets_by_address)
 
         def is_caller(workload: KubeObject) -> bool:
-            return not is_cron_job_run(workload) and has_address(
-                setting.value for setting in self.iter_settings(workload)
-            )
+            if is_cron_job_run(workload):
+                return False
+            if workload.namespace in config_map_namespaces:
+                return has_address(setting.value for setting in self.iter_settings(workload))
+            return has_address(value for _, value in iter_env_vars_and_args(get_pod_spec(workload)))
 
         config_maps = self.inventory.search_cluster(
             "configmaps", lambda entry: has_address(entry.get_string_map("data").values())
         )
         self._matching_config_maps = {(entry.namespace, entry.name): entry for entry in config_maps}
+        config_map_namespaces = {entry.namespace for entry in config_maps}
         for resource in WORKLOAD_RESOURCES:
             for workload in self.inventory.search_cluster(resource, is_caller):
                 self.workloads.setdefault(build_ref(workload), workload)
