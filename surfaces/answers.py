@@ -53,7 +53,9 @@ def render_short_answer(
     ]
     footer = " · ".join(part for part in (more_hint, _describe_answer_author(answer)) if part)
     if answer.is_built_in:
-        lines = split_brief_into_lines(answer)
+        sentences = split_brief_into_lines(answer)
+        # The last sentences name the clusters that were not read, so they share a line and are never cut.
+        lines = [*sentences[:3], *filter(None, [" ".join(sentences[3:])])]
         available_lines = MAX_SHORT_ANSWER_LINES - len(lines) - len(requests) - len(answer.notices) - 3
         body = [
             *lines,

@@ -124,6 +124,7 @@ def test_a_bundle_that_two_people_have_not_signed_is_listed_beside_what_needs_no
         "metrics",
         "platforms",
         "changes",
+        "history",
         "knowledge",
         "index",
     }
