@@ -13,7 +13,7 @@ from interlock.agent.context.suspects import parse_symptom_start_time
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.diagnose.problem import Symptom
 
-_MAX_STATEMENTS, _MAX_STATEMENT_LENGTH = 2, 220
+_MAX_STATEMENTS, _MAX_STATEMENT_LENGTH = 2, 300
 _RANKING_TOOL, _MAX_NAMED_CANDIDATES = "metrics_rank", 3
 
 

@@ -135,9 +135,13 @@ def test_bad_arguments_name_the_fix(open_cluster):
             runtime.call_tool("compare", args)
 
 
-def test_without_a_model_the_difference_is_an_observation_and_no_cause(open_cluster):
+@pytest.mark.parametrize(
+    "question",
+    ["orders are declined by api in shop, why?", "declines in shop went through the roof. bad model?"],
+)
+def test_without_a_model_the_difference_is_an_observation_and_no_cause(open_cluster, question):
     add_requests(cluster := build_shop(), 10, lambda fields, *_: fields.update(status=402))
-    answer = answered(open_cluster(cluster), "orders are declined by api in shop, why?")
+    answer = answered(open_cluster(cluster), question)
     assert re.match(r"I cannot tell: .* Observed, not a cause: api .*status=402 in", answer["answer"], re.S)
     assert [claim["text"] for claim in answer["claims"] if not claim["verified"]] == []
 

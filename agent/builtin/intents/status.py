@@ -15,6 +15,7 @@ from interlock.agent.builtin.intents.cause import (
     describe_healthy_workload_log_errors,
 )
 from interlock.agent.builtin.model import ParsedQuestion, Reply, Statement, Verdict, drop_none_statements
+from interlock.agent.builtin.observations import add_observed_differences
 from interlock.agent.builtin.situation import Situation, Sources, diagnose_question_subject
 from interlock.agent.builtin.vocabulary import (
     HEALTHY_WORDS,
@@ -76,6 +77,7 @@ def answer_status_question(question: ParsedQuestion, sources: Sources) -> Reply:
         question,
         drop_none_statements(*describe_healthy_workload_log_errors(question, situation, reader), quote, note),
     )
+    reply = add_observed_differences(reply, question, situation, reader)
     return reply if reply.verdict else replace(reply, verdict=decide_yes_no_verdict(question, situation))
 
 
