@@ -145,7 +145,10 @@ def test_a_tool_is_answered_over_mcp_from_the_cluster(
 ) -> None:
     before = len(proxy.asked)
     answers = [over_mcp.call(tool, stage.filled(args)) for args in ARGUMENTS[tool][:2]]
-    assert not all(answer.is_error for answer in answers), answers
+    if tool == "object_history":  # no service records this cluster; tests/history has one that does
+        assert "history.enabled" in str(answers[0].content)
+    else:
+        assert not all(answer.is_error for answer in answers), answers
     assert not objections(proxy, before)
 
 

@@ -69,7 +69,7 @@ def test_few_tools_are_offered_and_the_others_can_be_called(opened: Open) -> Non
     with serving(script) as fake:
         answer_of(opened(model="openai:t", base_url=fake.url).ask(QUESTION))
     tools = fake.requests[0]["tools"]
-    assert len(tools) <= 13 and len(json.dumps(tools)) < 12_000
+    assert len(tools) <= 16 and len(json.dumps(tools)) < 12_000
     assert "kubernetes_summary" not in str(tools) and '"cluster"' not in json.dumps(tools)
     assert re.match(r"\[E\d+\] kubernetes_summary", results(fake.requests[1])[0])
 

@@ -9,6 +9,7 @@ from evals.questions.traffic import RequestCost
 
 ALLOWED = {
     "changed-last-hour": 18,  # every kind that can be new or edited, each by metadata; Events do not tell of those
+    "rolled-out": 3,  # the workloads' readiness, to list harmful rollouts first
     "uses-configmap": 7,  # itself and the six kinds that can name it
     "uses-account": 7,
     "unused-configmap": 7,

@@ -25,12 +25,12 @@ The query's locator covers the remaining rows.
 class ListArgs(Args):
     """The kind of objects to list, with filters and display options."""
 
-    kind: str = Field(description="such as pods, deploy, deployments.apps")
+    kind: str = Field(description="such as pods, deployments.apps")
     namespace: str = Field("", description="empty: all namespaces")
-    labels: str = Field("", description="label selector, such as app=api,tier!=cache")
-    fields: str = Field("", description="field selector, such as status.phase=Pending")
-    names_only: bool = Field(False, description="only names and ages; far cheaper")
-    names: tuple[str, ...] = Field((), max_length=20, description="only the objects with these names")
+    labels: str = Field("", description="selector, such as app=api,tier!=cache")
+    fields: str = Field("", description="selector, such as status.phase=Pending")
+    names_only: bool = Field(False, description="names and ages; cheaper")
+    names: tuple[str, ...] = Field((), max_length=20, description="only these")
     wide: bool = Field(
         False,
         description="also labels, room on nodes, volumes for claims",
@@ -44,7 +44,7 @@ class KubernetesList(Tool[ListArgs]):
 
     name = "kubernetes_list"
     title = "List Kubernetes objects"
-    description = "A table of objects of one kind, as kubectl shows it. Says when a limit cut the list."
+    description = "A table of one kind, as kubectl shows it. Says when it was cut."
     systems = ("kubernetes",)
     args = ListArgs
 
