@@ -28,7 +28,9 @@ SETUP = (
     "CREATE ROLE shop LOGIN",
     "CREATE ROLE capped LOGIN CONNECTION LIMIT 2",
     "CREATE TABLE orders AS SELECT number AS id, 'none' AS card FROM generate_series(1, 20000) AS number",
+    "CREATE TABLE refunds AS SELECT generate_series(1, 20000) AS id",  # one test alone scans it
     "ALTER TABLE orders OWNER TO shop",
+    "ALTER TABLE refunds OWNER TO shop",
     "SELECT pg_stat_statements_reset()",
     f"ALTER ROLE shop PASSWORD '{PASSWORD}'",
     f"SELECT /* card {CARD} */ pg_sleep(0.05)",
@@ -138,9 +140,11 @@ def test_the_limit_of_a_login_and_sequential_scans_are_anomalies(server, connect
     connect("worker", user="capped"), connect("worker", user="capped")
     with connect() as session:
         for _ in range(5):
-            session.execute("SELECT count(*) FROM orders WHERE id < 0")
+            session.execute("SELECT count(*) FROM refunds WHERE id < 0")
     product = open_sources("databases", orders=build_entry(server), full=build_entry(server, user="capped"))
-    text = wait_until(lambda: (text := call_tool(product, "database_status").text).count("! table") and text)
+    text = wait_until(
+        lambda: (text := call_tool(product, "database_status").text).count("! table public.refunds") and text
+    )
     assert "! login capped uses 2 of the 2 connections" in text
     assert "sequential scans of 20000 rows each, and 0 index scans; its indexes are on nothing" in text
     assert 'too many connections for role "capped"' in text.partition("full (postgres)\nnot read: ")[2]
