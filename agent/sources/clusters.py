@@ -8,13 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
-from functools import partial
 from typing import Any
 
 from pydantic import JsonValue
 
 from interlock.agent.doctor.finding import Health
-from interlock.agent.doctor.history import check_history_health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart, Source
 from interlock.core.cancellation import map_in_threads
@@ -91,7 +89,7 @@ class ClusterSource(Source):
         """Return the checks of all clusters and of their histories."""
         return {
             "cluster": self._check_health_of_all_clusters,
-            "history": partial(check_history_health, self.runtime),
+            "history": self._check_history_health,
         }
 
     def list_origins(self) -> Origins:
@@ -172,6 +170,11 @@ class ClusterSource(Source):
         for namespace in sorted(namespaces):
             cluster_reader.list_metadata("pods", namespace, limit=1)
         return bool(namespaces)
+
+    def _check_history_health(self) -> Iterator[Health]:
+        from interlock.agent.doctor.history import check_history_health  # it loads the database driver
+
+        return check_history_health(self.runtime)
 
     def _check_health_of_all_clusters(self) -> Iterator[Health]:
         clusters = self.runtime.clusters

@@ -8,16 +8,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Generic, TypeVar
+from typing import TYPE_CHECKING, Generic, TypeVar
 
 from pydantic import Field
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.directory import ClusterDirectory
 from interlock.core.clusters.time_limits import limit_cluster_wait
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.policy import AuthzRequest
 from interlock.tools.tool import Args, Context
+
+if TYPE_CHECKING:  # listing the tools does not need an HTTP client
+    from interlock.core.clusters.directory import ClusterDirectory
 
 T = TypeVar("T")
 _MAX_PARALLEL_CLUSTERS = 16
