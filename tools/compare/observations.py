@@ -8,7 +8,7 @@ from datetime import datetime
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
-from interlock.core.text.wording import format_count, shorten_with_ellipsis
+from interlock.core.text.wording import format_count, truncate_words_with_ellipsis
 from interlock.tools.compare.change_points import get_quantile
 from interlock.tools.compare.effects import index_label_positions, is_outcome_field
 from interlock.tools.compare.model import Difference, Observation
@@ -83,7 +83,7 @@ def _describe_with_own_time(difference: Difference, group_time: datetime | None)
 def _format_topic(difference: Difference) -> str:
     if difference.kind in ("metric", "settings"):
         return difference.topic
-    return f"`{shorten_with_ellipsis(difference.topic, _MAX_TOPIC_LENGTH)}`"
+    return f"`{truncate_words_with_ellipsis(difference.topic, _MAX_TOPIC_LENGTH)}`"
 
 
 def list_rare_lines(
@@ -162,7 +162,7 @@ def _describe_changed_fields(sample: Sample, start_up_sample: Sample | None) -> 
     removed = [pair for pair in old_pairs if pair not in new_pairs]
     if not added or len(added) == len(new_pairs):
         return ""
-    return f"{shorten_with_ellipsis(' '.join(added), 220)} (at the start {shorten_with_ellipsis(' '.join(removed), 220) or 'not set'})"
+    return f"{truncate_words_with_ellipsis(' '.join(added), 220)} (at the start {truncate_words_with_ellipsis(' '.join(removed), 220) or 'not set'})"
 
 
 def list_unchanged_lines(

@@ -10,7 +10,7 @@ from pydantic import JsonValue
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
-from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
+from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.compare.change_points import (
     MIN_SEARCHED_G,
     MIN_SIDE_COUNT,
@@ -30,7 +30,7 @@ from interlock.tools.compare.samples import Sample
 from interlock.tools.dependencies.addresses import IP_PATTERN
 
 MAX_PODS = 12
-_MAX_SETTINGS, _MAX_VALUE_LENGTH, _MIN_TRAFFIC_FACTOR = 6, 80, 4
+_MAX_SETTINGS, _MAX_VALUE_LENGTH, _MIN_TRAFFIC_FACTOR = 6, 160, 4
 _SETTINGS_STRENGTH = 40.0
 _GENERATED_LABELS = ("pod-template-hash", "controller-revision-hash", "pod-name", "pod-index", "-generation")
 
@@ -157,7 +157,7 @@ def iter_setting_differences(
     pods_by_variant: dict[str, list[KubeObject]] = defaultdict(list)
     for pod in replicas.pods:
         values = (
-            f"{name}={settings_by_pod[pod.name].get(name, '(not set)')}"
+            f"{name}={truncate_words_with_ellipsis(settings_by_pod[pod.name].get(name, '(not set)'), _MAX_VALUE_LENGTH)}"
             for name in differing_names[:_MAX_SETTINGS]
         )
         pods_by_variant[", ".join(values) or pod.name].append(pod)
@@ -220,4 +220,4 @@ def _extract_settings(pod: KubeObject, redacted_spec: JsonValue) -> dict[str, st
     for key, value in pod.labels.items():
         if not key.endswith(_GENERATED_LABELS):
             settings[f"label {key}"] = value
-    return {name: shorten_with_ellipsis(value, _MAX_VALUE_LENGTH) for name, value in settings.items()}
+    return settings

@@ -22,7 +22,7 @@ from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
-from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis
+from interlock.core.text.wording import format_count, format_name_list, truncate_words_with_ellipsis
 from interlock.tools.changes.template_diffs import diff_pod_templates, mask_secret_values
 from interlock.tools.fleet.report import ClusterObject, FleetReport, FleetTool, build_fleet_result
 from interlock.tools.fleet.survey import FleetArgs, get_fleet, survey_clusters
@@ -177,7 +177,7 @@ def _shorten_value(value: str) -> str:
     line = " ".join(value.split())
     if len(line) <= _MAX_VALUE_LENGTH:
         return line or '""'
-    return f"{shorten_with_ellipsis(line, _MAX_VALUE_LENGTH)} #{sha256(value.encode(errors='replace')).hexdigest()[:_DIGEST_LENGTH]}"
+    return f"{truncate_words_with_ellipsis(line, _MAX_VALUE_LENGTH)} #{sha256(value.encode(errors='replace')).hexdigest()[:_DIGEST_LENGTH]}"
 
 
 def _iter_differences(
