@@ -2,8 +2,8 @@
 
 The triage runs as the configured service principal, and the policy applies to it as to any other principal.
 Results are stored only while the job's lease is held, so only one of two processes reports. An incident is
-triaged again when it fires again, or when a more severe alert or an alert from another namespace joins that is
-not known to have the same cause, up to three triages in total.
+triaged again when it fires again, when a more severe alert joins, or when an alert joins from another namespace
+that is not known to have the same cause, up to three triages in total.
 """
 
 from __future__ import annotations
@@ -245,24 +245,23 @@ def _sort_distinct_alerts_first(alerts: Sequence[IncidentAlert]) -> list[Inciden
 
 def _has_worsened_since_triage(incident: Incident, triaged_at: datetime) -> bool:
     """Return whether, since the last triage, the incident fired again or got a firing alert that is more
-    severe or in a new namespace, and is not known to have the same cause.
+    severe, or is in a new namespace and not known to have the same cause.
     """
     if any(event.kind == "again" and event.at > triaged_at for event in incident.events):
         return True
     triaged_alerts = [alert for alert in incident.alerts if alert.joined_at <= triaged_at]
     triaged_roots = collect_roots(triaged_alerts)
     new_alerts = [
-        alert
-        for alert in incident.alerts
-        if alert.joined_at > triaged_at
-        and alert.status == "firing"
-        and not collect_roots([alert]) & triaged_roots
+        alert for alert in incident.alerts if alert.joined_at > triaged_at and alert.status == "firing"
     ]
     worst_rank = min((rank_severity(alert.severity) for alert in triaged_alerts), default=99)
     triaged_namespaces = {alert.labels.get(NAMESPACE_LABEL) for alert in triaged_alerts}
     return any(
         rank_severity(alert.severity) < worst_rank
-        or alert.labels.get(NAMESPACE_LABEL) not in triaged_namespaces
+        or (
+            alert.labels.get(NAMESPACE_LABEL) not in triaged_namespaces
+            and not collect_roots([alert]) & triaged_roots
+        )
         for alert in new_alerts
     )
 
