@@ -35,7 +35,9 @@ def render_sections(sections: Sequence[Section], max_bytes: int) -> str:
     sections = [section for section in sections if section.lines]
     counts = [_count_lines_within(section.lines, section.reserved_bytes) for section in sections]
     free_bytes = max_bytes - sum(
-        _measure(section.title) + _OMISSION_BYTES + sum(_measure(line.text) for line in section.lines[:count])
+        _count_line_bytes(section.title)
+        + _OMISSION_BYTES
+        + sum(_count_line_bytes(line.text) for line in section.lines[:count])
         for section, count in zip(sections, counts, strict=True)
     )
     has_grown = True
@@ -44,7 +46,7 @@ def render_sections(sections: Sequence[Section], max_bytes: int) -> str:
         for index, section in enumerate(sections):
             if (
                 counts[index] < len(section.lines)
-                and (size := _measure(section.lines[counts[index]].text)) <= free_bytes
+                and (size := _count_line_bytes(section.lines[counts[index]].text)) <= free_bytes
             ):
                 counts[index], free_bytes, has_grown = counts[index] + 1, free_bytes - size, True
     return "\n\n".join(
@@ -54,7 +56,7 @@ def render_sections(sections: Sequence[Section], max_bytes: int) -> str:
 
 def _count_lines_within(lines: Sequence[Line], max_bytes: int) -> int:
     for count, line in enumerate(lines):
-        max_bytes -= _measure(line.text)
+        max_bytes -= _count_line_bytes(line.text)
         if max_bytes < 0:
             return count
     return len(lines)
@@ -70,5 +72,5 @@ def _render_section(section: Section, count: int) -> str:
     return "\n".join(texts)
 
 
-def _measure(text: str) -> int:
+def _count_line_bytes(text: str) -> int:
     return len(text.encode()) + 1

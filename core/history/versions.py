@@ -164,12 +164,14 @@ def _select_child(parent: JsonValue, key: str) -> JsonValue:
     if prefix not in ("k", "v") or not isinstance(parent, list):
         return None
     try:
-        wanted = json.loads(selector)
+        selector_value = json.loads(selector)
     except ValueError:
         return None
     for element in parent:
-        if element == wanted or (
-            isinstance(element, dict) and isinstance(wanted, dict) and wanted.items() <= element.items()
+        if element == selector_value or (
+            isinstance(element, dict)
+            and isinstance(selector_value, dict)
+            and selector_value.items() <= element.items()
         ):
             return element
     return None

@@ -217,16 +217,17 @@ def _iter_metadata_lock_waits(locks: list[Row]) -> Iterator[Row]:
     locks_by_table: dict[str, list[Row]] = defaultdict(list)
     for lock in locks:
         locks_by_table[lock["name"]].append(lock)
-    for wanted in (lock for lock in locks if lock["lock_status"] == "PENDING"):
+    for pending_lock in (lock for lock in locks if lock["lock_status"] == "PENDING"):
         rivals = [
             lock
-            for lock in locks_by_table[wanted["name"]]
-            if lock["id"] != wanted["id"] and _are_locks_in_conflict(wanted["lock_type"], lock["lock_type"])
+            for lock in locks_by_table[pending_lock["name"]]
+            if lock["id"] != pending_lock["id"]
+            and _are_locks_in_conflict(pending_lock["lock_type"], lock["lock_type"])
         ]
         # A request that no holder blocks waits behind a stronger request that came first.
         for blocker in [lock for lock in rivals if lock["lock_status"] == "GRANTED"] or rivals:
-            description = f"a metadata lock ({wanted['lock_type']}) on {wanted['name']}"
-            yield {"id": wanted["id"], "blocker": blocker["id"], "wanted": description}
+            description = f"a metadata lock ({pending_lock['lock_type']}) on {pending_lock['name']}"
+            yield {"id": pending_lock["id"], "blocker": blocker["id"], "wanted": description}
 
 
 def _are_locks_in_conflict(first_type: str, second_type: str) -> bool:
