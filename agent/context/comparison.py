@@ -16,6 +16,7 @@ from interlock.tools.dependencies.tool import render_activity
 
 _DETAILED_DIFFERENCES, _MAX_UNREAD_LENGTH = 2, 400
 _MIN_RELEVANCE, _MIN_CLOSE_RELEVANCE, _MAX_DISTANT_ACTIVITIES = 0.15, 0.25, 3
+_MAX_MAP_LIMITS_LENGTH = 250
 _MIN_ONSET_RELEVANCE = 0.65
 
 
@@ -119,7 +120,10 @@ class SubjectComparison:
                 yield self.dependencies.build_fact(render_activity(activity))
 
     def iter_map_facts(self) -> Iterator[Fact]:
+        """Yield what the map and its activities leave out, then who uses each Service."""
         call = self.dependencies
         if call.evidence is None:
             yield Fact(f"not read: {call.refusal or call.error}", ())
+        elif call.evidence.limits:
+            yield Fact(shorten_with_ellipsis("; ".join(call.evidence.limits), _MAX_MAP_LIMITS_LENGTH), ())
         yield from map(call.build_fact, call.data.get_string_list("brief_map"))

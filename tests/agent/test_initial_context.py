@@ -118,6 +118,7 @@ def test_the_context_has_the_subject_and_its_dependency_and_counts_the_rest(
         asked(opened, lambda _: Reply("Note: done."), f"why does {name} fail?")[1][0]
         for name in ("payouts", "exporter")
     )
+    assert re.search(r"^Who uses what:\nnot looked at: ", payouts, re.MULTILINE)
     assert "DB_HOST=ledger-db.data" in payouts and "remaining connection slots" in payouts
     assert "killed for memory" not in payouts and "1 other problem not shown" in payouts
     assert "collector" not in payouts and "not ready: 1" in payouts
