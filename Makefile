@@ -67,7 +67,7 @@ docs: $(VENV)/dev.done ## Write the generated pages again
 	$(BIN)/python -m interlock.surfaces.cli.settings_docgen > docs/reference/settings.md
 	$(BIN)/python -m interlock.tools.docgen > docs/reference/tools.md
 	$(BIN)/python -m interlock.approvals.docgen > docs/reference/actions.md
-	$(BIN)/python -m interlock.surfaces.mcp.local.recording > surfaces/mcp/local/handshake.json
+	$(BIN)/python -m interlock.surfaces.mcp.local.recording > surfaces/mcp/local/catalog.json
 	$(BIN)/python -m evals table
 
 site: $(VENV)/dev.done ## Build the manual as a searchable site in site/

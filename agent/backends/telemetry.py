@@ -16,9 +16,8 @@ from interlock.agent.source_contract.named_source import NamedSource
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart
 from interlock.core.policy.egress import Origins
 from interlock.core.settings import Settings
-from interlock.tools.registry import ToolRunner, find_tool
+from interlock.tools.registry import ToolRunner
 from interlock.tools.telemetry.entries import Entry, EntrySet
-from interlock.tools.tool import Tool
 
 
 class TelemetrySource(NamedSource[EntrySet[Any]]):
@@ -41,11 +40,6 @@ class TelemetrySource(NamedSource[EntrySet[Any]]):
     @abstractmethod
     def build_entries(self) -> Sequence[Entry]:
         """Build the entries of the settings, or those of the replay."""
-
-    @classmethod
-    def list_default_tools(cls, settings: Settings) -> Iterable[Tool[Any]]:
-        """Return the source's tool if it is configured."""
-        return [find_tool(cls.set_type.tool)] if cls.is_configured(settings) else []
 
     @classmethod
     def plan_recording(cls, request: RecordingRequest) -> Mapping[str, RecordPart]:

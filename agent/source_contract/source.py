@@ -85,8 +85,9 @@ class Source(SourceInterface):
 
     @classmethod
     def list_default_tools(cls, settings: Settings) -> Iterable[Tool[Any]]:
-        """Return the tools to add to the default MCP toolset, because the settings configure something for
-        them to read.
+        """Return the default MCP tools that depend on the code of a configured kind, such as a plug-in.
+
+        Tools that depend only on the settings belong in `surfaces/mcp/toolsets.py`.
         """
         return ()
 

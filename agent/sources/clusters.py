@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
-from typing import Any
 
 from pydantic import JsonValue
 
@@ -24,10 +23,8 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.authorization import EVERY_NAMESPACE
 from interlock.core.policy.egress import Origins
-from interlock.core.settings import Settings
 from interlock.tools.fleet.report import FLEET_TOOLS
-from interlock.tools.registry import ToolRunner, find_tool
-from interlock.tools.tool import Tool
+from interlock.tools.registry import ToolRunner
 
 _MAX_PARALLEL_CHECKS = 8
 _MAX_NAMESPACES_CHECKED_SINGLY = 3
@@ -52,11 +49,6 @@ class ClusterSource(Source):
         "kubernetes": ("kubernetes_", "compare", "dependencies"),
         "changes": ("recent_changes", "rollout_", "object_history"),
     }
-
-    @classmethod
-    def list_default_tools(cls, settings: Settings) -> Iterable[Tool[Any]]:
-        """Return the fleet tools, if several clusters are configured."""
-        return map(find_tool, FLEET_TOOLS) if len(settings.get_section(ClustersSettings).named) > 1 else ()
 
     def list_unavailable_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
         """Return the tools that need a cluster, a history or several clusters, if there are none."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import Any
 
 from pydantic import JsonValue
 
@@ -22,8 +21,7 @@ from interlock.tools.logs.access import LOG_SOURCE_PREFIX
 from interlock.tools.logs.settings import LogsSettings
 from interlock.tools.metrics.access import format_metric_source_label
 from interlock.tools.metrics.settings import MetricsSettings
-from interlock.tools.registry import ToolRunner, find_tool
-from interlock.tools.tool import Tool
+from interlock.tools.registry import ToolRunner
 
 
 class GrafanaSource(NamedSource[GrafanaServers]):
@@ -37,10 +35,6 @@ class GrafanaSource(NamedSource[GrafanaServers]):
     @classmethod
     def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
         return collect_service_secrets(settings.get_section(GrafanaSettings).sources.values(), environment)
-
-    @classmethod
-    def list_default_tools(cls, settings: Settings) -> Iterable[Tool[Any]]:
-        return [find_tool(GrafanaServers.tool)] if settings.get_section(GrafanaSettings).sources else []
 
     def open_backends(self) -> Iterable[object]:
         entries = self.runtime.settings.get_section(GrafanaSettings).sources

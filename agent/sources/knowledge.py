@@ -6,7 +6,6 @@ A reader needs access to the folder of each page that a result came from.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any
 
 from pydantic import JsonValue
 
@@ -21,10 +20,8 @@ from interlock.core.settings import Settings
 from interlock.tools.knowledge.access import build_source_access_predicate
 from interlock.tools.knowledge.library import NOT_SEARCHED, KnowledgeBase, shipped_folder
 from interlock.tools.knowledge.settings import KnowledgeSettings, list_source_secret_values
-from interlock.tools.registry import ToolRunner, find_tool
-from interlock.tools.tool import Tool
+from interlock.tools.registry import ToolRunner
 
-CODE_TOOL_NAMES = ("runbook_read", "iac_search", "iac_values", "iac_review")
 MAX_NOTES = 20
 _UNKNOWN_PAGE = ("", "")
 BROKEN_FOLDER_HINT = "fix or remove it under `knowledge` in the settings; the others are searched"
@@ -42,12 +39,6 @@ class KnowledgeBaseSource(Source):
     def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
         """Return the tokens of wikis, drives and repositories."""
         return list_source_secret_values(settings.get_section(KnowledgeSettings), environment)
-
-    @classmethod
-    def list_default_tools(cls, settings: Settings) -> Iterable[Tool[Any]]:
-        """Return the tools for runbooks and code, if a source is configured."""
-        knowledge = settings.get_section(KnowledgeSettings)
-        return map(find_tool, CODE_TOOL_NAMES) if knowledge.folders or knowledge.sources else ()
 
     def bind_backends_to_question(self, question_scope: QuestionScope) -> Iterable[object]:
         """Return the knowledge base, limited to the sources that the question selects.

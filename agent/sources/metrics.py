@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing
 from datetime import datetime
 from functools import cached_property, partial
-from typing import Any
 
 from pydantic import JsonValue
 
@@ -38,8 +37,7 @@ from interlock.tools.metrics.measurers import RecordedMetrics, can_measure_metri
 from interlock.tools.metrics.monitors import MonitorBackend, MonitorFile
 from interlock.tools.metrics.settings import MetricsSettings
 from interlock.tools.metrics.sources import MetricSources
-from interlock.tools.registry import ToolRunner, find_tool
-from interlock.tools.tool import Tool
+from interlock.tools.registry import ToolRunner
 
 _LEGACY_TOOLS_WITHOUT_STORE_LOCATORS = frozenset({"diagnose", "monitors_list"})
 """The tools whose stored evidence does not name the stores that its alerts came from."""
@@ -62,15 +60,6 @@ class MetricsSource(Source):
         return collect_service_secrets(
             (*metrics_settings.sources.values(), *metrics_settings.alertmanagers.values()), environment
         )
-
-    @classmethod
-    def list_default_tools(cls, settings: Settings) -> Iterable[Tool[Any]]:
-        """Yield the tools for which a metric store or an Alertmanager is configured."""
-        metrics_settings = settings.get_section(MetricsSettings)
-        if metrics_settings.sources:
-            yield from map(find_tool, ("metrics_measure", "metrics_query"))
-        if metrics_settings.alertmanagers:
-            yield find_tool("alerts_list")
 
     @classmethod
     def plan_recording(cls, request: RecordingRequest) -> Mapping[str, RecordPart]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from contextlib import closing
-from typing import Any
 
 from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
@@ -14,8 +13,7 @@ from interlock.core.http.service_settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.images.client import Registries
 from interlock.tools.images.settings import RegistriesSettings
-from interlock.tools.registry import ToolRunner, find_tool
-from interlock.tools.tool import Tool
+from interlock.tools.registry import ToolRunner
 
 
 class RegistrySource(NamedSource[Registries]):
@@ -29,10 +27,6 @@ class RegistrySource(NamedSource[Registries]):
     @classmethod
     def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
         return collect_service_secrets(settings.get_section(RegistriesSettings).sources.values(), environment)
-
-    @classmethod
-    def list_default_tools(cls, settings: Settings) -> Iterable[Tool[Any]]:
-        return [find_tool(Registries.tool)] if settings.get_section(RegistriesSettings).sources else []
 
     @classmethod
     def plan_recording(cls, request: RecordingRequest) -> Mapping[str, RecordPart]:

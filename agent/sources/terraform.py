@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
 
 from pydantic import JsonValue
 
@@ -15,10 +14,9 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest
 from interlock.core.policy.egress import Origins
 from interlock.core.settings import Settings
-from interlock.tools.registry import ToolRunner, find_tool
+from interlock.tools.registry import ToolRunner
 from interlock.tools.terraform.settings import TerraformSettings, collect_terraform_secrets
 from interlock.tools.terraform.workspaces import Workspaces
-from interlock.tools.tool import Tool
 
 _ORIGIN_LABEL_TEMPLATE = "terraform:{}"
 
@@ -33,14 +31,6 @@ class TerraformSource(Source):
     def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
         """Return the credentials of the plans that run with network access."""
         return collect_terraform_secrets(settings.get_section(TerraformSettings), environment)
-
-    @classmethod
-    def list_default_tools(cls, settings: Settings) -> Iterable[Tool[Any]]:
-        """Return the tool that reports each workspace's plan."""
-        return map(
-            find_tool,
-            Workspaces(settings.get_section(TerraformSettings), {}).map_workspaces_to_tools().values(),
-        )
 
     def open_backends(self) -> Iterable[object]:
         """Return one backend that holds all workspaces, or none during a replay."""

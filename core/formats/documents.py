@@ -16,10 +16,12 @@ from itertools import chain
 from typing import TYPE_CHECKING
 
 import yaml
-from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import decode_text
+
+if TYPE_CHECKING:
+    from pydantic import JsonValue
 
 MAX_NESTING_DEPTH = 200
 """Maximum nesting depth of a document.

@@ -4,7 +4,8 @@ Later sources override earlier ones.
 
 One object serves the whole process. Each package owns the model of its section. `SECTIONS` maps a section
 name to its model, which is imported when the section is read. Unknown sections and keys are refused with the
-nearest valid name. Secrets are masked for display.
+nearest valid name. Secrets are masked for display. Only validation imports pydantic, so that `interlock mcp` can list
+its tools sooner.
 """
 
 from __future__ import annotations
@@ -14,9 +15,7 @@ import re
 from collections.abc import Mapping, Sequence
 from importlib import import_module
 from pathlib import Path
-from typing import TypeVar, get_args
-
-from pydantic import BaseModel, JsonValue, SecretStr, ValidationError
+from typing import TYPE_CHECKING, TypeVar, get_args
 
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.settings.load import (
@@ -28,6 +27,9 @@ from interlock.core.settings.load import (
 from interlock.core.settings.references import resolve_setting_references
 from interlock.core.settings.relative_paths import anchor_relative_paths
 from interlock.core.settings_files import locate_settings
+
+if TYPE_CHECKING:
+    from pydantic import BaseModel, JsonValue
 
 SECTIONS: dict[str, str] = {
     "agent": "interlock.agent.settings:AgentSettings",
@@ -61,7 +63,7 @@ OWN_FOLDER_KEY = "paths_relative_to_file"
 """With this key, a file's relative paths count from its own folder, also under `--config`."""
 SECRET_MASK = "********"  # noqa: S105 - the mask itself
 _URL_PASSWORD_PATTERN = re.compile(r"(://[^/:@\s]*:)\S*@")
-_Section = TypeVar("_Section", bound=BaseModel)
+_Section = TypeVar("_Section", bound="BaseModel")
 
 
 class Settings:
@@ -92,6 +94,15 @@ class Settings:
         """
         name = _find_section_name(model)
         return _validate_settings_section(name, model, self._raw_sections.get(name) or {}, self)
+
+    def get_raw_value(self, *path: str) -> JsonValue:
+        """Return a setting as it was written, without validation or default. Return None if it is not set."""
+        value: JsonValue = self._raw_sections
+        for key in path:
+            if not isinstance(value, dict):
+                return None
+            value = value.get(key)
+        return value
 
     def validate_all_sections(self) -> None:
         """Validate every configured section, so that a mistake is reported at startup rather than on first
@@ -158,6 +169,8 @@ def load_settings(
 
 def import_section_model(name: str) -> type[BaseModel]:
     """Import and return the model class of a settings section."""
+    from pydantic import BaseModel
+
     module, _, attribute = SECTIONS[name].partition(":")
     model = getattr(import_module(module), attribute)
     assert isinstance(model, type)
@@ -173,6 +186,8 @@ def _find_section_name(model: type[BaseModel]) -> str:
 def _validate_settings_section(
     name: str, model: type[_Section], raw_section: object, settings: Settings
 ) -> _Section:
+    from pydantic import ValidationError
+
     if not isinstance(raw_section, Mapping):
         raise BadInput(f"settings section {name!r} must be a mapping")
     try:
@@ -193,6 +208,8 @@ def _list_model_keys_at_path(model: type[BaseModel], path: Sequence[str | int]) 
     """Return the keys that the model accepts at a nested path, or an empty list if no model defines them
     there.
     """
+    from pydantic import BaseModel
+
     current_type: object = model
     for step in path:
         if (
@@ -216,6 +233,8 @@ def _list_model_keys_at_path(model: type[BaseModel], path: Sequence[str | int]) 
 
 
 def _mask_section_secrets(section: BaseModel) -> dict[str, JsonValue]:
+    from pydantic import SecretStr
+
     masked_fields: dict[str, JsonValue] = {}
     for key, value in section.model_dump(mode="json").items():
         is_secret = isinstance(getattr(section, key), SecretStr)

@@ -5,9 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import cast
-
-from pydantic import JsonValue
+from typing import TYPE_CHECKING, cast
 
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.documents import parse_yaml
@@ -16,6 +14,9 @@ from interlock.core.settings.references import read_secret_file
 from interlock.core.settings_files import SETTINGS_FILE_NAMES
 from interlock.core.settings_files import resolve_cache_dir as resolve_cache_dir  # noqa: PLC0414
 from interlock.core.settings_files import resolve_state_dir as resolve_state_dir  # noqa: PLC0414
+
+if TYPE_CHECKING:
+    from pydantic import JsonValue
 
 ENV_PREFIX = "INTERLOCK_"
 FILE_SUFFIX = "__FILE"
@@ -170,4 +171,4 @@ def _parse_environment_value(key: str, value: str) -> JsonValue:
         parsed = parse_yaml(value, "the value")
     except BadInput:
         return value
-    return cast(JsonValue, parsed)
+    return cast("JsonValue", parsed)

@@ -9,11 +9,13 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping
 from pathlib import Path
-
-from pydantic import JsonValue
+from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import read_text_file
+
+if TYPE_CHECKING:
+    from pydantic import JsonValue
 
 MAX_SECRET_FILE_BYTES = 65_536
 _API_KEY_FILE_SUFFIX = "_API_KEY_FILE"

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from fnmatch import fnmatchcase
 from pathlib import Path
+from typing import TYPE_CHECKING
 
-from pydantic import JsonValue
+if TYPE_CHECKING:
+    from pydantic import JsonValue
 
 _PATH_SETTINGS = (
     "*_file", "*.kubeconfig", "*.client_certificate", "*.client_key", "approvals.key", "approvals.tasks.*.file",

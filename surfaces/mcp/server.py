@@ -21,6 +21,7 @@ from mcp.server.mcpserver import MCPServer
 
 from interlock import __version__
 from interlock.agent.source_contract.registry import list_source_types
+from interlock.core.settings import import_section_model
 from interlock.core.slots import SlotPool
 from interlock.surfaces.mcp.caller import CallerResolver, bind_caller
 from interlock.surfaces.mcp.change_watcher import ChangeWatcher
@@ -35,8 +36,9 @@ from interlock.surfaces.mcp.resources import ResourceReader, register_resources
 from interlock.surfaces.mcp.results import build_error_result
 from interlock.surfaces.mcp.settings import Toolset
 from interlock.surfaces.mcp.tool import McpTool, build_sdk_tool
+from interlock.surfaces.mcp.toolsets import CONNECTION_SECTIONS, list_connected_tool_names, select_tool_names
 from interlock.surfaces.mcp.workers import Workers
-from interlock.tools.registry import load_all_tools
+from interlock.tools.registry import find_tool, load_all_tools
 
 if TYPE_CHECKING:
     from mcp.server.context import CallNext, HandlerResult, ServerRequestContext
@@ -82,15 +84,6 @@ INSTRUCTIONS = (
 CHANGE_INSTRUCTIONS = " `request_change` asks people; they decide at the link it returns, never here."
 DEFAULT_READ_SECONDS = 120.0
 _LIST_CACHE_HINT = CacheHint(ttl_ms=3_600_000, scope="public")
-DEFAULT_TOOL_NAMES = (
-    "diagnose",
-    "kubernetes_list",
-    "kubernetes_get",
-    "kubernetes_events",
-    "pod_logs",
-    "log_search",
-    "runbook_search",
-)
 
 
 def build_server(
@@ -189,10 +182,13 @@ def _build_caller_binding_middleware(identify: CallerResolver) -> Any:  # noqa: 
 
 
 def list_configured_default_tools(settings: Settings) -> list[Tool[Any]]:
-    """Return the tools that join the default toolset because the settings configure a source for them."""
+    """Return the tools that configured sources add to the default toolset. Raises BadInput for an invalid source."""
+    for section in CONNECTION_SECTIONS:
+        settings.get_section(import_section_model(section))
     tools = {
         tool.name: tool for source in list_source_types() for tool in source.list_default_tools(settings)
     }
+    tools |= {name: find_tool(name) for name in list_connected_tool_names(settings)}
     return [tools[name] for name in sorted(tools)]
 
 
@@ -201,20 +197,21 @@ def select_toolset_tools(
     tools: Mapping[str, Tool[Any]],
     extra_default_tools: Collection[Tool[Any]] = (),
 ) -> list[Tool[Any]]:
-    """Return the tools of the given toolsets: those in `DEFAULT_TOOL_NAMES` first, then the rest by name."""
-    enabled_toolsets = set(toolsets)
-    prefixes = [
-        prefix
-        for source in list_source_types()
-        for toolset in enabled_toolsets
-        for prefix in source.toolsets.get(toolset, ())
-    ]
+    """Return the read tools of the given toolsets, in the order of the list."""
     extra_tools = {tool.name: tool for tool in extra_default_tools}
-    default_names = {*DEFAULT_TOOL_NAMES, *extra_tools} if "default" in enabled_toolsets else set()
+    names = select_tool_names(
+        set(toolsets),
+        registry_names=tools,
+        extra_default_names=extra_tools,
+        prefixes_by_toolset=collect_toolset_prefixes(),
+    )
     available_tools = {**tools, **extra_tools}
-    ordered_names = [*DEFAULT_TOOL_NAMES, *sorted(available_tools.keys() - set(DEFAULT_TOOL_NAMES))]
-    return [
-        available_tools[name]
-        for name in ordered_names
-        if "all" in enabled_toolsets or name in default_names or name.startswith(tuple(prefixes))
-    ]
+    return [available_tools[name] for name in names]
+
+
+def collect_toolset_prefixes() -> dict[str, list[str]]:
+    prefixes_by_toolset: dict[str, list[str]] = {}
+    for source in list_source_types():
+        for toolset, prefixes in source.toolsets.items():
+            prefixes_by_toolset.setdefault(toolset, []).extend(prefixes)
+    return prefixes_by_toolset

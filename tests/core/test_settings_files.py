@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
 
 import pytest
 
 from interlock.core.settings import load_settings
 from interlock.surfaces.cli.main import run_cli
-from interlock.surfaces.mcp.local.handshake import locate_recording
 from interlock.tools.knowledge.settings import KnowledgeSettings
 
 
@@ -29,7 +27,6 @@ def test_trusted_settings_mean_the_same_in_a_subfolder(project: Path) -> None:
     assert load_settings().sources == ()
     assert "interlock config trust" in load_settings().notes[0]
     assert run_cli(["config", "trust"]) == 0
-    assert "iac_review" in locate_recording(project / "interlock.yaml", (), os.environ).read_text()
     folders = load_settings().get_section(KnowledgeSettings).folders
     assert folders == [str(project / "runbooks"), "/srv/wiki", "~/notes"]
     assert run_cli(["config", "trust", "--revoke"]) == 0

@@ -31,12 +31,12 @@ _MAX_PARALLEL_QUERIES = 8
 def build_configured_platforms(section: PlatformsSettings, environment: Mapping[str, str]) -> list[Platform]:
     """Create a client for each platform in the settings. No request is sent yet."""
     return [
-        _load_platform_class(platform_settings.kind)(name, platform_settings, environment)
+        load_platform_class(platform_settings.kind)(name, platform_settings, environment)
         for name, platform_settings in section.sources.items()
     ]
 
 
-def _load_platform_class(kind: str) -> type[Platform]:
+def load_platform_class(kind: str) -> type[Platform]:
     platform_class = KINDS.load_implementation(kind)
     if not (isinstance(platform_class, type) and issubclass(platform_class, Platform)):
         raise BadInput(f"the plug-in {kind!r} is no subclass of interlock.plugin.Platform")

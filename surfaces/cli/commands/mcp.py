@@ -18,6 +18,7 @@ from interlock.core.errors import BadInput, InterlockError
 from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, open_cli_runtime
 
 if TYPE_CHECKING:
+    from interlock.core.settings import Settings
     from interlock.surfaces.mcp.local.session import LocalSession
 
 CLIENTS = ("vscode", "cursor", "claude", "codex", "gemini", "zed")
@@ -63,7 +64,8 @@ def mcp(
     if context.invoked_subcommand:
         return
     from interlock.core.settings_files import is_inside_clone
-    from interlock.surfaces.mcp.local.handshake import ClientStreams, answer_handshake
+    from interlock.surfaces.mcp.local.catalog import derive_replies
+    from interlock.surfaces.mcp.local.handshake import ClientStreams, answer_handshake, refuse_requests
 
     if sys.stdin.isatty():
         click.echo("waiting for MCP on standard input; see interlock mcp install --help", err=True)
@@ -71,16 +73,30 @@ def mcp(
     signal.signal(signal.SIGINT, lambda *_: os._exit(_INTERRUPTED_EXIT_CODE))
     _remove_unset_variables()
     trusts_folder = not (require_trust or is_inside_clone())
-    recording_path = _locate_recording(source, toolsets, trusts_folder=trusts_folder)
+    settings = _load_settings(source, trusts_folder=trusts_folder)
+    replies = None
+    if not sys.stdin.isatty():  # a person should see a mistake in the settings without sending a message
+        replies = derive_replies(settings, toolsets, is_replay=bool(source.replay))
     streams = ClientStreams.from_standard_streams()
-    pending_lines = answer_handshake(streams, recording_path)
+    pending_lines = answer_handshake(streams, replies) if replies else []
 
-    from interlock.surfaces.mcp.local.recording import save_recording
     from interlock.surfaces.mcp.local.stdio import serve_stdio
 
-    with closing(_open_session(source, toolsets, trusts_folder=trusts_folder)) as session:
+    try:
+        session = _open_session(settings, source, toolsets)
         server = session.build_server()
-        save_recording(server, recording_path)
+    except InterlockError as error:
+        if replies:
+            parts = (
+                error.message,
+                error.hint,
+                "check with `interlock config check`, and restart this server",
+            )
+            reason = "Interlock cannot start: " + "; ".join(filter(None, parts))
+            click.echo(reason, err=True)
+            refuse_requests(streams, pending_lines, reason)
+        raise
+    with closing(session):
         serve_stdio(server, streams, pending_lines)
 
 
@@ -92,26 +108,21 @@ def _remove_unset_variables() -> None:
             del os.environ[name]
 
 
-def _locate_recording(
-    source: RuntimeOptions, toolsets: tuple[str, ...], *, trusts_folder: bool = False
-) -> Path:
-    from interlock.core.settings_files import locate_settings
-    from interlock.surfaces.mcp.local.handshake import locate_recording
-
-    location = locate_settings(source.config, os.environ, trusts_current_folder=trusts_folder)
-    options = [*toolsets, "--replay"] if source.replay else toolsets
-    return locate_recording(location.path, options, os.environ)
-
-
-def _open_session(
-    source: RuntimeOptions, toolsets: tuple[str, ...], *, trusts_folder: bool = False
-) -> LocalSession:
+def _load_settings(source: RuntimeOptions, *, trusts_folder: bool = False) -> Settings:
     from interlock.core.settings import load_settings
-    from interlock.surfaces.mcp.local.session import LocalSession
 
     settings = load_settings(source.config, trusts_current_folder=trusts_folder)
     for note in settings.notes:
         click.echo(f"note: {note}", err=True)
+    return settings
+
+
+def _open_session(settings: Settings, source: RuntimeOptions, toolsets: tuple[str, ...]) -> LocalSession:
+    from interlock.surfaces.mcp.local.recording import save_plugin_tools
+    from interlock.surfaces.mcp.local.session import LocalSession
+
+    if not source.replay:
+        save_plugin_tools(settings)
     return LocalSession(
         settings,
         lambda folders: open_cli_runtime(
@@ -191,11 +202,9 @@ def install(
 
 
 def prepare_first_start(source: RuntimeOptions, toolsets: tuple[str, ...]) -> None:
-    """Record the handshake, so that the first start is as quick as later ones."""
-    from interlock.surfaces.mcp.local.recording import save_recording
-
+    """Report invalid settings, and cache the tools of connectors, so that their first start is quick too."""
     try:
-        save_recording(_open_session(source, toolsets).build_server(), _locate_recording(source, toolsets))
+        _open_session(_load_settings(source), source, toolsets).build_server()
     except InterlockError as error:
         click.echo(f"note: the server would not start now: {error.message}", err=True)
 

@@ -1,4 +1,4 @@
-"""Records the real server's replies for `handshake`. As a program, it prints the shipped recording."""
+"""Records the real server's replies for `catalog`. As a program, it prints the shipped catalog."""
 
 from __future__ import annotations
 
@@ -7,24 +7,28 @@ import os
 import sys
 from collections.abc import Sequence
 from contextlib import suppress
-from pathlib import Path
 
 import anyio
 from mcp.shared.memory import create_client_server_memory_streams
 from mcp.shared.message import SessionMessage
 from mcp_types import JSONRPCRequest, JSONRPCResponse
 
+from interlock.agent.backends.platforms import TOOL_BY_SHAPE
 from interlock.core.settings import Settings
 from interlock.surfaces.mcp.local import handshake
+from interlock.surfaces.mcp.local.catalog import Catalog, load_catalog, locate_plugin_tools
 from interlock.surfaces.mcp.local.handshake import Message
 from interlock.surfaces.mcp.local.session import LocalSession
-from interlock.surfaces.mcp.server import Server
+from interlock.surfaces.mcp.server import Server, collect_toolset_prefixes
+from interlock.tools.platforms.settings import KINDS, PlatformsSettings
+from interlock.tools.platforms.sources import build_configured_platforms, load_platform_class
+from interlock.tools.registry import load_all_tools
 
 _LIST_METHODS = ("tools/list", "prompts/list", "resources/list", "resources/templates/list")
 
 
-def record_handshake(server: Server) -> str:
-    """Return the recording. Of the modern revision's results, it keeps only the fields that differ."""
+def record_handshake(server: Server) -> Message:
+    """Return the replies. Of the modern revision's results, it keeps only the fields that differ."""
     client = {"name": "interlock", "version": "1"}
     opening = {"protocolVersion": handshake.LEGACY_REVISIONS[-1], "capabilities": {}, "clientInfo": client}
     envelope = {"protocolVersion": handshake.MODERN_REVISION, "clientCapabilities": {}, "clientInfo": client}
@@ -35,19 +39,51 @@ def record_handshake(server: Server) -> str:
         modern[method] = {
             key: value for key, value in modern[method].items() if legacy[method].get(key) != value
         }
-    return json.dumps({"legacy": legacy, "modern": modern}, indent=1) + "\n"
+    return {"legacy": legacy, "modern": modern}
 
 
-def save_recording(server: Server, path: Path) -> None:
-    """Save the recording for the next start, if the cache can be written."""
-    if path == handshake.SHIPPED_RECORDING:
+def record_catalog() -> Catalog:
+    replies_without_changes, _ = _record_all_toolsets(Settings({}))
+    replies_with_changes, tools = _record_all_toolsets(Settings({"approvals": {"enabled": True}}))
+    tools_by_platform = {}
+    for kind in KINDS.built_in_kinds:
+        shapes = load_platform_class(kind).shapes
+        tools_by_platform[kind] = [tool for shape, tool in TOOL_BY_SHAPE.items() if shape in shapes]
+    return Catalog(
+        replies_without_changes=replies_without_changes,
+        replies_with_changes=replies_with_changes,
+        tools=tools,
+        registry_names=list(load_all_tools()),
+        prefixes_by_toolset=collect_toolset_prefixes(),
+        tools_by_platform=tools_by_platform,
+    )
+
+
+def save_plugin_tools(settings: Settings) -> None:
+    """Save the tools of connectors and platform plug-ins for the next start, if the cache can be written."""
+    catalog = load_catalog()
+    path = locate_plugin_tools(settings, catalog)
+    if path is None:
         return
+    _, tools = _record_all_toolsets(settings)
+    names = tools.keys() - catalog["tools"].keys()
+    for platform in build_configured_platforms(settings.get_section(PlatformsSettings), {}):
+        kind = settings.get_raw_value("platforms", "sources", platform.name, "kind")
+        if kind not in KINDS.built_in_kinds:
+            names.update(tool for shape, tool in TOOL_BY_SHAPE.items() if shape in platform.shapes)
     temporary_path = path.with_suffix(f".{os.getpid()}")
     with suppress(OSError):
         path.parent.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         path.parent.mkdir(mode=0o700, exist_ok=True)
-        temporary_path.write_text(record_handshake(server))
+        temporary_path.write_text(json.dumps([tools[name] for name in sorted(names)]))
         temporary_path.replace(path)
+
+
+def _record_all_toolsets(settings: Settings) -> tuple[Message, dict[str, Message]]:
+    """Return the replies without the tools, and the tools by name."""
+    replies = record_handshake(LocalSession(settings, toolsets=["all"]).build_server())
+    tools = replies["legacy"]["tools/list"].pop("tools")
+    return replies, {tool["name"]: tool for tool in tools}
 
 
 async def _collect_results(server: Server, methods: Sequence[str], params: Message) -> Message:
@@ -69,4 +105,4 @@ async def _collect_results(server: Server, methods: Sequence[str], params: Messa
 
 
 if __name__ == "__main__":
-    sys.stdout.write(record_handshake(LocalSession(Settings({})).build_server()))
+    sys.stdout.write(json.dumps(record_catalog(), indent=1) + "\n")

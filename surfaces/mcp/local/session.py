@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from interlock.agent.settings import AgentSettings
-from interlock.agent.sources.knowledge import CODE_TOOL_NAMES
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.identity import local_principal
 from interlock.surfaces.mcp.caller import McpCaller
@@ -18,6 +17,7 @@ from interlock.surfaces.mcp.local.workspace import Workspace
 from interlock.surfaces.mcp.plans import PlanReview
 from interlock.surfaces.mcp.server import Server, build_server, list_configured_default_tools
 from interlock.surfaces.mcp.settings import McpSettings
+from interlock.surfaces.mcp.toolsets import CODE_TOOL_NAMES
 from interlock.tools.registry import find_tool
 
 if TYPE_CHECKING:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from interlock.core.settings import Settings
 from interlock.surfaces.mcp.server import (
-    DEFAULT_TOOL_NAMES,
     list_configured_default_tools,
     select_toolset_tools,
 )
+from interlock.surfaces.mcp.toolsets import DEFAULT_TOOL_NAMES
 from interlock.tools.registry import load_all_tools
 
 

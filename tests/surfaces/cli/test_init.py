@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import io
 import json
-import os
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -13,7 +12,6 @@ import pytest
 import yaml
 
 from interlock.core.settings import load_settings
-from interlock.surfaces.mcp.local.handshake import locate_recording
 from tests.fakes.http_service import Reply, served
 
 Interlock = Callable[..., Any]
@@ -80,12 +78,6 @@ def test_the_file_names_no_folder_of_this_machine_and_works_from_anywhere(interl
     settings = load_settings(machine / "interlock.yaml", environment={}).dump_with_masked_secrets()
     assert str(machine / "docs/runbooks") in settings["knowledge"]["folders"]
     assert settings["terraform"]["workspaces"]["prod"]["path"] == str(machine / "infra/prod")
-
-
-def test_each_written_file_has_its_mcp_handshake_recorded(interlock, machine):
-    for options in ((), ("--terraform",)):
-        assert interlock("init", *options).code == 0
-        assert "iac_review" in locate_recording(machine / "interlock.yaml", (), os.environ).read_text()
 
 
 def test_on_a_terminal_the_answers_decide(

@@ -1,4 +1,4 @@
-"""The local server lists its tools before it imports a library, and reads the workspace without trusting it."""
+"""The local server lists its tools before it imports the SDK, and reads the workspace without trusting it."""
 
 from __future__ import annotations
 
@@ -18,18 +18,10 @@ from mcp_types import ListRootsResult
 
 from interlock.core.settings import Settings
 from interlock.surfaces.mcp.local import handshake
-from interlock.surfaces.mcp.local.recording import record_handshake
-from interlock.surfaces.mcp.local.session import LocalSession
+from interlock.surfaces.mcp.local.catalog import derive_replies
 from interlock.surfaces.mcp.local.workspace import select_workspace_folders
 from tests.surfaces.mcp.conftest import initialize, modern
 from tests.surfaces.mcp.sample_workspace import create_workspace
-
-
-def test_the_shipped_recording_is_what_the_server_answers() -> None:
-    is_current = handshake.SHIPPED_RECORDING.read_text() == record_handshake(
-        LocalSession(Settings({})).build_server()
-    )
-    assert is_current, "run `make docs`"
 
 
 @pytest.mark.parametrize(
@@ -40,10 +32,11 @@ def test_the_shipped_recording_is_what_the_server_answers() -> None:
     ],
     ids=["legacy", "modern"],
 )
-def test_the_tools_are_listed_before_any_library_is_imported(messages: list[str], tmp_path: Path) -> None:
+def test_the_tools_are_listed_for_new_settings_without_the_sdk(messages: list[str], tmp_path: Path) -> None:
+    (tmp_path / "new.yaml").write_text("metrics: {sources: {prod: {url: 'http://localhost:9090'}}}")
     program = (
-        "import sys; sys.modules.update(dict.fromkeys(['mcp', 'mcp_types', 'pydantic', 'yaml', 'anyio']))\n"
-        "from interlock.surfaces.cli.main import main; main(['mcp'])"
+        "import sys; sys.modules.update(dict.fromkeys(['mcp', 'mcp_types', 'pydantic', 'anyio']))\n"
+        "from interlock.surfaces.cli.main import main; main(['mcp', '--config', 'new.yaml'])"
     )
     process = subprocess.run(
         [sys.executable, "-c", program],
@@ -55,7 +48,7 @@ def test_the_tools_are_listed_before_any_library_is_imported(messages: list[str]
         check=False,
     )
     tools = json.loads(process.stdout.splitlines()[1])["result"]["tools"]
-    assert {"log_search", "iac_values", "iac_review", "plan_review"} <= {tool["name"] for tool in tools}
+    assert {"metrics_query", "iac_values", "iac_review", "plan_review"} <= {tool["name"] for tool in tools}
 
 
 @pytest.mark.parametrize(
@@ -64,18 +57,26 @@ def test_the_tools_are_listed_before_any_library_is_imported(messages: list[str]
 def test_an_unusual_message_is_left_to_the_real_server(line: str) -> None:
     output = io.StringIO()
     streams = handshake.ClientStreams(io.StringIO(line), output)
-    assert handshake.answer_handshake(streams, handshake.SHIPPED_RECORDING) == [line]
+    assert handshake.answer_handshake(streams, derive_replies(Settings({}))) == [line]
     assert not output.getvalue()
 
 
-def test_other_settings_get_another_recording(tmp_path: Path) -> None:
-    settings = tmp_path / "interlock.yaml"
-    paths = {handshake.SHIPPED_RECORDING, handshake.locate_recording(None, ["all"], {})}
-    paths.add(handshake.locate_recording(None, [], {"INTERLOCK_APPROVALS__ENABLED": "true"}))
-    for text in ("", "approvals: {enabled: true}"):
-        settings.write_text(text)
-        paths.add(handshake.locate_recording(settings, [], {}))
-    assert len(paths) == 5
+@pytest.mark.system
+def test_invalid_settings_are_named_in_the_reply_to_a_call(tmp_path: Path) -> None:
+    (tmp_path / "interlock.yaml").write_text("cloud: {sources: {prod: {kind: aws}}}")
+    messages = [modern("tools/list"), modern("tools/call", {"name": "diagnose"})]
+    process = subprocess.run(
+        [Path(sys.executable).with_name("interlock"), "mcp", "--config", "interlock.yaml"],
+        input="\n".join(message["content"] for message in messages),
+        env={"HOME": str(tmp_path)},
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert "name its region" in json.loads(process.stdout.splitlines()[1])["error"]["message"]
+    assert "name its region" in process.stderr
+    assert process.returncode == 2
 
 
 def test_the_workspace_is_the_current_clone_and_never_the_home(
