@@ -19,7 +19,8 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import OWN_FOLDER_KEY, Settings
-from interlock.core.settings.load import read_settings_file, resolve_state_dir
+from interlock.core.settings.load import read_settings_file
+from interlock.tools.terraform.settings import locate_default_mirror
 from interlock.tools.terraform.setup.mirror import Mirror
 from interlock.tools.terraform.setup.section import build_terraform_settings, parse_module_login
 from interlock.tools.terraform.setup.survey import scan_terraform_repository
@@ -31,7 +32,13 @@ _SECTION_HEADER = (
 
 
 def render_settings_with_terraform(
-    existing_file: Path | None, logins: Sequence[str], mirror: Path | None, registry: str, *, force: bool
+    existing_file: Path | None,
+    logins: Sequence[str],
+    mirror: Path | None,
+    registry: str,
+    *,
+    force: bool,
+    output: Path,
 ) -> tuple[str, list[str]]:
     """Return the settings text with the workspaces below the current folder added, and the names of these
     workspaces.
@@ -40,12 +47,21 @@ def render_settings_with_terraform(
     or if there is nothing to plan.
     """
     existing_settings = read_settings_file(existing_file) if existing_file else {}
+    is_in_current_folder = output.parent.resolve() == Path.cwd()
+    other_sections = ""
+    if existing_file:
+        other_sections = _remove_terraform_section(
+            read_text_file(existing_file, "settings file", may_be_empty=True)
+        )
+    elif is_in_current_folder:
+        existing_settings[OWN_FOLDER_KEY] = True
+        other_sections = f"{OWN_FOLDER_KEY}: true\n\n"
     if "terraform" in existing_settings and not force:
         raise BadInput(
             f"{existing_file} has a section `terraform`", hint="replace it with --force; the old file is kept"
         )
     sources = [parse_module_login(login) for login in logins]
-    mirror_dir = (mirror or resolve_state_dir(os.environ) / "terraform-mirror").resolve()
+    mirror_dir = (mirror or locate_default_mirror(os.environ)).resolve()
     warnings: list[str] = []
     section = build_terraform_settings(
         scan_terraform_repository(Path.cwd()),
@@ -53,8 +69,12 @@ def render_settings_with_terraform(
         sources,
         warnings.append,
     )
-    if existing_file and existing_settings.get(OWN_FOLDER_KEY) and existing_file.parent.samefile("."):
+    if mirror:
+        section["mirror"] = str(mirror_dir)
+    if is_in_current_folder and existing_settings.get(OWN_FOLDER_KEY):
         section["workspaces"] = _make_paths_relative(JsonView(section).get_child("workspaces"))
+        if mirror and not mirror.is_absolute():
+            section["mirror"] = os.path.relpath(mirror_dir)
     view = JsonView(section)
     if not view.get_child("workspaces"):
         raise BadInput(
@@ -62,11 +82,6 @@ def render_settings_with_terraform(
             hint="; ".join(warnings[:5]) or "run it where they are called",
         )
     Settings({"terraform": section}).validate_all_sections()
-    other_sections = (
-        _remove_terraform_section(read_text_file(existing_file, "settings file", may_be_empty=True))
-        if existing_file
-        else ""
-    )
     # Copy through JSON, so that YAML writes out the backend for each workspace instead of an alias.
     section_yaml = yaml.safe_dump(
         {"terraform": json.loads(json.dumps(section))}, sort_keys=False, allow_unicode=True

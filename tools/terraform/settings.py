@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
+from pathlib import Path
 from typing import Annotated, Literal, Self
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StringConstraints, model_validator
@@ -11,6 +12,7 @@ from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StringConstra
 from interlock.core.http.service_settings import ServiceAccess, collect_service_secrets
 from interlock.core.process import HOST_PATTERN
 from interlock.core.process.destinations import validate_private_range
+from interlock.core.settings_files import resolve_state_dir
 
 MAX_PULL_REQUEST_NUMBER = 2**31 - 1
 Name = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$")]
@@ -208,7 +210,7 @@ class TerraformSettings(BaseModel):
 
     `binary` is Terraform or OpenTofu. `terragrunt` plans the workspaces that contain a `terragrunt.hcl`.
     `mirror` is a file system mirror, from which only the packages in `providers` are used. `providers` maps
-    HOST/NAMESPACE/TYPE/VERSION to the SHA-256 of the package's zip. `readable` lists files that providers
+    HOST/NAMESPACE/TYPE/VERSION to the SHA-256 of the package's zip, or to one per platform. `readable` lists files that providers
     need. `rules` is a folder of the team's own Rego rules, which every review applies.
     """
 
@@ -217,8 +219,8 @@ class TerraformSettings(BaseModel):
     binary: str = "terraform"
     terragrunt: str = "terragrunt"
     workspaces: dict[Name, WorkspaceSettings] = Field(default_factory=dict)
-    mirror: str = ""
-    providers: dict[ProviderAddress, Sha256] = Field(default_factory=dict)
+    mirror: str = Field("", description="by default in the state folder")
+    providers: dict[ProviderAddress, Sha256 | list[Sha256]] = Field(default_factory=dict)
     module_sources: list[ModuleSource] = Field(default_factory=list)
     readable: list[str] = Field(default_factory=list)
     rules: str = ""
@@ -227,6 +229,10 @@ class TerraformSettings(BaseModel):
     disk_mb: int = Field(2000, ge=50)
     output_mb: int = Field(200, ge=1, le=2000)
     valid_minutes: int = Field(60, ge=1)
+
+
+def locate_default_mirror(environment: Mapping[str, str]) -> Path:
+    return resolve_state_dir(environment) / "terraform-mirror"
 
 
 def collect_terraform_secrets(settings: TerraformSettings, environment: Mapping[str, str]) -> list[str]:

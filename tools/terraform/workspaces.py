@@ -14,7 +14,7 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput, NotServed, StoreFailed, UnknownName
 from interlock.core.text.wording import format_name_list
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
-from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings
+from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings, locate_default_mirror
 
 if TYPE_CHECKING:
     from interlock.core.store import Store
@@ -81,7 +81,9 @@ class Workspaces:
         """Create the runner that makes plans."""
         from interlock.tools.terraform.run.runner import TerraformRunner
 
-        return TerraformRunner(self.settings, self.report_progress)
+        mirror = self.settings.mirror or str(locate_default_mirror(self.environment))
+        settings = self.settings.model_copy(update={"mirror": mirror})
+        return TerraformRunner(settings, self.report_progress)
 
     def read_posted_plan(self, name: str, pull_request: int) -> PostedPlan | None:
         """Return the plan that a pipeline posted, or None if the workspace's saved plan should be used.

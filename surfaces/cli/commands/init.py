@@ -176,7 +176,7 @@ def init(
         from interlock.surfaces.cli.terraform_settings import render_settings_with_terraform
 
         text, workspace_names = render_settings_with_terraform(
-            existing_file, logins, mirror, registry, force=force
+            existing_file, logins, mirror, registry, force=force, output=output
         )
         _write_settings_and_handshake(output, text, existing_file)
         click.echo(

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import os
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -13,10 +15,11 @@ import yaml
 
 from interlock.core.errors import InterlockError
 from interlock.surfaces.cli.main import run_cli
+from interlock.tools.terraform.run.providers import load_verified_providers
 from tests.fakes.aws_signature import KEYS
 from tests.fakes.http_service import Reply, Request, served
 from tests.fakes.state_stores import StateStore
-from tests.tools.terraform.runs import bare_command, outcome, planned
+from tests.tools.terraform.runs import bare_command, outcome, planned, workspaces
 from tests.tools.terraform.servers import written
 from tests.tools.terraform.test_attacks_programs import IT_RAN, NEEDS, package
 
@@ -170,7 +173,26 @@ def test_the_mirror_is_filled_from_the_lock_file_that_terraform_wrote(init: Init
     with served(registry(next((tmp_path / "theirs").rglob("*.zip")).read_bytes())) as url:
         section, _ = init({}, "--registry", url)
     assert section["providers"] == {"test.local/ops/evil/9.9.9": digest}
-    assert IT_RAN in outcome(folder, mirror=section["mirror"], providers=section["providers"])
+    assert "mirror" not in section
+    (tmp_path / "state").rename(tmp_path / "teammate")
+    environment = {"INTERLOCK_STATE_DIR": str(tmp_path / "teammate")}
+    backend = replace(workspaces(folder, providers=section["providers"]), environment=environment)
+    with pytest.raises(InterlockError, match=IT_RAN):
+        backend.create_runner().make_plan(backend.open_workspace("w").job)
+
+
+def test_the_listed_providers_hold_on_each_locked_platform(init: Init, tmp_path: Path) -> None:
+    hashes = [f"zh:{hashlib.sha256(content).hexdigest()}" for content in (b"linux", b"darwin")]
+    lock = f'provider "test.local/ops/a" {{\n  version = "1.0.0"\n  hashes = {json.dumps(hashes)}\n}}\n'
+    with served(registry(b"linux")) as url:
+        section, _ = init({"main.tf": "", ".terraform.lock.hcl": lock}, "--registry", url, "--mirror", "zips")
+    assert str(tmp_path) not in Path("interlock.yaml").read_text()
+    archive = next(tmp_path.rglob("*.zip"))
+    archive.write_bytes(b"darwin")
+    assert load_verified_providers(section["mirror"], section["providers"]).packages == (archive,)
+    archive.write_bytes(b"another")
+    with pytest.raises(InterlockError, match="is not the package"):
+        load_verified_providers(section["mirror"], section["providers"])
 
 
 @pytest.mark.parametrize(

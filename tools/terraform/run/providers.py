@@ -7,6 +7,7 @@ Guarantee: Terraform sees no other package, whether from a repository or from a 
 from __future__ import annotations
 
 import hashlib
+import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -23,7 +24,7 @@ class Providers:
     configuration: bytes
 
 
-def load_verified_providers(mirror: str, allowed_digests: Mapping[str, str]) -> Providers:
+def load_verified_providers(mirror: str, allowed_digests: Mapping[str, str | list[str]]) -> Providers:
     """Find the listed provider packages in a mirror and verify their hashes.
 
     Raises BadInput if a package is missing, and PolicyDenied if a package does not match its listed hash.
@@ -31,8 +32,8 @@ def load_verified_providers(mirror: str, allowed_digests: Mapping[str, str]) -> 
     folder = Path(mirror).resolve() if mirror else Path("/nonexistent")
     packages = tuple(
         package
-        for address, digest in allowed_digests.items()
-        for package in _find_verified_packages(folder, address, digest)
+        for address, digests in allowed_digests.items()
+        for package in _find_verified_packages(folder, address, digests)
     )
     names = sorted({address.rpartition("/")[0] for address in allowed_digests})
     include_list = ", ".join(f'"{name}"' for name in names)
@@ -45,16 +46,18 @@ def load_verified_providers(mirror: str, allowed_digests: Mapping[str, str]) -> 
     )
 
 
-def _find_verified_packages(mirror: Path, address: str, digest: str) -> list[Path]:
+def _find_verified_packages(mirror: Path, address: str, digests: str | list[str]) -> list[Path]:
+    if isinstance(digests, str):
+        digests = [digests]
     name, _, version = address.rpartition("/")
     candidates = sorted((mirror / name).glob(f"terraform-provider-{name.rpartition('/')[2]}_{version}_*.zip"))
     if not candidates:
         raise BadInput(
             f"the mirror {mirror} has no package of {address}",
-            hint="fill it with `terraform providers mirror`",
+            hint=f"run `terraform providers mirror {shlex.quote(str(mirror))}` in the workspace's folder",
         )
-    # A mirror may hold the zips of other platforms too. The sandbox does not see them.
-    verified_packages = [package for package in candidates if _compute_file_sha256(package) == digest]
+    # A mirror may hold the zips of other platforms too. The sandbox sees only the listed ones.
+    verified_packages = [package for package in candidates if _compute_file_sha256(package) in digests]
     if not verified_packages:
         raise PolicyDenied(
             f"{candidates[0]} is not the package that terraform.providers lists",

@@ -18,6 +18,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import urljoin, urlsplit
 
+from pydantic import JsonValue
+
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.archives import open_zip
@@ -30,6 +32,7 @@ from interlock.tools.terraform.state.backend_declarations import read_literal_at
 
 LOCK_FILE = ".terraform.lock.hcl"
 _PROVIDER_ADDRESS_PATTERN = re.compile(r"\w[\w.-]*/[\w-]+/[\w-]+/\d[\w.+-]*")
+_ZIP_HASH_PATTERN = re.compile(r"zh:[0-9a-f]{64}")
 _PROGRAM_RUNNING_PROVIDERS = frozenset({"external", "shell", "toolbox", "exec", "script"})
 _ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 _MAX_PACKAGE_BYTES, _MAX_UNPACKED_BYTES = 600_000_000, 3_000_000_000
@@ -61,15 +64,16 @@ class Mirror:
 
     def add_locked_providers(
         self, hashes_by_provider: Mapping[str, set[str]], warn: Callable[[str], None]
-    ) -> dict[str, str]:
+    ) -> dict[str, JsonValue]:
         """Add the locked providers to the mirror, and return the `terraform.providers` settings section.
 
         `warn` is called for each provider that is skipped.
         """
-        digests_by_provider: dict[str, str] = {}
+        digests_by_provider: dict[str, JsonValue] = {}
         for address, hashes in hashes_by_provider.items():
             try:
-                digests_by_provider[address] = self._fetch_and_verify_package(address, hashes)
+                digest = self._fetch_and_verify_package(address, hashes)
+                digests_by_provider[address] = _add_other_platforms(digest, hashes)
             except InterlockError as error:
                 warn(f"the provider {address} is not listed: {error.message}")
         return digests_by_provider
@@ -121,6 +125,14 @@ class Mirror:
         )
         with closing(ServiceReader(storage)) as reader:
             return reader.download(f"{download_url.path}?{download_url.query}".rstrip("?"), ("*",))
+
+
+def _add_other_platforms(digest: str, hashes: set[str]) -> JsonValue:
+    """Add the lock file's other zip hashes, so that the settings also work on a teammate's platform."""
+    digests = {digest, *(text.removeprefix("zh:") for text in filter(_ZIP_HASH_PATTERN.fullmatch, hashes))}
+    if len(digests) == 1:
+        return digest
+    return [*sorted(digests)]
 
 
 def _compute_h1_hash(package: bytes) -> str:

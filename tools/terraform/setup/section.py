@@ -62,7 +62,7 @@ def build_terraform_settings(
         section["module_sources"] = [source.model_dump(exclude_defaults=True) for source in sources]
     hashes_by_provider = read_locked_provider_hashes(survey.files)
     if providers := mirror.add_locked_providers(hashes_by_provider, warn):
-        section |= {"mirror": str(mirror.folder), "providers": {**providers}}
+        section["providers"] = providers
     locked_types = {address.split("/")[-2] for address in hashes_by_provider}
     required_providers = {
         name
