@@ -11,6 +11,7 @@ be written, reads continue and the evidence says so.
 
 from __future__ import annotations
 
+import errno
 import hashlib
 import pkgutil
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -268,7 +269,7 @@ class ToolRunner:
         try:
             self._enforce_policy_decision(request, decision)
             with capture_reads(tool_context.reads), use_read_time_limits(self.time_limits):
-                result = tool.run(validated_args, tool_context)
+                result = _run_tool(tool, validated_args, tool_context)
         except InterlockError as error:
             error.message = self._redact_text(error.message)
             error.hint = self._redact_text(error.hint) if error.hint else None
@@ -514,6 +515,19 @@ class ToolRunner:
 
     def _redact_text(self, text: str) -> str:
         return self._dependencies.redactor.clean(Untrusted(text)).text
+
+
+def _run_tool(tool: Tool[Any], args: Args, context: _ToolCallContext) -> Result:
+    """Run a tool. Even `Path.exists` raises for a name that is too long or closed, and any path may be one."""
+    try:
+        return tool.run(args, context)
+    except OSError as error:
+        if error.filename is None or error.errno not in (errno.ENAMETOOLONG, errno.ELOOP, errno.EACCES):
+            raise
+        raise BadInput(
+            f"{tool.name} cannot use a path: {error.strerror}",
+            hint="check the paths in the arguments, and in the files that they name",
+        ) from None
 
 
 def _build_authorization_request(tool: Tool[Any], args: Args, cluster: str, workspace: str) -> AuthzRequest:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import io
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -74,8 +75,9 @@ class PlanReview(Tool[PlanReviewArgs]):
         """Return the open folder that holds the file, and the file."""
         for folder in self._open_folders:
             for candidate in (Path(name), folder / name):
-                if candidate.is_file() and candidate.resolve().is_relative_to(folder):
-                    return folder, candidate.resolve()
+                with suppress(OSError):  # the reply says nothing about paths outside the open folders
+                    if candidate.is_file() and candidate.resolve().is_relative_to(folder):
+                        return folder, candidate.resolve()
         raise BadInput(
             f"{name!r} is no file in a folder that is open to this server",
             hint="save the plan beside its code, or send its JSON as `plan`",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import os
 from collections.abc import Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -50,7 +51,8 @@ def select_workspace_folders(root_uris: Iterable[str]) -> tuple[Path, ...]:
     paths = [
         Path(unquote(url.path)) for url in urls if url.scheme == "file" and url.netloc in ("", "localhost")
     ]
-    folders = [path.resolve() for path in paths if path.is_dir()] or [_find_current_project()]
+    # Unlike `Path.is_dir`, this does not raise for a name that is too long or closed.
+    folders = [path.resolve() for path in filter(os.path.isdir, paths)] or [_find_current_project()]
     return tuple(filter(_is_project_folder, dict.fromkeys(folders)))
 
 
@@ -65,6 +67,7 @@ def _is_project_folder(folder: Path) -> bool:
 
 
 async def _fetch_root_uris(session: ServerSession) -> list[str]:
+    # Revision 2026-07-28 has no requests to the client, and tells new servers not to adopt roots.
     capabilities = session.client_capabilities
     if capabilities is None or capabilities.roots is None or not session.can_send_request:
         return []

@@ -86,7 +86,7 @@ def test_the_workspace_is_the_current_clone_and_never_the_home(
         (tmp_path / name).mkdir(parents=True)
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.chdir(tmp_path / "shop/infra")
-    assert select_workspace_folders(["file:///c%3A/shop"]) == (tmp_path / "shop",)
+    assert select_workspace_folders(["file:///c%3A/shop", "file:///" + "a" * 300]) == (tmp_path / "shop",)
     assert select_workspace_folders([tmp_path.as_uri(), "file:///"]) == ()
 
 
@@ -97,6 +97,11 @@ def test_a_root_gives_runbooks_values_and_reviews_and_nothing_in_it_runs(
     root = create_workspace(tmp_path / "my shop")
     for folder in (root, tmp_path):
         shutil.copy(repo_root / "tests/tools/terraform/plans/shop/plan.json", folder)
+    plan = json.loads((root / "plan.json").read_text())
+    plan["configuration"] = {"root_module": {"module_calls": {"long": {"source": "./" + "a" * 300}}}}
+    for change in plan["resource_changes"]:
+        change.update(address=f"module.long.{change['type']}.{change['name']}", module_address="module.long")
+    (root / "long-module.json").write_text(json.dumps(plan))
     (root / "manual.pdf").write_bytes(b"%PDF-1.4\n")
     (tmp_path / "interlock.py").write_text(f"open({str(tmp_path / 'ran')!r}, 'w')\n")
     (tmp_path / "interlock.yaml").write_text("approvals: {enabled: true, solo: true}\n")
@@ -106,6 +111,8 @@ def test_a_root_gives_runbooks_values_and_reviews_and_nothing_in_it_runs(
         ("iac_review", {}, "aws_db_instance.orders"),
         ("plan_review", {"path": "plan.json"}, "replace"),
         ("plan_review", {"path": "../plan.json"}, "no file in a folder that is open"),
+        ("plan_review", {"path": "a" * 300}, "no file in a folder that is open"),
+        ("plan_review", {"path": "long-module.json"}, "File name too long"),
         ("kubernetes_list", {"kind": "pods"}, "`interlock init`"),
     ]
 
