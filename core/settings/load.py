@@ -101,7 +101,7 @@ def read_settings_from_environment(
                 f"environment variable {name} names no key", hint=f"write {ENV_PREFIX}SECTION__KEY"
             )
         setting_value: JsonValue = (
-            value if base_name in ENV_ALIASES else _parse_environment_value(key_path[-1], value)
+            value if base_name in ENV_ALIASES else parse_setting_value(key_path[-1], value)
         )
         if base_name != name:
             setting_value = read_secret_file(Path(value), name)
@@ -160,7 +160,8 @@ def _nest_value_under_path(
     return {key: _nest_value_under_path(path[1:], value, existing_mapping.get(key)) if path[1:] else value}
 
 
-def _parse_environment_value(key: str, value: str) -> JsonValue:
+def parse_setting_value(key: str, value: str) -> JsonValue:
+    """Read the value of a variable or an argument as YAML. A plain secret stays text."""
     if (
         key.endswith(_SECRET_KEY_SUFFIXES)
         and value not in ("", "null")

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import re
-import textwrap
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -12,17 +10,14 @@ import yaml
 
 from interlock.approvals.edit_settings import NO_EDITS
 from interlock.approvals.edits.manifests import build_edit_manifests, build_starting_section
-from interlock.approvals.framework.field_merge import Document, merge_fields
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import Settings
+from interlock.surfaces.cli.settings_insertion import insert_settings, parse_settings_text
 
 _ACCOUNT_PATTERN = re.compile(r"([a-z0-9-]+)/([a-z0-9.-]+)")
-_APPROVALS_START_PATTERN = re.compile(
-    r"^approvals:[ \t]*(?:#.*)?\n(?=(?:[ \t]*(?:#.*)?\n)*( *))", re.MULTILINE
-)
 _MANIFEST_HEADER = "# Generated from approvals.edits by `interlock init --edits`. Needs Kubernetes 1.30.\n"
 
 
@@ -46,7 +41,7 @@ def build_edit_setup(settings_file: Path | None, account: str) -> EditSetup:
     if section is None:
         section = build_starting_section()
         section["protected_namespaces"] = [*dict.fromkeys([*NO_EDITS.protected_namespaces, namespace])]
-        settings_text = insert_approvals_keys(old_text, {"edits": section})
+        settings_text = insert_settings(old_text, ["approvals"], {"edits": section})
     edits = Settings({"approvals": {"edits": section}}).get_section(ApprovalsSettings).edits
     if namespace not in edits.protected_namespaces:
         raise BadInput(
@@ -56,31 +51,4 @@ def build_edit_setup(settings_file: Path | None, account: str) -> EditSetup:
     manifests = build_edit_manifests(edits, namespace, account_name)
     return EditSetup(
         settings_text, _MANIFEST_HEADER + yaml.safe_dump_all(manifests, sort_keys=False, width=140)
-    )
-
-
-def parse_settings_text(text: str) -> Document:
-    """Parse a settings file without validating it. Raises BadInput."""
-    with suppress(yaml.YAMLError):
-        document = yaml.safe_load(text) or {}
-        if isinstance(document, dict):
-            return document
-    raise BadInput("the settings file is not a YAML mapping", hint="`interlock doctor` shows the mistake")
-
-
-def insert_approvals_keys(old_text: str, keys: Document) -> str:
-    """Insert keys of `approvals` as text, so that the file keeps its comments."""
-    section_text = yaml.safe_dump(keys, sort_keys=False, default_flow_style=None)
-    old_settings = parse_settings_text(old_text)
-    text = "".join(f"{line}\n" for line in old_text.splitlines())
-    if "approvals" not in old_settings:
-        text += "approvals:\n"
-    if start := _APPROVALS_START_PATTERN.search(text):
-        text = text[: start.end()] + textwrap.indent(section_text, start[1] or "  ") + text[start.end() :]
-    with suppress(BadInput):
-        if parse_settings_text(text) == merge_fields(old_settings, {"approvals": keys}):
-            return text
-    raise BadInput(
-        "the layout of the settings file does not allow an insertion",
-        hint=f"add this under `approvals`, and run the command again:\n{section_text}",
     )

@@ -14,7 +14,7 @@ from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import Settings
-from interlock.surfaces.cli.edit_setup import insert_approvals_keys, parse_settings_text
+from interlock.surfaces.cli.settings_insertion import insert_settings, parse_settings_text
 
 TASK_NAMESPACE = "ops-tasks"
 _MAX_SERVER_NAME_LENGTH = 27
@@ -45,7 +45,7 @@ def build_task_setup(settings_file: Path | None, image: str) -> tuple[str, list[
     if "steps" not in approvals:
         new_keys["steps"] = True
     Settings({"approvals": new_keys}).get_section(ApprovalsSettings)
-    return insert_approvals_keys(old_text, new_keys), secret_names
+    return insert_settings(old_text, ["approvals"], new_keys), secret_names
 
 
 def _choose_secret_name(server: str, used_names: list[str]) -> str:

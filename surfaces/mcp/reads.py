@@ -15,6 +15,7 @@ from interlock.surfaces.mcp.plans import PlanReview
 from interlock.surfaces.mcp.result_size import build_sized_result
 from interlock.surfaces.mcp.results import EVIDENCE_SCHEMA, Reply
 from interlock.surfaces.mcp.schemas import compact_json_schema
+from interlock.surfaces.mcp.setup_advice import describe_setup
 from interlock.surfaces.mcp.tool import Args, McpTool, McpToolDescriptor
 
 if TYPE_CHECKING:
@@ -30,12 +31,6 @@ if TYPE_CHECKING:
 
 RuntimeProvider = Callable[[], "Runtime"]
 """A function that returns the runtime. The first call may open it."""
-_SETUP_COMMANDS = {
-    "terraform": "interlock init --terraform",
-    **dict.fromkeys(
-        ("kubernetes", "knowledge", "logs", "metrics", "traces", "databases", "queues"), "interlock init"
-    ),
-}
 
 
 class RegistryMcpTool(McpTool):
@@ -91,9 +86,10 @@ class RegistryMcpTool(McpTool):
         if runtime.replay or (runner.cluster_names and self._tool.systems == ("kubernetes",)):
             return ""
         for source in runtime.sources:
-            commands = [command for system, command in _SETUP_COMMANDS.items() if system in source.systems]
-            if commands and self._tool.name in source.list_unavailable_tools(runner):
-                return f"to set it up, the user runs `{commands[0]}` and restarts this server"
+            if self._tool.name in source.list_unavailable_tools(runner):
+                return describe_setup(
+                    self._tool.name, source.systems, has_settings_file=bool(runtime.settings.sources)
+                )
         return ""
 
 

@@ -19,7 +19,7 @@ from interlock.surfaces.cli.options import (
 
 @click.group()
 def config() -> None:
-    """Show, check and trust the settings."""
+    """Show, check, extend and trust the settings."""
 
 
 @config.command(
@@ -71,3 +71,25 @@ def trust(file: Path | None, revoke: bool) -> None:
         trust_file(path, os.environ)
         prepare_first_start(RuntimeOptions(config=path, replay=None, cluster_url=None, knowledge=()), ())
         click.echo(f"trusted until it changes: {path}; restart your coding agent to use it")
+
+
+@config.command(
+    "add",
+    epilog="\b\nExamples:\n"
+    "  interlock config add cloud.sources.prod kind=aws region=eu-west-1 profile=readonly\n"
+    "  interlock config add cloud.sources.shop kind=azure subscription=5d1c7a52-3f0e-4b7a-9c41-0a6e2f8b9d10\n"
+    "  interlock config add platforms.sources.ci kind=github 'repositories=[acme/app]' secret_variable=GH_TOKEN",
+)
+@click.argument("setting")
+@click.argument("assignments", nargs=-1, required=True, metavar="KEY=VALUE...")
+@add_config_option
+def add_to_settings(setting: str, assignments: tuple[str, ...], config: Path | None) -> None:
+    """Validate new settings, such as a connection, and add them to the file. Values are YAML."""
+    from interlock.core.settings_files import is_file_trusted
+    from interlock.surfaces.cli.settings_addition import add_settings
+
+    path = add_settings(config, setting, assignments)
+    click.echo(f"added {setting} to {path}\n\nnext: interlock doctor")
+    if not is_file_trusted(path, os.environ):
+        click.echo("coding agents use a project's file after you review it and run `interlock config trust`")
+    click.echo("to pass new variables to a coding agent, run `interlock mcp install` again")

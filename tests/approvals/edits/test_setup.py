@@ -54,7 +54,7 @@ def test_init_generates_the_role_from_a_teams_own_list(tmp_path):
     assert run_init(settings_file)[2]["rules"] == [
         {"apiGroups": ["example.com"], "resources": ["pools"], "verbs": ["get", "list", "patch"]}
     ]
-    settings_file.write_text("approvals: {enabled: true}")
+    settings_file.write_text("history: &shared {enabled: true}\napprovals: *shared")
     with pytest.raises(BadInput, match="layout"):
         run_init(settings_file)
 

@@ -1,0 +1,76 @@
+"""Inserts settings into the text of a settings file, so that the file keeps its comments."""
+
+from __future__ import annotations
+
+import sys
+import textwrap
+from collections.abc import Sequence
+from contextlib import suppress
+
+import yaml
+from pydantic import JsonValue
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.documents import parse_yaml
+from interlock.core.settings.load import deep_merge_settings
+
+Document = dict[str, JsonValue]
+
+
+def parse_settings_text(text: str) -> Document:
+    """Parse a settings file without validating it. Raises BadInput."""
+    with suppress(BadInput):
+        document = parse_yaml(text, "the settings file") or {}
+        if isinstance(document, dict):
+            return document
+    raise BadInput("the settings file is not a YAML mapping", hint="`interlock doctor` shows the mistake")
+
+
+def insert_settings(old_text: str, path: Sequence[str], keys: Document) -> str:
+    """Insert new keys below `path`. Raises BadInput if any other setting would change, as through an alias."""
+    expected_settings = deep_merge_settings(parse_settings_text(old_text), _nest_keys(path, keys))
+    text = "".join(f"{line}\n" for line in old_text.splitlines())
+    text = _insert_keys(text, path, keys)
+    with suppress(BadInput):
+        if parse_settings_text(text) == expected_settings:
+            return text
+    raise BadInput(
+        "the layout of the settings file does not allow an insertion",
+        hint=f"add this under `{'.'.join(path)}` yourself:\n{_render_block(keys)}",
+    )
+
+
+def _insert_keys(text: str, path: Sequence[str], keys: Document) -> str:
+    node = yaml.compose(text, yaml.SafeLoader)
+    parent_key = None
+    while path and isinstance(node, yaml.MappingNode):
+        children = {key.value: (key, value) for key, value in node.value}
+        if path[0] not in children:
+            break
+        parent_key, node = children[path[0]]
+        path = path[1:]
+    addition = _nest_keys(path, keys)
+    if isinstance(node, yaml.MappingNode) and node.flow_style:
+        position = text.index("{", node.start_mark.index) + 1
+        flow_text = yaml.safe_dump(addition, sort_keys=False, default_flow_style=True, width=sys.maxsize)
+        separator = ", " if node.value else ""
+        return text[:position] + flow_text.strip()[1:-1] + separator + text[position:]
+    if parent_key is None:
+        return text + _render_block(addition)
+    column = parent_key.start_mark.column + 2
+    if isinstance(node, yaml.MappingNode):
+        column = node.value[0][0].start_mark.column
+    position = text.index("\n", parent_key.end_mark.index) + 1
+    return text[:position] + textwrap.indent(_render_block(addition), " " * column) + text[position:]
+
+
+def _render_block(keys: Document) -> str:
+    # With the style None, YAML puts a mapping of plain values in braces, which cannot continue a block.
+    is_nested = any(isinstance(value, dict | list) for value in keys.values())
+    return yaml.safe_dump(keys, sort_keys=False, default_flow_style=None if is_nested else False)
+
+
+def _nest_keys(path: Sequence[str], keys: Document) -> Document:
+    for name in reversed(path):
+        keys = {name: keys}
+    return keys
