@@ -15,6 +15,11 @@ from evals.bench.report import Figure, report
 from interlock.core.process import run
 
 _PROGRAM = str(Path(sys.executable).with_name("interlock"))
+_SETTINGS = """approvals: {enabled: true, solo: true}
+metrics: {sources: {prod: {url: "http://localhost:9090"}}}
+platforms: {sources: {ml: {kind: mlflow, url: "http://localhost:5000"}}}
+terraform: {workspaces: {prod: {path: infra}}}
+"""
 
 
 def _measure_help() -> float:
@@ -34,7 +39,7 @@ def _measure_round() -> dict[str, float]:
     with tempfile.TemporaryDirectory() as folder:
         home = Path(folder)
         settings = home / "settings.yaml"
-        settings.write_text("approvals: {enabled: true, solo: true}\n")
+        settings.write_text(_SETTINGS)
         return {
             "help": _measure_help(),
             "no_settings_first_start": _measure_list(home),

@@ -22,9 +22,14 @@ from interlock.surfaces.mcp.result_size import shorten_text
 from interlock.surfaces.mcp.results import Reply, measure_json_bytes
 from interlock.surfaces.mcp.server import build_server
 from interlock.surfaces.mcp.settings import McpSettings
+from tests.agent.sources.conftest import ANA, open_product, serve_http  # noqa: F401 - fixtures
+from tests.compat.release import fixtures
+from tests.fakes.small_cluster import SmallCluster
 from tests.support.database.migrated import migrated
 from tests.surfaces.mcp.conftest import DEMO
+from tests.surfaces.mcp.connected_tools import CONNECTED_TOOLS, RECORDED_CALLS, connect_services
 from tests.surfaces.mcp.sample_workspace import create_workspace
+from tests.tools.metrics.conftest import prometheus  # noqa: F401 - a fixture
 
 WORKLOAD = {"namespace": "checkout", "name": "checkout-api"}
 DEPLOYMENT = {"kind": "deployment", **WORKLOAD}
@@ -56,20 +61,6 @@ ARGS: dict[str, dict[str, Any]] = {
     "runbook_read": {"path": "ledger-lag.md"},
     "runbook_search": {"query": "ledger"},
 }
-UNCONNECTED_PREFIXES = (
-    "alerts_",
-    "cloud_",
-    "database_",
-    "grafana_",
-    "metrics_",
-    "monitors_",
-    "platform_",
-    "image_",
-    "queue_",
-    "terra",
-    "trace_",
-    "object_history",
-)
 
 
 def assert_forms_agree(result: dict[str, Any]) -> None:
@@ -125,7 +116,8 @@ def test_every_tool_answers_or_says_what_to_set_up(tmp_path: Path, cache: Path, 
             anyio.run(call_all_tools)
             assert "resource_changes" not in str([record.body for record in runtime.audit.tail(5000)])
     errors = {name: result["content"][0]["text"] for name, result in results.items() if result["isError"]}
-    assert [name for name in errors if not name.startswith(UNCONNECTED_PREFIXES)] == []
+    assert errors.keys() <= CONNECTED_TOOLS
+    assert [text for text in errors.values() if "`interlock " not in text] == []
     assert [text for text in errors.values() if "hint: " not in text or "failed inside" in text] == []
     assert "`interlock init --terraform`" in errors["terraform_plan"]
     assert "`interlock init`" in errors["metrics_query"]
@@ -133,6 +125,39 @@ def test_every_tool_answers_or_says_what_to_set_up(tmp_path: Path, cache: Path, 
         assert_forms_agree(results[name])
     for name, clusters in {"triage": "east", "log_search": "east", "fleet_health": "east, west"}.items():
         assert results[name]["structuredContent"]["cluster"] == clusters
+
+
+async def assert_calls_return_facts(runtime: Any, calls: dict[str, Any]) -> None:
+    server = build_server(lambda: runtime, McpSettings(toolsets=("all",)), identify=lambda _: McpCaller(ANA))
+    failures = {}
+
+    async def ignore_progress(*_: object) -> None:
+        """Asking for progress makes the server send it from the tool's threads."""
+
+    async with Client(server) as client:
+        for tool, (args, fact) in calls.items():
+            result = await client.call_tool(tool, args, progress_callback=ignore_progress)
+            if result.is_error or fact not in result.structured_content["text"]:
+                failures[tool] = result.content[0].text
+            else:
+                assert_forms_agree(result.model_dump(by_alias=True, mode="json"))
+    assert not failures, json.dumps(failures, indent=1)
+
+
+@pytest.mark.sandbox
+def test_the_tools_of_connected_services_return_their_facts(request: Any, open_product: Any) -> None:  # noqa: F811
+    folder = (
+        SmallCluster().workload("checkout-api", "shop").write(request.getfixturevalue("tmp_path") / "cluster")
+    )
+    with create_replay_server(Replay.load(folder)) as cluster:
+        sections, calls = connect_services(request.getfixturevalue, cluster.url)
+        anyio.run(assert_calls_return_facts, open_product(**sections).runtime, calls)
+
+
+@pytest.mark.system
+def test_the_tools_of_recorded_sources_return_their_facts(open_product: Any) -> None:  # noqa: F811
+    product = open_product(replay=fixtures("140b97ea") / "recorded-sources")
+    anyio.run(assert_calls_return_facts, product.runtime, RECORDED_CALLS)
 
 
 @pytest.mark.system

@@ -43,6 +43,9 @@ _LOCAL_STEPS: Steps = {
     "runbook_search": ({"query": "ledger lag"}, "Drain the settlement queue"),
     "iac_review": ({}, "a new db_name usually replaces it"),
 }
+_PLAN_FILE = Path(__file__).parents[3] / "tools/terraform/plans/shop/plan.json"
+_NEW_SETTINGS = json.dumps({"terraform": {"workspaces": {"shop": {"plan": str(_PLAN_FILE)}}}})
+_SETTINGS_STEPS: Steps = {"terraform_review": ({"workspace": "shop"}, "replace")}
 _RESTART_ARGS = {"kind": "Deployment", "namespace": "checkout", "name": "checkout-api"}
 _TEAM_STEPS: Steps = {
     "request_change": (
@@ -98,7 +101,13 @@ class _Shell:
 
 
 def _run_client(
-    client: str, home: Path, steps: Steps, options: list[str], variables: Mapping[str, str]
+    client: str,
+    home: Path,
+    steps: Steps,
+    options: list[str],
+    variables: Mapping[str, str],
+    *,
+    later_settings: str = "",
 ) -> Iterator[Figure]:
     (home / f".{client}").mkdir(parents=True)
     folders = [node().parent, install(_LOCK_FOLDER) / ".bin", Path(_INTERLOCK).parent, os.environ["PATH"]]
@@ -116,6 +125,9 @@ def _run_client(
         }
         shell = _Shell(create_workspace(home / "shop"), {**environment, **variables})
         server = shell.run(_INTERLOCK, "mcp", "install", "--client", client, *options)
+        if later_settings:  # written after the installation, so that no command has seen them
+            (home / ".config/interlock").mkdir(parents=True)
+            (home / ".config/interlock/interlock.yaml").write_text(later_settings)
         if client == "codex":
             (home / ".codex/config.toml").write_text(_CODEX_SETTINGS.format(url=model.url, server=server))
             if "--client-id" in options:
@@ -145,6 +157,14 @@ def _check_local_use(root: Path) -> Iterator[Figure]:
         variables = {"KUBECONFIG": str(root / "admin.kubeconfig")}
         for client in _CLIENTS:
             yield from _run_client(client, root / f"{client}_local", _LOCAL_STEPS, [], variables)
+            yield from _run_client(
+                client,
+                root / f"{client}_new_settings",
+                _SETTINGS_STEPS,
+                [],
+                variables,
+                later_settings=_NEW_SETTINGS,
+            )
 
 
 def _check_team_use(root: Path) -> Iterator[Figure]:
