@@ -82,6 +82,8 @@ targets:
   - module: interlock.approvals.execution.sequence
     tests: [tests/approvals/tasks/test_steps.py]
 explained:
+  "_is_medium_risk: return False: return -> return None": the caller only tests whether it is true
+  "_is_medium_risk: return False  # A key of a ConfigMap may be a variable, through envFrom.: return -> return None": the caller only tests whether it is true
   "_gives_host_access: return False: return -> return None": the caller only tests whether it is true
   "_collect_references: references = set(_iter_references(\"\", dict(document))): '' -> 'XX'": the root has no key, and neither text names a reference
   "_parse_last_applied: manifest = json.loads(subject.annotations.get(LAST_APPLIED_ANNOTATION, \"\")): '' -> 'XX'": neither text is JSON

@@ -9,9 +9,9 @@ from interlock.approvals.edits.privileges import reject_new_privileges
 from interlock.approvals.framework.model import Target
 from interlock.core.clusters.object_diff import diff_objects
 from interlock.core.clusters.objects import JsonView
-from interlock.core.errors import PolicyDenied
+from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.policy.change_rules import ImpliedAction
-from tests.approvals.edits.shop import ALL_VERBS, Shop, build_app_fields, build_args
+from tests.approvals.edits.shop import ALL_VERBS, Shop, build_app_fields, build_args, build_pod_fields
 
 
 def find_gained_right(spec, kind="pools.example.com"):
@@ -89,3 +89,17 @@ def test_an_untouched_field_is_not_checked_and_neither_is_another_kind():
     assert shop.preview_patch("hpa", {"metadata": {"labels": {"team": "shop"}}}).diff
     assert shop.preview_patch("deploy", build_app_fields(args=["--fast"])).diff
     assert shop.preview_patch("cj", {"spec": {"jobTemplate": build_app_fields(image="app:9")}}).diff
+
+
+def test_an_autoscaler_that_scales_to_zero_can_get_a_label():
+    shop = Shop()
+    shop.get_object("HorizontalPodAutoscaler")["spec"]["minReplicas"] = 0
+    assert shop.preview_patch("hpa", {"metadata": {"labels": {"team": "shop"}}}).diff
+
+
+def test_an_unchanged_image_does_not_hide_the_new_image_of_a_later_container():
+    shop = Shop()
+    containers = shop.get_object("Deployment")["spec"]["template"]["spec"]["containers"]
+    containers.append({"name": "proxy", "image": "proxy:1"})
+    with pytest.raises(BadInput, match="'proxy:2' for proxy"):
+        shop.preview_patch("deploy", build_pod_fields(containers=[{"name": "proxy", "image": "proxy:2"}]))
