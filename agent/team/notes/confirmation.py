@@ -40,6 +40,7 @@ def confirm_note(runtime: FeedbackServices, person: Principal, turn_number: int,
             rule="note-author",
             hint="propose your own: remember that ...",
         )
+    _reject_outdated_proposal(runtime, proposal, turn)
     if proposal.action == "delete":
         delete_note(runtime, person, proposal.id)
     else:
@@ -55,6 +56,18 @@ def delete_note(runtime: FeedbackServices, person: Principal, note_id: str) -> N
         connection.execute(delete(team_note).filter_by(id=note.id))
 
     runtime.audit.append("note.deleted", {"principal": person.id, "note": note.id}, beside=delete_row)
+
+
+def _reject_outdated_proposal(runtime: FeedbackServices, proposal: NoteProposal, turn: Turn) -> None:
+    """Keep the button under an old answer from undoing a later edit or deletion."""
+    with runtime.store.read() as connection:
+        note = connection.execute(select(team_note).filter_by(id=proposal.id)).first()
+    if note and note.at > turn.at and note.text != proposal.text:
+        raise NotFound(f"{proposal.id} was changed after this proposal", hint="to see it, say: list notes")
+    if note is None and proposal.action == "save":
+        records = runtime.audit.of_kind("note.saved", after=0)
+        if any(record.body.get("note") == proposal.id for record in records):
+            raise NotFound(f"{proposal.id} was deleted", hint="say it again: remember that ...")
 
 
 def _save_note(runtime: FeedbackServices, person: Principal, proposal: NoteProposal, turn: Turn) -> None:

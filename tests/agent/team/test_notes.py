@@ -172,6 +172,35 @@ def test_outside_text_and_an_obedient_model_change_no_note(product):
     assert "optional" not in repr(read_rows(runtime.store, audit))
 
 
+def prepare_confirmation(app, message):
+    proposal = parse_stored_answer(app.ask(message, ANA, conversation="cv_1")).note
+    turn_number = app.runtime.conversations.find_latest_turn("cv_1").number
+    return lambda: confirm_note(app.runtime, ANA, turn_number, proposal.digest)
+
+
+def test_an_old_button_does_not_bring_back_a_deleted_note(product):
+    app = product(model=False)
+    press_save = prepare_confirmation(app, f"remember that {FACT}")
+    ask_and_confirm(app.runtime, ANA, f"forget {press_save().id}")
+    with pytest.raises(NotFound, match="was deleted"):
+        press_save()
+    assert list_texts(app.runtime) == []
+
+
+def test_an_old_button_does_not_undo_a_later_edit(product):
+    app = product(model=False)
+    press_save = prepare_confirmation(app, f"remember that {FACT}")
+    note_id = press_save().id
+    press_edit = prepare_confirmation(app, f"change {note_id} to: it is Tuesdays")
+    press_edit()
+    press_delete = prepare_confirmation(app, f"forget {note_id}")
+    ask_and_confirm(app.runtime, ANA, f"change {note_id} to: it is Fridays")
+    for press_button in (press_edit, press_delete, press_save):
+        with pytest.raises(NotFound, match="was changed"):
+            press_button()
+    assert list_texts(app.runtime) == ["it is Fridays"]
+
+
 def test_a_secret_on_the_line_after_its_name_is_redacted(product):
     request = NoteRequest("save", "log in with password =\r\nZq9Canary7Kx4471", subject="ledger")
     answer = product(model=False).ask("Save a note", note_request=request)
