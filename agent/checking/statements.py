@@ -83,6 +83,8 @@ class StatementChecker:
     diagnosis: str = ""
     agrees_with_diagnosis: bool | None = None
     has_unreadable_review: bool = False
+    now: str = ""
+    """The time that the answer's author was given. Without it, that of the newest evidence applies."""
     _findings: dict[Statement, Finding] = field(default_factory=dict)
 
     def check_statements(
@@ -94,7 +96,7 @@ class StatementChecker:
         call, with the answer's commands and diffs.
         """
         is_english = detect_language(" ".join(statement.text for statement in statements)) == "english"
-        finder = SupportFinder(self.evidence, self.question, english=is_english)
+        finder = SupportFinder(self.evidence, self.question, english=is_english, now=self.now)
         supports = dict(zip(statements, finder.find_supporting_evidence(statements), strict=True))
         answer_evidence_ids = [
             evidence_id for support in supports.values() for evidence_id in support.evidence_ids

@@ -62,7 +62,7 @@ class Support:
 class SupportFinder:
     """Finds the supporting evidence for the statements of one answer."""
 
-    def __init__(self, evidence: EvidenceList, question: str, *, english: bool = True) -> None:
+    def __init__(self, evidence: EvidenceList, question: str, *, english: bool = True, now: str = "") -> None:
         self._evidence = dict(evidence.list_with_display_ids())
         self._indexed_evidence = {
             evidence_id: index_evidence(evidence_item)
@@ -71,12 +71,12 @@ class SupportFinder:
         self._line_counts = {
             display_id: _list_line_counts(entry) for display_id, entry in evidence.list_with_display_ids()
         }
-        now = max(
+        last_read_time = max(
             (format_time(evidence_item.taken_at) for _, evidence_item in evidence.list_with_display_ids()),
             default="",
         )
-        self._current_time = now[11:19]
-        self._indexed_question = build_text_index(f"{question}\n{now}")
+        self._current_time = (now or last_read_time)[11:19]
+        self._indexed_question = build_text_index(f"{question}\n{now}\n{last_read_time}")
         self._is_english = english
 
     def find_supporting_evidence(self, statements: Sequence[Statement]) -> list[Support]:

@@ -19,8 +19,11 @@ DAY_PATTERN = re.compile(
     rf"|\b(?P<m3>{_MONTH_REGEX}) +(?P<d3>\d{{1,2}})(?:st|nd|rd|th)?\b(?!:)",
     re.IGNORECASE,
 )
+# An offset has no seconds, and follows a time that has seconds or a `T`. Anything else ends a range.
+_RANGE_END_REGEX = r"(?<=(?<![\d:T])\d\d:\d\d-)|(?<=(?<![\d:T])\d:\d\d-)|(?<=\dZ-)|(?<=:\d\d-)(?=\d\d?:\d\d:)"
 CLOCK_PATTERN = re.compile(
-    r"(?:(?<=\d{4}:)|(?<![\d:.+-]))([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?(?:[.,]\d+(?!:))?(?!\d)(?:Z|\+\d\d:\d\d)?"
+    rf"(?=\d\d?:)(?:(?<=\d{{4}}:)|(?<![\d:.+-])|{_RANGE_END_REGEX})"
+    r"([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?(?:[.,]\d+(?!:))?(?!\d)(?:Z|\+\d\d:\d\d)?"
 )
 """Matches a time of day, but not an offset such as `+02:00`.
 

@@ -42,6 +42,7 @@ def gather_initial_context(turn: ActiveTurn, emit: Callable[[Event], None]) -> s
     For a follow-up, the text of the previous question is used as well.
     """
     reader = turn.create_context_reader(emit, Spend(turn.runtime.limits))
+    turn.prompt_time = reader.now
     reader.calls.unavailable_tools = list_unavailable_tools(turn.runtime.sources, turn.tool_runner)
     previous_question = ""
     if turn.route.fleet_call:

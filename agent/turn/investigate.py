@@ -137,9 +137,8 @@ def _check_and_repair_reply(
     limits = turn.runtime.limits
     check_models = [_build_fallback_model(limits.check_model, turn.runtime)] if limits.check_model else []
     check_model = ModelCalls(ModelFallbacks(check_models), model_calls.context) if check_models else None
-    preface = (
-        f"It is {format_time(turn.tool_runner.clock.now())}. The question was: {turn.question_prompt}\n\n"
-    )
+    now = format_time(turn.prompt_time)
+    preface = f"It is {now}. The question was: {turn.question_prompt}\n\n"
     diagnosis_id = "" if turn.route.fleet_call else select_diagnosis_for_answer(text, turn.evidence)
     checker = StatementChecker(
         turn.evidence,
@@ -148,6 +147,7 @@ def _check_and_repair_reply(
         ),
         turn.question_prompt,
         summarize_diagnosis(diagnosis_id, turn.evidence),
+        now=now,
     )
     reviewer = CommandReviewer(
         turn.create_context_reader(lambda _: None, Spend(limits)),

@@ -134,6 +134,8 @@ class ActiveTurn:
             more=self.extra_tools,
             sources=question.sources,
         )
+        self.prompt_time = self.tool_runner.clock.now()
+        """The time that the model is given as the present. Its answer is checked against the same time."""
         self.quoted_evidence = convert_quotes_to_evidence(question.quotes, self.tool_runner)
         self.unread_notices: list[str] = [
             *map(runtime.redactor.clean_text, format_unread_notices(question.quotes))

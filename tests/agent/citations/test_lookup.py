@@ -120,3 +120,15 @@ def test_no_number_from_nowhere_passes(row: CitedSentence, number: int) -> None:
 def test_any_text_is_read(text: str, line: str) -> None:
     passes(text, [line])
     assert set(select_related_lines(text, IndexedText(line), 30)) <= {*line.split("\n")}
+
+
+@pytest.mark.parametrize("window", ["02:00-04:30", "2:00-4:30", "02:00:00-04:30:00", "02:00Z-04:30Z"])
+def test_the_end_of_a_range_is_a_time(window: str) -> None:
+    assert passes("The window ends at 04:30.", [f"window {window}"])
+    assert passes(f"The window is {window}.", [f"window {window}"])
+    assert not passes(f"The window is {window}.", ["window 02:00:00 to 05:00:00"])
+
+
+@pytest.mark.parametrize("time", ["2027-05-17T15:14-05:00", "2027-05-17 15:14:27-05:00", "15:14:27.12-05:00"])
+def test_a_negative_offset_is_not_the_end_of_a_range(time: str) -> None:
+    assert not passes("The gateway closed at 05:00.", [f"gateway closed at {time}"])
