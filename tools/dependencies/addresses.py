@@ -23,6 +23,10 @@ _ADDRESS_KEY_END_PATTERN = re.compile(
 ADDRESS_VARIABLE_PATTERN = re.compile(
     r"HOST|ADDR|URL|URI|SERVICE|SERVER|ENDPOINT|UPSTREAM|BROKER|DSN", re.IGNORECASE
 )
+# The last word of a key says what it holds, so BROKER_TOPIC is no address.
+_NAME_KEY_PATTERN = re.compile(
+    r"(?:TOPIC|QUEUE|TABLE|SCHEMA|GROUP|CLASS|VERSION)S?(?:[_.-]?(?:NAME|ID))?$", re.I
+)
 _LOCAL_PREFIXES = ("127.", "0.0.0.0", "localhost")  # noqa: S104
 _MAX_SETTING_LENGTH, _MAX_IP_LOOKUPS, _KEY_CONTEXT_LENGTH = 1_100_000, 8, 24
 
@@ -75,14 +79,16 @@ def iter_setting_hosts(setting: Setting) -> Iterator[tuple[str, bool]]:
     `DB_HOST`. Any other word counts only if it names a Service together with its namespace.
     """
     text = setting.value[:_MAX_SETTING_LENGTH].strip()
-    has_address_key = bool(ADDRESS_VARIABLE_PATTERN.search(setting.key))
+    has_name_key = bool(_NAME_KEY_PATTERN.search(setting.key))
+    has_address_key = bool(ADDRESS_VARIABLE_PATTERN.search(setting.key)) and not has_name_key
     for match in _HOST_PATTERN.finditer(text):
         host = match[0].rstrip(".")
         text_before = text[max(match.start() - _KEY_CONTEXT_LENGTH, 0) : match.start()]
         is_user_name = (
             text_before.endswith("//") and "@" in text[match.end() : match.end() + 200].partition("/")[0]
         )
-        if is_user_name or host.isdigit() or host.startswith(_LOCAL_PREFIXES):
+        is_number = host.replace(".", "").isdigit() and not IP_PATTERN.fullmatch(host)
+        if is_user_name or is_number or host.startswith(_LOCAL_PREFIXES):
             continue
         is_address = (
             text_before.endswith(("//", "@"))
@@ -119,9 +125,13 @@ class AddressBook:
         if IP_PATTERN.fullmatch(host):
             return (self.resolve_ip(host) or ObjectRef(HOST_KIND, "", host)) if is_address else None
         labels = host.partition(".svc")[0].split(".")
+        # Without the list of namespaces, only its form tells `db-0.db.data` from a name such as `ml.fraud.features`.
+        has_host_form = is_address or ".svc" in host or len(labels) < 3 or labels[0][-1:].isdigit()
         for service in iter_service_candidates(host, namespace):
             may_exist = (
-                service.namespace == namespace or not self.namespaces or service.namespace in self.namespaces
+                service.namespace == namespace
+                or (has_host_form and not self.namespaces)
+                or service.namespace in self.namespaces
             )
             if may_exist and self._inventory.find_object("services", service.namespace, service.name):
                 return service

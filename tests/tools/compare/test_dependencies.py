@@ -127,3 +127,20 @@ def test_only_the_namespaces_on_the_map_decide_who_may_see_it(open_cluster):
     add_job(cluster, "export", "finance", 11, DB_HOST="postgres.data")
     evidence = open_cluster(cluster).call_tool("dependencies", {"name": "api", "namespace": "shop"})
     assert {read.namespace for read in evidence.provenance.reads} - {""} == {"shop", "data", "finance"}
+
+
+@pytest.mark.parametrize(
+    ("key", "value", "last_label"),
+    [
+        ("THRESHOLD", "0.91", "91"),
+        ("INPUT", "ml.fraud.features", "features"),
+        ("BROKER_TOPIC", "ml.fraud.features", "features"),
+    ],
+)
+def test_a_number_or_a_dotted_name_is_no_host(open_cluster, key, value, last_label):
+    variables = {key: value, "PRIMARY": "postgres-0.postgres.data", "BROKER": "kafka.example.com"}
+    cluster = build_shop().workload("scorer", "shop", 1, container=build_env(**variables))
+    evidence = open_cluster(cluster).call_tool("dependencies", {"name": "scorer", "namespace": "shop"})
+    targets = {target for source, target in list_edges(evidence) if source == "scorer"}
+    assert targets == {"postgres", "kafka.example.com"}
+    assert last_label not in " ".join(evidence.limits)
