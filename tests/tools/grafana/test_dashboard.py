@@ -140,3 +140,18 @@ def test_panels_that_are_not_read_are_named_and_the_others_answer(grafana, open_
     product = open_gateway(data_sources={"staging": "metrics:prod"})
     assert "last 1" in read_link(product, panel="1").text
     assert "last 9" in read_link(product, panel="number 9").text
+
+
+@pytest.mark.parametrize(
+    "variable",
+    [
+        build_variable("api_key", "Zq9Canary7Kx", type="constant"),
+        build_variable("customer", "Zq9Canary7Kx@corp.com", type="custom", includeAll=True),
+    ],
+    ids=["known by its name", "escaped"],
+)
+def test_a_query_does_not_reveal_the_saved_value_of_a_variable(grafana, open_gateway, variable):
+    panel = build_panel(f'up{{a=~"${variable["name"]}"}}')
+    grafana.dashboards["shop"] = build_dashboard(panel, variables=[variable])
+    evidence = read_link(open_gateway())
+    assert "Zq9Canary7Kx" not in f"{evidence.text} {evidence.data}"

@@ -30,20 +30,29 @@ class Selection:
 
 
 def interpolate_variables(
-    text: str, find_selection: Callable[[str], Selection | None], default_format: str = ""
+    text: str,
+    find_selection: Callable[[str], Selection | None],
+    default_format: str = "",
+    *,
+    has_sensitive_value: Callable[[list[str]], bool] = lambda _: False,
 ) -> str:
     """Replace `$name`, `${name:format}` and `[[name]]`. Unknown names stay, such as `$1` in `label_replace`."""
     total_length = len(text)
 
     def format_reference(reference: re.Match[str]) -> str:
         nonlocal total_length
-        selection = find_selection(reference[1] or reference[2] or reference[4])
+        name = reference[1] or reference[2] or reference[4]
+        selection = find_selection(name)
         if selection is None:
             return reference[0]
         replacement = _format_selection(selection, reference[3] or reference[5] or default_format)
         total_length += len(replacement)
         if total_length > MAX_TEXT_LENGTH:
             raise BadInput(f"with its variables, the text has more than {MAX_TEXT_LENGTH:,} characters")
+        # The redactor would not recognize a value after it is escaped.
+        escaped_values = [value for value in selection.values if value not in replacement]
+        if escaped_values and not selection.all_pattern and has_sensitive_value(escaped_values):
+            raise BadInput(f"a value of the variable {name} contains a secret or personal data")
         return replacement
 
     return _REFERENCE_PATTERN.sub(format_reference, text)

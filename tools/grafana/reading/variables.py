@@ -69,7 +69,10 @@ class DashboardVariables:
     def expand_text(self, text: str, scope: Scope | None = None, default_format: str = "") -> str:
         local_values = {**self._intervals, **(scope or {})}
         expanded_text = interpolate_variables(
-            text, lambda name: local_values.get(name) or self.find_selection(name), default_format
+            text,
+            lambda name: local_values.get(name) or self.find_selection(name),
+            default_format,
+            has_sensitive_value=lambda values: self._context.redact_value([*values]) != [*values],
         )
         # A variable's value can be an interval, such as $__rate_interval.
         return interpolate_variables(expanded_text, local_values.get)
