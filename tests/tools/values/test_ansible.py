@@ -120,6 +120,7 @@ def test_the_tool_shows_the_winning_line_and_what_is_unknown(open_values, encodi
     ("text", "reason"),
     [
         ("[web]\nweb[1:999999999][1:999999999]", "more than 10,000 hosts"),
+        pytest.param("web[1:9999]\n" * 21, "more than 200,000 times", id="repeated range"),
         ("[a:children]\nb\n[b:children]\na", "contains itself"),
         ("[web]\nweb1 size", "hosts:2 needs"),
     ],
@@ -135,3 +136,15 @@ def test_any_text_is_refused_or_gives_hosts_with_ranked_groups(pieces):
         inventory = parse_inventory("hosts", "".join(pieces))
         ranks = inventory.rank_groups()
         assert all(inventory.collect_groups(host) <= ranks.keys() for host in inventory.hosts.values())
+
+
+def test_an_inventory_without_groups_is_read():
+    files = {f"{FOLDER}/hosts": b"web1 ansible_port=2222\n"}
+    [evaluation] = evaluate_environment(files, "production").values()
+    assert [setting.value for setting in evaluation.settings] == [2222]
+
+
+def test_overridden_values_count_towards_a_limit():
+    files = {f"{FOLDER}/hosts": b"[web]\nweb[1:2001]\n[web:vars]\n" + b"size=1\n" * 1000}
+    [evaluation] = evaluate_environment(files, "production").values()
+    assert "groups and assignments" in evaluation.error

@@ -18,6 +18,7 @@ _VARIABLE_FOLDERS = ("group_vars", "host_vars")
 _INVENTORY_NAMES = frozenset({"hosts", "inventory", "inventories"})
 _PROJECT_MARK_PATTERN = re.compile(r"(?:^|/)(?:group_vars/|host_vars/|ansible\.cfg$)")
 _INI_GROUP_PATTERN = re.compile(r"(?m)^\[[\w:.-]{1,200}\]")
+_INI_HOST_PATTERN = re.compile(r"(?m)^\w[\w.:\[\]-]{0,253}(?<!:)[ \t]+\w+=")
 _OWN_SYNTAX_PATTERN = re.compile(r"(?m)\bansible_|:vars\]|:children\]|^all:")
 _SCOPE_NOTE = "values of this inventory file alone: roles, plays, facts and --extra-vars can add to them or override them"
 
@@ -53,7 +54,7 @@ def _build_target(tree: FileTree, path: str, marked_folders: set[str]) -> Target
         return FailedTarget(
             deployer="ansible", environment=environment, unit=path, folder=None, reason=reason
         )
-    if not (is_yaml_inventory(text) or _INI_GROUP_PATTERN.search(text)):
+    if not (is_yaml_inventory(text) or _INI_GROUP_PATTERN.search(text) or _INI_HOST_PATTERN.search(text)):
         return None
     # The playbooks are taken to be in the nearest marked folder above.
     variable_folders = tuple(dict.fromkeys([dirname(path), *project_folders]))[:2]

@@ -23,6 +23,7 @@ from interlock.tools.values.basis.model import Evaluation, Files, Setting, Targe
 
 CONFIG_FILE = "ansible.cfg"
 _MAX_SETTINGS = 300_000
+_MAX_INPUTS = 2_000_000
 _OTHER_ORDER_PATTERN = re.compile(r"(?m)^(hash_behaviour {0,40}[=:] {0,40}merge|precedence {0,40}[=:])")
 
 
@@ -46,6 +47,7 @@ class AnsibleInventory(Target):
             return list(_iter_file_layers(tree, stem, gaps))
 
         settings: list[Setting] = []
+        input_count = 0
         for name, host in inventory.hosts.items():
             groups = sorted(inventory.collect_groups(host), key=ranks.__getitem__)
             layers = [layer for group in (ALL_GROUP, *groups) for layer in inventory.groups[group].layers]
@@ -57,6 +59,11 @@ class AnsibleInventory(Target):
             layers += host.layers
             for stem in self._list_stems("host_vars", [name]):
                 layers += read_layers(stem)
+            input_count += len(groups) + sum(len(layer.assignments) for layer in layers)
+            if input_count > _MAX_INPUTS:
+                raise BadInput(
+                    f"the hosts of {self.unit} have more than {_MAX_INPUTS:,} groups and assignments"
+                )
             settings += _merge_layers(f"host {name} ({', '.join(groups)})", layers)
             if len(settings) > _MAX_SETTINGS:
                 raise BadInput(f"the hosts of {self.unit} have more than {_MAX_SETTINGS:,} values")

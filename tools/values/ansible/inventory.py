@@ -15,6 +15,7 @@ from interlock.tools.values.basis.layers import Layer, build_layer
 ALL_GROUP = "all"
 PRIORITY_VARIABLE = "ansible_group_priority"
 MAX_HOSTS = 10_000
+_MAX_HOST_ENTRIES = 200_000
 _RANGE_PATTERN = re.compile(r"\[((?:[0-9]{0,9}:[0-9]{1,9}|[a-zA-Z]:[a-zA-Z])(?::[1-9][0-9]{0,8})?)\]")
 _PORT_PATTERN = re.compile(r":([0-9]{1,5})$")
 
@@ -32,6 +33,7 @@ class Inventory:
 
     def __init__(self, path: str) -> None:
         self.path = path
+        self._entry_count = 0
         self.hosts: dict[str, Member] = defaultdict(Member)
         self.groups: dict[str, Member] = defaultdict(Member, {ALL_GROUP: Member(), "ungrouped": Member()})
 
@@ -47,6 +49,9 @@ class Inventory:
             host = self.hosts.setdefault(name, Member(layers=list(port_layers)))
             host.parents.add(group)
             host.layers.append(layer)
+            self._entry_count += 1
+        if self._entry_count > _MAX_HOST_ENTRIES:
+            raise BadInput(f"{self.path} lists its hosts more than {_MAX_HOST_ENTRIES:,} times")
         if len(self.hosts) > MAX_HOSTS:
             raise BadInput(f"{self.path} has more than {MAX_HOSTS:,} hosts")
 

@@ -97,10 +97,12 @@ def list_layered_settings(
     subject: str, values: dict[str, JsonValue], layers: Sequence[Layer]
 ) -> list[Setting]:
     """Return the leaves of merged values, each with its assignments in the layers, lowest first."""
+    assignments_by_key: dict[str, list[Assignment]] = {}
+    for layer in layers:
+        for key, assignment in layer.assignments.items():
+            assignments_by_key.setdefault(key, []).append(assignment)
     return [
-        Setting(
-            subject, key, value, tuple(layer.assignments[key] for layer in layers if key in layer.assignments)
-        )
+        Setting(subject, key, value, tuple(assignments_by_key.get(key, ())))
         for key, _, value in iter_leaves(values)
     ]
 
