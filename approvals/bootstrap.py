@@ -34,6 +34,7 @@ from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy.access import audit_access_lists
 from interlock.core.policy.settings import PolicySettings
+from interlock.core.policy.source_access import SourcesByRepository
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
 from interlock.core.store import Store
@@ -108,6 +109,7 @@ def open_approval_services(
     editor: SourceEditor | None = None,
     open_history: Callable[[Principal], VersionFinder] | None = None,
     find_sources: SourceFinder = lambda _: (),
+    map_restricted_repositories: Callable[[], SourcesByRepository] = dict,
 ) -> Approvals:
     """Create the approval components for this process.
 
@@ -123,6 +125,7 @@ def open_approval_services(
     receive the outcomes of changes. `editor` finds the file edit for a pull request.
     `open_history` gives the recorded versions that a principal may read.
     `find_sources` gives the sources that guard a draft's repository.
+    `map_restricted_repositories` gives those that guard the lines on the card of another pull request.
 
     Raises BadInput if a key or a setting cannot be used.
     """
@@ -141,6 +144,7 @@ def open_approval_services(
                 url=approvals_settings.url,
                 open_history=open_history,
                 find_sources=find_sources,
+                map_restricted_repositories=map_restricted_repositories,
             ),
             change_store,
         )
@@ -191,6 +195,7 @@ def open_approval_services(
         preview=workflow.create_proposal,
         open_history=open_history,
         find_sources=find_sources,
+        map_restricted_repositories=map_restricted_repositories,
     )
     executor = Executor(
         change_store,

@@ -31,6 +31,7 @@ from interlock.approvals.policy.effective_policy import ActionScope, PolicyLoade
 from interlock.approvals.policy.source_readers import SourceFinder, require_source_reader
 from interlock.approvals.registry import find_action
 from interlock.approvals.state.card import parse_stored_card
+from interlock.approvals.state.card_restriction import parse_card_restriction
 from interlock.approvals.state.changes import Change, Outcome
 from interlock.approvals.state.decisions import SignedDecision, parse_unverified_decision
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore
@@ -43,6 +44,7 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy, enforce
 from interlock.core.policy.authorization import authorize
 from interlock.core.policy.changes import over_cap, owned_allowed
+from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
 from interlock.core.redaction import Redactor
 
 PREVIEW_TIMEOUT = timedelta(minutes=15)
@@ -65,8 +67,16 @@ class ChangeReader:
         """Return a change, redacted for display."""
         return self._build_redacted_change(*self._change_store.get(change_id))
 
-    def _build_redacted_change(self, row: ChangeRow, decisions: Sequence[SignedDecision]) -> Change:
+    def _build_redacted_change(
+        self,
+        row: ChangeRow,
+        decisions: Sequence[SignedDecision],
+        can_read_source: Callable[[SourceAccess], bool] = lambda _: False,
+    ) -> Change:
         change = build_displayable_change(row, decisions)
+        restriction = parse_card_restriction(row.card)
+        if change.card and restriction and not all(map(can_read_source, restriction.sources)):
+            change = replace(change, card=restriction.hide_lines(change.card))
         args, _ = self._redactor.clean_value(dict(change.args))
         return replace(
             change,
@@ -100,6 +110,7 @@ class ChangeClient(ChangeReader):
         preview: Callable[[str], Change] | None = None,
         open_history: Callable[[Principal], VersionFinder] | None = None,
         find_sources: SourceFinder = lambda _: (),
+        map_restricted_repositories: Callable[[], SourcesByRepository] = dict,
     ) -> None:
         """Create the client without reading anything.
 
@@ -109,12 +120,14 @@ class ChangeClient(ChangeReader):
         `preview` previews a new request if this process may do so. Without it, the request waits for the
         process that makes previews. `open_history` gives the recorded versions that a principal may read.
         `find_sources` gives the sources that guard a draft's repository.
+        `map_restricted_repositories` gives those that guard the lines on the card of another pull request.
         """
         super().__init__(change_store, redactor)
         self._preview = preview or self.get_redacted_change
         self._get_policy = get_policy
         self._open_history = open_history
         self._find_sources = find_sources
+        self._map_restricted_repositories = map_restricted_repositories
         self._url = url.rstrip("/")
 
     def request_change(
@@ -158,6 +171,10 @@ class ChangeClient(ChangeReader):
         clone_url = known_action.get_shown_repository(typed_args)
         sources = self._find_sources(clone_url) if clone_url else ()
         require_source_reader(effective_policy.policy, replace(principal, id=requester_id), sources)
+        typed_args = known_action.resolve_source_args(typed_args, sources)
+        restricted_repositories: SourcesByRepository = {}
+        if isinstance(known_action, PullRequestAction) and not clone_url:
+            restricted_repositories = self._map_restricted_repositories()
         find_version = self._open_history(principal) if self._open_history else _refuse_version_lookup
         typed_args = known_action.resolve_history_args(typed_args, find_version)
         all_ids = [principal.id, *(principal_id for principal_id in co_requester_ids if principal_id)]
@@ -171,6 +188,7 @@ class ChangeClient(ChangeReader):
             automated=automated or principal.kind != "person",
             break_glass=break_glass,
             sources=sources,
+            restricted_repositories=restricted_repositories,
             aliases=tuple(
                 dict.fromkeys(principal_id for principal_id in all_ids if principal_id not in requester_ids)
             ),
@@ -261,7 +279,9 @@ class ChangeClient(ChangeReader):
         policy = self._get_policy().policy
         enforce(policy, principal, _build_read_authz_request(row))
         require_source_reader(policy, principal, parse_stored_request(row.request).sources)
-        return self._build_redacted_change(row, decisions)
+        return self._build_redacted_change(
+            row, decisions, lambda source: source.allows_reader(policy, principal)
+        )
 
     def list_visible_changes(
         self, principal: Principal, *, states: Collection[State] = (), limit: int = 50, conversation: str = ""
@@ -287,7 +307,12 @@ class ChangeClient(ChangeReader):
         for row in rows:
             # One invalid row must not hide the other rows.
             with suppress(BadInput, UnknownName):
-                changes.append(self.get_redacted_change(row.id))
+                current_row, decisions = self._change_store.get(row.id)
+                changes.append(
+                    self._build_redacted_change(
+                        current_row, decisions, lambda source: source.allows_reader(policy, principal)
+                    )
+                )
         return changes
 
     def get_change_history(self, principal: Principal, change_id: str) -> Sequence[dict[str, JsonValue]]:
@@ -411,7 +436,8 @@ def _parse_change_row(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Ch
         id=row.id,
         state=row.state,
         action=request.action,
-        args=request.args,
+        # Offers find their change by its arguments, and do not have this one, which the settings supply.
+        args={name: value for name, value in request.args.items() if name != "source_files"},
         cluster=row.cluster,
         namespace=row.namespace,
         target=_describe_change_target(request, row),

@@ -1,4 +1,4 @@
-"""Finds the knowledge sources whose readers may see a drafted pull request."""
+"""Finds the knowledge sources that decide what a pull request's card shows, and to whom."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from interlock.approvals.framework.repositories import matches_repository_name
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.core.policy.source_access import SourceAccess
+from interlock.core.policy.source_access import SourceAccess, SourceFiles, SourcesByRepository
 from interlock.index.git.forge_links import find_local_clone
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -26,21 +26,47 @@ def find_repository_sources(
         for name in forge.repositories
         if matches_repository_name(clone_url, name)
     ]
-    matching_sources = [
+    sources = {
         source
         for source, address in _iter_source_addresses(library)
         if any(matches_repository_name(address, name) for name in repository_names)
-    ]
-    sources = matching_sources or [*library.configured_sources, *library.folders]
-    return tuple(sorted({SourceAccess(source.label, source.readers) for source in sources}))
+    }
+    if not sources:
+        all_sources = (*library.configured_sources, *library.folders)
+        sources = {SourceAccess(source.label, source.readers) for source in all_sources}
+    return tuple(sorted(sources))
 
 
-def _iter_source_addresses(library: KnowledgeBase) -> Iterator[tuple[KnowledgeSource, str]]:
-    yield from ((source, source.git.url) for source in library.configured_sources if source.git)
+def map_restricted_repositories(library: KnowledgeBase, settings: ApprovalsSettings) -> SourcesByRepository:
+    """Return the sources that have `readers`, by the name under which a forge lists their repository."""
+    if not any(source.readers and not source.remote for source in library.configured_sources):
+        return {}
+    names = {name for forge in settings.forges.values() for name in forge.repositories}
+    sources_by_name: dict[str, list[SourceAccess]] = {}
+    for source, address in _iter_source_addresses(library):
+        for name in names:
+            if source.readers and matches_repository_name(address, name):
+                sources_by_name.setdefault(name, []).append(source)
+    return sources_by_name
+
+
+def _iter_source_addresses(library: KnowledgeBase) -> Iterator[tuple[SourceAccess, str]]:
+    for source in library.configured_sources:
+        if source.git:
+            yield _build_access(source, folder=source.inside), source.git.url
     for named_source in library.list_named_sources():
         source = named_source.source
         if source.remote or source.git:
             continue
-        for folder in ("", *named_source.list_nested_clones()):
-            clone = find_local_clone(source.path.resolve() / folder)
-            yield source, clone.remote_url if clone else named_source.qualify_path(folder)
+        for clone_name in ("", *named_source.list_nested_clones()):
+            path = source.path.resolve() / clone_name
+            if clone := find_local_clone(path):
+                folder = path.relative_to(clone.root).as_posix()
+                yield _build_access(source, folder=folder, clone=clone_name), clone.remote_url
+            else:
+                yield _build_access(source, clone=clone_name), named_source.qualify_path(clone_name)
+
+
+def _build_access(source: KnowledgeSource, *, folder: str = "", clone: str = "") -> SourceAccess:
+    files = SourceFiles(folder=folder, clone=clone, include=source.include, exclude=source.exclude)
+    return SourceAccess(source.label, source.readers, (files,))

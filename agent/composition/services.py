@@ -47,7 +47,7 @@ if TYPE_CHECKING:
 
     from interlock.agent.builtin.exact.semantic_match import SemanticMatcher
     from interlock.approvals.bootstrap import Approvals
-    from interlock.core.policy.source_access import SourceAccess
+    from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
     from interlock.index.code.snapshots import CodeSnapshot
 
 
@@ -215,6 +215,11 @@ def _open_approval_components(services: Services) -> Approvals | None:
 
         return find_repository_sources(services.knowledge, approvals_settings, clone_url)
 
+    def map_repositories() -> SourcesByRepository:
+        from interlock.agent.backends.repository_sources import map_restricted_repositories
+
+        return map_restricted_repositories(services.knowledge, approvals_settings)
+
     owner_lookup = build_code_owner_lookup(get_code_index, services.knowledge.unread)
     has_replay_cluster = services.replay is not None and services.replay.cluster is not None
     return open_approval_services(
@@ -233,6 +238,7 @@ def _open_approval_components(services: Services) -> Approvals | None:
             find_recorded_version, services.clusters.create_snapshots(principal)
         ),
         find_sources=find_sources,
+        map_restricted_repositories=map_repositories,
         can_decide=not approvals_settings.split,
         editor=PreviewingEditor(
             open_terraform_workspaces(services.settings, services.environment, services.store)

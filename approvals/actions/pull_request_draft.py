@@ -46,6 +46,7 @@ from interlock.core.formats.canonical_json import Digest, compute_json_digest
 from interlock.core.http.azure_devops import parse_clone_url_path
 from interlock.core.policy.change_rules import TWO_PERSON_QUORUM, ImpliedAction
 from interlock.core.policy.refused_paths import find_path_refusal
+from interlock.core.policy.source_access import SourceAccess, SourceFiles
 from interlock.core.text.wording import format_name_list
 
 MAX_REPLACED_PROPOSALS = 10
@@ -76,6 +77,7 @@ class DraftArgs(ActionArgs):
         max_length=MAX_REPLACED_PROPOSALS,
         description="digests of the proposals that it corrects",
     )
+    source_files: list[SourceFiles] = Field(default_factory=list, description="set by Interlock")
 
 
 class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
@@ -89,7 +91,7 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
     title = "Open a drafted pull request"
     undo_description = "closing the pull request on its page, or a draft that reverts it"
     risks = ("medium", "high")
-    previewed_args = ("draft",)
+    previewed_args = ("draft", "source_files")
     args = DraftArgs
 
     @override
@@ -105,6 +107,14 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
     @override
     def get_shown_repository(self, args: DraftArgs) -> str:
         return args.draft.repository
+
+    @override
+    def resolve_source_args(self, args: DraftArgs, sources: Sequence[SourceAccess]) -> DraftArgs:
+        # They are signed with the arguments, because the executor must compute the same preview.
+        source_files = [files for source in sources for files in source.files]
+        if args.source_files or any(files.exclude for files in source_files):
+            return args.model_copy(update={"source_files": source_files})
+        return args
 
     @override
     def list_replaced_proposals(self, args: DraftArgs) -> Sequence[str]:
@@ -123,7 +133,12 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
         if commit is None:
             raise NotFound(f"{repository.name} has no branch {base}")
         preview = forges.editor.preview_draft(
-            repository, commit, args.draft, environments=args.environments, forges=forges
+            repository,
+            commit,
+            args.draft,
+            environments=args.environments,
+            forges=forges,
+            source_files=args.source_files,
         )
         replaced_branches = map(format_proposal_branch_name, args.replaces)
         plan = PullRequestPlan(

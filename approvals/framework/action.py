@@ -58,6 +58,7 @@ from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
+from interlock.core.policy.source_access import SourceAccess
 
 if TYPE_CHECKING:
     from interlock.core.history.versions import ObjectVersion
@@ -412,6 +413,10 @@ class Action(ABC, Generic[ArgsT]):
     def get_shown_repository(self, args: ArgsT) -> str:
         """Return the clone address of the repository whose readers alone may see this change, or ''."""
         return ""
+
+    def resolve_source_args(self, args: ArgsT, sources: Sequence[SourceAccess]) -> ArgsT:
+        """Fill in the arguments that come from the knowledge sources of the shown repository."""
+        return args
 
     def list_replaced_proposals(self, args: ArgsT) -> Sequence[str]:
         """Return the digests of the proposals that this change corrects."""

@@ -15,7 +15,7 @@ from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.errors import Stale
 from interlock.approvals.framework.repositories import PullRequest
 from interlock.approvals.framework.writes import Verb
-from interlock.core.clusters.object_diff import Diff
+from interlock.core.clusters.object_diff import Diff, FieldChange
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.formats.canonical_json import Digest
@@ -135,6 +135,9 @@ class Preview:
     assessment: Assessment = Assessment()
     repository_change: ChangePreview | None = None
     """The redacted preview of a draft. The preconditions cover it."""
+    quoted_repository: str = ""
+    quoted_lines: tuple[FieldChange, ...] = ()
+    """The entries of `diff` that are lines of a file in `quoted_repository`."""
 
 
 @dataclass(frozen=True)

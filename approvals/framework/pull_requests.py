@@ -142,20 +142,21 @@ class PullRequestAction(StepsAction[ArgsT]):
     ) -> Preview:
         observed = self.read_current_state(args, context)
         plan = extract_pull_request_plan(observed)
-        line_changes = (
+        line_changes = tuple(
             FieldChange((f"[{file.path}:{splice.line}]",), splice.old, splice.new)
             for file in plan.files
             for splice in file.splices
             if file.blob and splice.line
         )
         closing_diff = Diff((FieldChange((f"[{plan.closes}]",), "open", "closed"),))
-        diff = (
-            closing_diff
-            if plan.closes
-            else self.build_display_diff(args, observed) + Diff(tuple(line_changes))
-        )
+        diff = closing_diff if plan.closes else self.build_display_diff(args, observed) + Diff(line_changes)
         preview = self._build_preview(args, context, observed, None, diff, source=source)
-        return replace(preview, repository_change=plan.preview)
+        return replace(
+            preview,
+            repository_change=plan.preview,
+            quoted_repository=plan.repository,
+            quoted_lines=line_changes,
+        )
 
     @override
     def warnings(self, args: ArgsT, observed: ObservedState) -> tuple[str, ...]:

@@ -19,6 +19,7 @@ from interlock.core.drafts.model import Draft
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.errors import BadInput
 from interlock.core.http.azure_devops import parse_clone_url_path
+from interlock.core.policy.source_access import SourceFiles
 from interlock.core.text.linear_regex import compile_linear
 
 BRANCH_PREFIX = "interlock/"
@@ -163,8 +164,9 @@ class SourceEditor(Protocol):
         *,
         environments: Sequence[str] | None,
         forges: Forges,
+        source_files: Sequence[SourceFiles] = (),
     ) -> ChangePreview:
-        """Return the redacted preview of a draft on a commit.
+        """Return the redacted preview of a draft on a commit, without the files that `source_files` exclude.
 
         Raises BadInput if the draft does not apply there, has a refused path or content, or is not valid.
         """

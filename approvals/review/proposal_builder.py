@@ -18,9 +18,11 @@ from interlock.approvals.framework.model import ArgsT, Preview
 from interlock.approvals.policy.checks import get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, authorize_change_request
 from interlock.approvals.registry import find_action
-from interlock.approvals.state.card import Card, build_approval_card
+from interlock.approvals.state.card import Card, build_approval_card, render_diff_lines
+from interlock.approvals.state.card_restriction import CardRestriction
 from interlock.approvals.state.proposal import ChangeRequest, Proposal
 from interlock.approvals.state.store import ChangeRow, ChangeStore
+from interlock.core.clusters.object_diff import Diff
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.policy.changes import over_cap, owned_allowed
@@ -33,6 +35,7 @@ class ProposalDraft:
 
     proposal: Proposal
     card: Card
+    restriction: CardRestriction | None = None
 
 
 class ProposalBuilder:
@@ -107,9 +110,13 @@ class ProposalBuilder:
         )
         requirements = get_proposal_approval_requirements(proposal, effective_policy)
         proposal = replace(proposal, expires_at=now + requirements.max_age)
-        return ProposalDraft(
-            proposal, build_approval_card(action, args, preview, proposal, requirements, self._redactor)
-        )
+        card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
+        sources = request.restricted_repositories.get(preview.quoted_repository)
+        if not sources or not preview.quoted_lines:
+            return ProposalDraft(proposal, card)
+        field_changes = tuple(change for change in preview.diff.changes if change not in preview.quoted_lines)
+        public_diff = render_diff_lines(Diff(field_changes), self._redactor)
+        return ProposalDraft(proposal, card, CardRestriction(sources=tuple(sources), public_diff=public_diff))
 
 
 def _preview_change(

@@ -37,6 +37,7 @@ from interlock.approvals.policy.effective_policy import ActionScope, EffectivePo
 from interlock.approvals.policy.source_readers import require_source_reader
 from interlock.approvals.registry import find_action
 from interlock.approvals.review.proposal_builder import ProposalBuilder
+from interlock.approvals.state.card_restriction import RESTRICTION_FIELD
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.decisions import Approver, Decision, DecisionVerdict, Signer
 from interlock.approvals.state.proposal import (
@@ -107,6 +108,10 @@ class ApprovalWorkflow:
             self._record_refusal(id, error)
             return self._reader.get_redacted_change(id)
         card = draft.card
+        stored_card = card.to_json()
+        if draft.restriction:
+            stored_card[RESTRICTION_FIELD] = draft.restriction.model_dump(mode="json")
+            card = draft.restriction.hide_lines(card)
         # Whoever continues the conversation gets this message, and may not be a reader of the repository.
         message = f"{card.title}: needs {card.quorum}" if request.sources else card.render_text()
         with self._change_store.open_transaction(id) as transaction:
@@ -122,7 +127,7 @@ class ApprovalWorkflow:
                     audit_fields=self._build_proposal_audit_details(draft.proposal),
                     digest=draft.proposal.digest,
                     proposal=draft.proposal.to_canonical_json(),
-                    card=self._signer.seal_card(id, draft.proposal.digest, card.to_json()),
+                    card=self._signer.seal_card(id, draft.proposal.digest, stored_card),
                     expires_at=format_stored_time(draft.proposal.expires_at),
                 )
         self._revoke_replaced_proposals(draft.proposal)

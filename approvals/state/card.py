@@ -19,7 +19,7 @@ from interlock.approvals.framework.model import ArgsT, Preview
 from interlock.approvals.state.masked_diff import mask_secrets_in_diff
 from interlock.approvals.state.proposal import Proposal, format_stored_time
 from interlock.core.clock import parse_time
-from interlock.core.clusters.object_diff import escape_invisible_chars
+from interlock.core.clusters.object_diff import Diff, escape_invisible_chars
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.policy.changes import ApprovalRequirements
 from interlock.core.redaction import Redactor
@@ -129,13 +129,6 @@ def build_approval_card(
     def redact_text(text: str) -> str:
         return redactor.clean_text(escape_invisible_chars(text))
 
-    diff_lines = redactor.clean(mask_secrets_in_diff(preview.diff, redactor).render_text()).text.splitlines()
-    omitted_count = len(diff_lines) - _MAX_DIFF_LINES
-    if omitted_count > 0:
-        diff_lines = [
-            *diff_lines[:_MAX_DIFF_LINES],
-            f"({omitted_count} more lines: the proposal's digest covers them)",
-        ]
     headings = dict.fromkeys(change.heading for change in preview.diff.changes if change.heading)
     arguments = args.model_dump(mode="json", exclude=set(action.previewed_args))
     return Card(
@@ -147,7 +140,7 @@ def build_approval_card(
             for name, value in arguments.items()
             if value not in (None, "", [])
         ),
-        diff=tuple(diff_lines),
+        diff=render_diff_lines(preview.diff, redactor),
         radius=tuple(map(redact_text, _describe_blast_radius(preview.radius))),
         owner=redact_text(_describe_target_manager(preview)),
         warnings=tuple(map(redact_text, preview.warnings)),
@@ -168,6 +161,18 @@ def build_approval_card(
             "channels": [*sorted(requirements.channels)],
         },
     )
+
+
+def render_diff_lines(diff: Diff, redactor: Redactor) -> tuple[str, ...]:
+    """Return the redacted lines of a diff, as many as a card shows."""
+    diff_lines = redactor.clean(mask_secrets_in_diff(diff, redactor).render_text()).text.splitlines()
+    omitted_count = len(diff_lines) - _MAX_DIFF_LINES
+    if omitted_count > 0:
+        diff_lines = [
+            *diff_lines[:_MAX_DIFF_LINES],
+            f"({omitted_count} more lines: the proposal's digest covers them)",
+        ]
+    return tuple(diff_lines)
 
 
 def parse_stored_card(document: Mapping[str, JsonValue]) -> Card:

@@ -15,7 +15,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from datetime import UTC, datetime
 
 from pydantic import JsonValue, TypeAdapter
@@ -24,7 +24,7 @@ from interlock.approvals.framework.model import Preconditions, PreviewSource, Ri
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import Digest, compute_json_digest, encode_canonical_json
 from interlock.core.policy.change_rules import ImpliedAction
-from interlock.core.policy.source_access import SourceAccess
+from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
 
 DIGEST_MISMATCH_RULE = "digest"
 
@@ -53,6 +53,8 @@ class ChangeRequest:
     aliases: tuple[str, ...] = ()
     sources: tuple[SourceAccess, ...] = ()
     """Only readers of all these sources may see the change."""
+    restricted_repositories: SourcesByRepository = field(default_factory=dict)
+    """Only their readers see the lines that a card quotes. The preview decides which repository that is."""
 
     @property
     def requester(self) -> str:
@@ -111,6 +113,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "min_quorum": 1,
     "step_count": 1,
     "sources": [],
+    "restricted_repositories": {},
 }
 _REQUEST_ADAPTER: TypeAdapter[ChangeRequest] = TypeAdapter(ChangeRequest)
 _PROPOSAL_ADAPTER: TypeAdapter[Proposal] = TypeAdapter(Proposal)

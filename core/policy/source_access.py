@@ -2,11 +2,29 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+
+from pydantic import ConfigDict, with_config
 
 from interlock.core.identity import Principal
 from interlock.core.policy.authorization import AuthzRequest, Policy
 from interlock.core.policy.groups import is_among_readers
+
+
+@with_config(ConfigDict(strict=False))  # it is read from JSON inside the strict arguments of a draft
+@dataclass(frozen=True, order=True)
+class SourceFiles:
+    """The files of a repository that one source shares.
+
+    `folder` is the source's folder in the repository. `clone` is the repository's folder in a source that holds
+    several. The patterns match paths in the source.
+    """
+
+    folder: str = ""
+    clone: str = ""
+    include: tuple[str, ...] = ()
+    exclude: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, order=True)
@@ -15,6 +33,7 @@ class SourceAccess:
 
     label: str
     readers: tuple[str, ...]
+    files: tuple[SourceFiles, ...] = ()
 
     def allows_reader(self, policy: Policy, principal: Principal) -> bool:
         """Return whether both the groups and the policy admit the principal. A policy that fails does not."""
@@ -25,3 +44,6 @@ class SourceAccess:
             return policy.rule(principal, request).allowed
         except Exception:
             return False
+
+
+SourcesByRepository = Mapping[str, Sequence[SourceAccess]]

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
+from pathlib import PurePosixPath
 from typing import TYPE_CHECKING
 
 from interlock.core.drafts.model import Draft, apply_draft
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.errors import BadInput
+from interlock.core.policy.source_access import SourceFiles
 from interlock.core.redaction.markers import MARKER_PATTERN
 from interlock.core.text.linear_regex import compile_linear
+from interlock.index.globs import build_path_filter, matches_glob
 from interlock.tools.drafts.preview import compute_preview
 from interlock.tools.edits.draft_rules import list_draft_refusals
 from interlock.tools.edits.inputs import iter_folders_with_export_rules
@@ -18,6 +22,7 @@ if TYPE_CHECKING:
     from interlock.approvals.framework.repositories import Snapshot
     from interlock.tools.terraform.workspaces import Workspaces
 
+_EXCLUDED_PART = "what depends on files that a knowledge source excludes"
 # Published markers have no numbers, which the marker of a connection string needs otherwise.
 _MARKER_PATTERN = compile_linear(f"<secret:|{MARKER_PATTERN.decode()}")
 
@@ -29,18 +34,49 @@ def check_and_preview_draft(
     redact: Callable[[str], str],
     environments: Sequence[str] | None,
     workspaces: Workspaces | None,
+    source_files: Sequence[SourceFiles] = (),
 ) -> ChangePreview:
     """Return the preview. Raises BadInput if the draft does not apply, is refused or breaks something."""
+    excluded_paths = {path for path in snapshot.files if _is_excluded(path, source_files)}
+    for file in draft.files:
+        if file.path in excluded_paths:
+            raise BadInput(f"a knowledge source excludes {file.path}", hint="commit it by hand")
     new_files = apply_draft(draft, snapshot.files)
     if refusals := list_draft_refusals(snapshot.files, new_files, snapshot.links):
         raise BadInput(f"no pull request may change {'; '.join(refusals[:5])}", hint="commit it by hand")
     _require_visible_text(draft, new_files, redact)
-    preview = compute_preview(
-        snapshot.files, new_files, redact=redact, environments=environments, workspaces=workspaces
-    )
-    if errors := [warning.text for warning in preview.warnings if warning.kind == "invalid"]:
-        raise BadInput(f"the draft is not valid: {'; '.join(errors[:3])}", hint="ask for a correction")
-    return preview.model_copy(update={"gaps": (*preview.gaps, *_iter_gaps(snapshot, preview))})
+    preview_trees = partial(compute_preview, redact=redact, environments=environments, workspaces=workspaces)
+    full_preview = preview_trees(snapshot.files, new_files)
+    preview = full_preview
+    if excluded_paths:
+        preview = preview_trees(
+            _omit_files(snapshot.files, excluded_paths), _omit_files(new_files, excluded_paths)
+        )
+    if not full_preview.is_valid:
+        errors = [warning.text for warning in preview.warnings if warning.kind == "invalid"]
+        reason = "; ".join(errors[:3]) or f"it breaks {_EXCLUDED_PART}"
+        raise BadInput(f"the draft is not valid: {reason}", hint="ask for a correction")
+    gaps = [*preview.gaps, *_iter_gaps(snapshot, preview)]
+    if preview != full_preview:
+        gaps.append(f"{_EXCLUDED_PART}; with them, the effect differs")
+    return preview.model_copy(update={"gaps": tuple(gaps)})
+
+
+def _is_excluded(path: str, source_files: Sequence[SourceFiles]) -> bool:
+    """Return whether a source excludes a file of the repository, and no other source shares it."""
+    is_excluded = False
+    for files in source_files:
+        if not PurePosixPath(path).is_relative_to(files.folder):
+            continue
+        source_path = str(files.clone / PurePosixPath(path).relative_to(files.folder))
+        if build_path_filter(files.include, files.exclude)(source_path):
+            return False
+        is_excluded |= any(matches_glob(glob, source_path) for glob in files.exclude)
+    return is_excluded
+
+
+def _omit_files(files: Mapping[str, bytes], paths: set[str]) -> dict[str, bytes]:
+    return {path: content for path, content in files.items() if path not in paths}
 
 
 def _require_visible_text(draft: Draft, new_files: Mapping[str, bytes], redact: Callable[[str], str]) -> None:

@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from interlock.approvals.framework.repositories import Forges, Repository
     from interlock.core.drafts.model import Draft
     from interlock.core.drafts.preview import ChangePreview
+    from interlock.core.policy.source_access import SourceFiles
     from interlock.tools.terraform.workspaces import Workspaces
 
 _MAX_CACHED_PREVIEWS = 32
@@ -31,17 +32,19 @@ class PreviewingEditor(RepositoryEditor):
         *,
         environments: Sequence[str] | None,
         forges: Forges,
+        source_files: Sequence[SourceFiles] = (),
     ) -> ChangePreview:
         """Check a draft and compute its preview. See `SourceEditor`."""
         from interlock.tools.drafts.approval_check import check_and_preview_draft
 
-        key = repr((repository.forge, repository.name, commit, draft, environments))
+        key = repr((repository.forge, repository.name, commit, draft, environments, source_files))
         preview = self._cached_previews.get(key) or check_and_preview_draft(
             repository.fetch_snapshot(commit),
             draft,
             redact=forges.redact_for_publishing,
             environments=environments,
             workspaces=self._workspaces,
+            source_files=source_files,
         )
         self._cached_previews = dict([*self._cached_previews.items(), (key, preview)][-_MAX_CACHED_PREVIEWS:])
         return preview
