@@ -95,7 +95,7 @@ GUARDS = (
          (REGISTRY, _AUDIT_OUTCOME,
           "with self._dependencies.evidence._store.write() as connection:\n                insert_evidence(connection)")),
     _one("27", "tokens", "point_27", (ENTRY, 'self.scopes["read"]\n', '" ".join(self.scopes.values())\n')),
-    _one("28", "requests", "point_28", ("surfaces/mcp/server.py", "enabled_toolsets = set(toolsets)", 'enabled_toolsets = {"all", "default"}')),
+    _one("28", "requests", "point_28", ("surfaces/mcp/server.py", "set(toolsets),", '{"all", "default"},')),
 )  # fmt: skip
 
 

@@ -84,7 +84,7 @@ def trust(file: Path | None, revoke: bool) -> None:
 @click.argument("assignments", nargs=-1, required=True, metavar="KEY=VALUE...")
 @add_config_option
 def add_to_settings(setting: str, assignments: tuple[str, ...], config: Path | None) -> None:
-    """Validate new settings, such as a connection, and add them to the file. Values are YAML."""
+    """Validate and add a connection's settings. Values are YAML."""
     from interlock.core.settings_files import is_file_trusted
     from interlock.surfaces.cli.settings_addition import add_settings
 
