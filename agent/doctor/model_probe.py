@@ -1,4 +1,4 @@
-"""Tests a language model for `interlock doctor` with one tool call and its result.
+"""Tests a language model for `interlock doctor` and `/model` with one tool call and its result.
 
 The test goes through the policy and is written to the audit log. It uses no cluster data.
 """
@@ -6,6 +6,7 @@ The test goes through the policy and is written to the audit log. It uses no clu
 from __future__ import annotations
 
 import secrets
+from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from langchain_core.messages import AnyMessage, HumanMessage, ToolMessage
@@ -37,9 +38,15 @@ _TOOL_CALLING_HINT = (
 )
 
 
-def check_model_health(runtime: SourceServices, model_name: str) -> Health:
+def check_model_health(
+    runtime: SourceServices,
+    model_name: str,
+    *,
+    conversation: str = "doctor",
+    origins: Callable[[], Origins] = Origins,
+) -> Health:
     """Ask a model to call a test tool and repeat the tool's result, and return the outcome as a health
-    finding.
+    finding. The policy must allow the model to receive data of `origins`.
     """
     limits = runtime.limits
     model = FallbackModel(
@@ -51,10 +58,10 @@ def check_model_health(runtime: SourceServices, model_name: str) -> Health:
         runtime.audit,
         runtime.policy,
         runtime.principal,
-        "doctor",
+        conversation,
         Spend(limits),
         runtime.redactor.clean_text,
-        Origins,
+        origins,
         runtime.budgets,
         limits,
     )

@@ -64,6 +64,8 @@ class Question:
     """What a form or command wants done with the team's notes. `text` is then only a title."""
     discussion: tuple[Quote, ...] = ()
     """The messages of the channel, if the user asks for their summary."""
+    model: str = ""
+    """The model that answers in place of `agent.model`. Only the owner of the settings and keys may choose it."""
 
     def __post_init__(self) -> None:
         if not self.text.strip() and self.alert is None:

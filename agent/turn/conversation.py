@@ -49,10 +49,11 @@ def _start_turn(
 ) -> Generator[Event, None, ActiveTurn]:
     """Choose the models and the clusters, and charge the question to its asker's budget."""
     models = []
-    if runtime.model or runtime.limits.model:
+    model_name = question.model or runtime.limits.model
+    if question.model != BUILT_IN_MODEL and (runtime.model or model_name):
         from interlock.agent.turn.investigate import list_configured_models
 
-        models = list_configured_models(runtime)
+        models = list_configured_models(runtime, model_name)
     spend = Spend(runtime.limits)
     time_limits = ReadTimeLimits()
     target = resolve_target_cluster(

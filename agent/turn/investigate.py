@@ -44,16 +44,18 @@ INJECTED_MODEL_NAME = "given"
 """The name used for a model that the caller supplies instead of a configured one."""
 
 
-def list_configured_models(runtime: TurnServices) -> list[FallbackModel]:
-    """Return the configured language models, primary model first.
+def list_configured_models(runtime: TurnServices, primary_name: str) -> list[FallbackModel]:
+    """Return the primary language model, and then the configured fallbacks.
 
     Raises BadInput if the primary model cannot be used. The message names the missing piece.
     """
     limits = runtime.limits
     if runtime.model:
         return [FallbackModel(INJECTED_MODEL_NAME, runtime.model)]
-    validate_model_configuration(limits.model, limits, runtime.environment)
-    names = [limits.model, *limits.fallbacks]
+    validate_model_configuration(primary_name, limits, runtime.environment)
+    names = [primary_name, *limits.fallbacks]
+    if primary_name != limits.model:
+        names = list(dict.fromkeys(names))
     return [_build_fallback_model(name, runtime) for name in names]
 
 

@@ -68,12 +68,11 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         *turn.notes.limits,
         *([f"stopped early: {turn.spend.stop_reason}"] if turn.spend.stop_reason else []),
     ]
-    turn_limits += [NO_MODEL_MESSAGE] if not turn.models else []
-    turn_limits += (
-        [f"the built-in model answered: {NO_MODEL_MESSAGE.split(': ')[1]}"]
-        if turn.limit_messages and turn.mode == BUILT_IN_MODEL
-        else []
-    )
+    is_built_in_chosen = turn.question.model == BUILT_IN_MODEL and bool(turn.runtime.limits.model)
+    if not turn.models and not is_built_in_chosen:
+        turn_limits.append(NO_MODEL_MESSAGE)
+    if is_built_in_chosen or (turn.limit_messages and turn.mode == BUILT_IN_MODEL):
+        turn_limits.append("the built-in model answered: fixed checks ran and sources are quoted")
     turn_limits += (
         cluster_coverage.describe_unchecked_clusters(turn.target, turn.tool_runner, turn.evidence)
         + turn.unread_notices

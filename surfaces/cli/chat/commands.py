@@ -6,7 +6,7 @@ COMMANDS = {
     "/full": "Show the whole last answer: timeline, runbook, code, limits",
     "/evidence": "List the evidence of the last answer",
     "/fix": "Request the offered fix (/fix 2 for the second)",
-    "/model": "Show which model answers, and how to choose another",
+    "/model": "Show the model, or switch it (/model PROVIDER:NAME)",
     "/new": "Start a new conversation",
     "/help": "Show what you can ask",
     "/exit": "Leave (also Ctrl-D)",
@@ -19,4 +19,5 @@ KEYS = {
     "Ctrl-C": "Stop the running question",
 }
 FIX_COMMAND = "/fix"
+MODEL_COMMAND = "/model"
 EXIT_WORDS = frozenset({"/exit", "/quit", "/q", "exit", "quit", "q", ":q", "bye"})

@@ -22,7 +22,7 @@ from prompt_toolkit.output import ColorDepth
 from prompt_toolkit.shortcuts import CompleteStyle
 
 from interlock.surfaces.cli.chat.backend import ChatBackend
-from interlock.surfaces.cli.chat.commands import COMMANDS, FIX_COMMAND
+from interlock.surfaces.cli.chat.commands import COMMANDS, FIX_COMMAND, MODEL_COMMAND
 from interlock.surfaces.cli.chat.pastes import Pastes
 
 _WORD_PATTERN = re.compile(r"[\w.-]*")
@@ -47,7 +47,7 @@ class StoredQuestionHistory(History):
 
 
 class ChatCompleter(Completer):
-    """Completes commands, evidence ids, and the names of workloads and namespaces."""
+    """Completes commands, evidence ids, and the names of models, workloads and namespaces."""
 
     def __init__(self, backend: ChatBackend) -> None:
         self._backend = backend
@@ -55,12 +55,15 @@ class ChatCompleter(Completer):
     def get_completions(self, document: Document, complete_event: CompleteEvent) -> Iterator[Completion]:
         """Yield the entries that begin with the word before the cursor, then the names that contain it."""
         text = document.text_before_cursor
+        session = self._backend.find_session()
         if text.startswith("/") and " " not in text:
             word, descriptions = text, COMMANDS
+        elif text.startswith(f"{MODEL_COMMAND} "):
+            word = text.removeprefix(MODEL_COMMAND).lstrip()
+            descriptions = session.list_model_completions() if session else {}
         else:
             word_match = _WORD_PATTERN.match(text[: -_MAX_NAME_LENGTH - 1 : -1])
             word = word_match[0][::-1] if word_match else ""
-            session = self._backend.find_session()
             evidence_titles = session.list_evidence_titles() if session and word == text else {}
             descriptions = {**evidence_titles, **self._backend.object_names}
         prefixed_names = [name for name in descriptions if name.lower().startswith(word.lower())]

@@ -6,7 +6,7 @@ A fix is only requested here. People approve it elsewhere, after signing in.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
 
 import click
 
@@ -14,6 +14,7 @@ from interlock.agent.answers.answer import Answer, parse_stored_answer
 from interlock.agent.question.model import Question, parse_question_prompt
 from interlock.agent.question.quotes import DEFAULT_QUESTION, Quote
 from interlock.agent.runtime import Runtime
+from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.capabilities import is_help_request
 from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.core.cancellation import Stop, raise_if_stopped, use_stop_signal
@@ -22,7 +23,13 @@ from interlock.core.messaging.events import Event
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.surfaces.change_json import CHANGES_OFF_MESSAGE, ENABLE_CHANGES_HINT
 from interlock.surfaces.cli.answer_layout import lay_out_answer, lay_out_evidence_list
-from interlock.surfaces.cli.chat.commands import COMMANDS, FIX_COMMAND, KEYS
+from interlock.surfaces.cli.chat.commands import COMMANDS, FIX_COMMAND, KEYS, MODEL_COMMAND
+from interlock.surfaces.cli.chat.model_choice import (
+    describe_model_completions,
+    list_model_names,
+    require_working_model,
+    validate_model_name,
+)
 from interlock.surfaces.cli.evidence_view import parse_evidence_request, print_evidence
 from interlock.surfaces.cli.notes import prompt_for_note
 from interlock.surfaces.cli.offers import request_and_print_offer
@@ -49,6 +56,7 @@ class ChatSession:
         self._answers = [parse_stored_answer(turn.answer) for turn in turns]
         self._last_turn_number = turns[-1].number if turns else 0
         self._is_offer_shown = False
+        self._chosen_model = ""
 
     @property
     def has_offers(self) -> bool:
@@ -111,13 +119,20 @@ class ChatSession:
         evidence_list = self._answers[-1].evidence if self._answers else []
         return {evidence.id: format_evidence_title(evidence) for evidence in evidence_list}
 
+    def list_model_completions(self) -> dict[str, str]:
+        """Return what can follow `/model`, with descriptions."""
+        return describe_model_completions(self._runtime.limits) | {self._get_model_name(): "answers now"}
+
     def _run_command(self, command: str, argument: str) -> None:
         if command == "/new":
             self._conversation, self._answers, self._is_offer_shown = generate_conversation_id(), [], False
             click.echo("Started a new conversation.")
-        elif command == "/model":
-            print_wrapped(f"Model: {self._runtime.limits.model or 'built-in (no language model)'}")
-            print_wrapped("To switch, leave and run: INTERLOCK_MODEL=PROVIDER:NAME interlock chat --continue")
+        elif command == MODEL_COMMAND and argument:
+            self._switch_model(argument)
+        elif command == MODEL_COMMAND:
+            print_wrapped(f"Model: {self._get_model_name()}")
+            choices = ", ".join(list_model_names(self._runtime.limits))
+            print_wrapped(f"To switch, type /model and one of: {choices}, or any PROVIDER:NAME.")
         elif command == "/full":
             self._print_last_answer(full=True)
         elif command == "/evidence":
@@ -132,6 +147,30 @@ class ChatSession:
             known_commands = find_similar_names(command, COMMANDS, limit=1) or COMMANDS
             raise BadInput(f"there is no command {command}", hint=f"try {', '.join(known_commands)}")
 
+    def _get_model_name(self) -> str:
+        return self._chosen_model or self._runtime.limits.model or BUILT_IN_MODEL
+
+    def _switch_model(self, name: str) -> None:
+        try:
+            if name != BUILT_IN_MODEL:
+                self._test_model(name)
+        except InterlockError as error:
+            message = f"{error.message}; the model is still {self._get_model_name()}"
+            raise BadInput(message, hint=error.hint) from error
+        self._chosen_model = name
+        print_wrapped(f"Switched to {name} until you leave. The conversation continues.")
+
+    def _test_model(self, name: str) -> None:
+        """Test the model in another thread, so that Ctrl-C never lands inside a transaction or an import."""
+
+        def run_test(_emit: Callable[[Event], None]) -> None:
+            require_working_model(self._runtime, name, conversation=self._conversation, cluster=self._cluster)
+
+        validate_model_name(self._runtime, name)
+        print_wrapped(f"Testing {name} with two short calls…", dim=True)
+        with _stop_work_on_interrupt():
+            list(stream_events_from_thread(run_test))
+
     def _ask_question(self, text: str, pasted_texts: Sequence[str] = ()) -> None:
         if sum(map(len, pasted_texts)) > MAX_INPUT_BYTES:
             raise BadInput(
@@ -139,15 +178,15 @@ class ChatSession:
             )
         quotes = tuple(Quote("question", "pasted text", pasted_text) for pasted_text in pasted_texts)
         question = Question(
-            text, self._runtime.principal, self._conversation, cluster=self._cluster, quotes=quotes
+            text,
+            self._runtime.principal,
+            self._conversation,
+            cluster=self._cluster,
+            quotes=quotes,
+            model=self._chosen_model,
         )
-        stop = Stop()
-        try:
-            with use_stop_signal(stop):
-                answer = parse_stored_answer(show_progress_until_answer(self._stream_events(question)))
-        except KeyboardInterrupt:
-            stop.set()
-            raise
+        with _stop_work_on_interrupt():
+            answer = parse_stored_answer(show_progress_until_answer(self._stream_events(question)))
         self._answers = [*self._answers[-_MAX_KEPT_ANSWERS:], answer]
         self._last_turn_number = self._find_turn_number_of_offers(answer)
         self._print_last_answer(full=False)
@@ -205,7 +244,13 @@ class ChatSession:
 
     def _print_help(self) -> None:
         """Print what can be asked and the keys. The last answer stays the one that commands refer to."""
-        question = Question("help", self._runtime.principal, self._conversation, cluster=self._cluster)
+        question = Question(
+            "help",
+            self._runtime.principal,
+            self._conversation,
+            cluster=self._cluster,
+            model=self._chosen_model,
+        )
         answer = parse_stored_answer(show_progress_until_answer(self._stream_events(question)))
         click.echo(
             "\n".join([*lay_out_answer(answer, full=False), "", style_line("Commands and keys", bold=True)])
@@ -219,3 +264,14 @@ class ChatSession:
                 "there is no answer yet", hint="ask a question first, for example: what is broken?"
             )
         return self._answers[-1]
+
+
+@contextmanager
+def _stop_work_on_interrupt() -> Iterator[None]:
+    stop = Stop()
+    try:
+        with use_stop_signal(stop):
+            yield
+    except KeyboardInterrupt:
+        stop.set()
+        raise
