@@ -69,10 +69,14 @@ def build_offers_for_reply(
     the reason of a requested change. `tool_runner` reads each target object, which shows whether GitOps
     manages it. `git_ownership` decides which changes go through Git.
     """
-    requested_candidates = [_Candidate(command, cluster, question) for command in reply.commands]
+    fix_candidates = _select_fix_candidates(reply, evidence, cluster)
+    requested_candidates = [
+        _Candidate(command, cluster, _format_request_reason(question, command, fix_candidates))
+        for command in reply.commands
+    ]
     offers: dict[str, Offer] = {}
     refusals: list[str] = []
-    for candidate in requested_candidates or _select_fix_candidates(reply, evidence, cluster):
+    for candidate in requested_candidates or fix_candidates:
         if len(offers) == MAX_OFFERS:
             break
         try:
@@ -110,6 +114,15 @@ def build_field_revert_command(change: Change) -> Command | None:
     return Command(
         "set-resources", target, {**target_args, "container": resource_match[1], **previous_resources}
     )
+
+
+def _format_request_reason(question: str, command: Command, fix_candidates: list[_Candidate]) -> str:
+    """Return the user's words, followed by the symptom if the answer would offer the same change as a fix."""
+    for candidate in fix_candidates:
+        fix = candidate.command
+        if fix.action == command.action and command.arguments.items() <= fix.arguments.items():
+            return f"{question.rstrip('. ')}. {candidate.reason}"
+    return question
 
 
 def _select_fix_candidates(reply: CheckedReply, evidence: EvidenceList, cluster: str) -> list[_Candidate]:
