@@ -116,7 +116,7 @@ def _check_all_models(runtime: SourceServices, *, send_probe: bool) -> Iterator[
             "model", partial(_check_single_model, runtime, name=name, send_probe=send_probe)
         )
     for name in sorted(limits.models.keys() - {*model_names}):
-        hint = "an entry is named like agent.model or one of agent.fallbacks"
+        hint = "an entry is named like agent.model or one of agent.fallbacks; others serve only /model in the terminal"
         yield Health("model", "warn", f"the entry {name} of agent.models is not used", hint)
 
 
@@ -169,7 +169,10 @@ def _check_approver_settings(settings: Settings, approvals_settings: ApprovalsSe
     """
     if approvals_settings.solo:
         yield Health(
-            "changes", "warn", "solo: one person may approve what they asked for", "for toy clusters only"
+            "changes",
+            "warn",
+            "solo: one person may approve what they asked for",
+            "turn off approvals.solo, except on test clusters",
         )
         return
     identity_settings = settings.get_section(IdentitySettings)
@@ -226,7 +229,7 @@ def _check_embedding_model(runtime: SourceServices) -> Iterator[Health]:
         return
     if isinstance(embedder, LocalEmbedder):
         verify_model_files(embedder.folder)
-    verification_note = "every byte as built" if isinstance(embedder, LocalEmbedder) else "it was not asked"
+    verification_note = "its files are intact" if isinstance(embedder, LocalEmbedder) else "it was not asked"
     yield Health("embedder", "ok", f"{embedder.id}: {verification_note}")
 
 
@@ -255,7 +258,7 @@ def check_sandbox_health(settings: Settings) -> Health:
     """
     problem = sandbox_problem()
     if not problem:
-        return Health("sandbox", "ok", "programs that read other people's files run apart from this machine")
+        return Health("sandbox", "ok", "programs that read other people's files run in isolation")
     can_render, is_in_pod = not find_landlock_problem(), "KUBERNETES_SERVICE_HOST" in os.environ
     if can_render and is_in_pod and not is_sandbox_required(settings):
         return Health(

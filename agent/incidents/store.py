@@ -73,6 +73,12 @@ class IncidentStore:
                 connection.execute(select(incident.c.merged_into).where(incident.c.id == id)).scalar() or id
             )
 
+    def find_id_by_conversation(self, conversation: str) -> str | None:
+        """Return the id of the incident whose triage is in this conversation, or None."""
+        query = select(incident.c.id).where(incident.c.conversation == conversation).limit(1)
+        with self.store.read() as connection:
+            return connection.execute(query).scalar()
+
     def list_firing_ids(
         self, connection: Connection, cluster: str, since: datetime, limit: int
     ) -> Sequence[str]:

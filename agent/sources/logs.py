@@ -92,7 +92,7 @@ class LogSource(NamedSource[LogSources]):
 
     def check_health(self) -> Iterator[Health]:
         if self.runtime.replay:
-            yield Health("logs", "ok", "those of the replay")
+            yield Health("logs", "ok", "read from the recording")
         elif self.find_entries() is None:
             hint = "name Loki, Elasticsearch and others under logs.sources"
             yield Health("logs", "ok", "no store is configured: the pods' own logs are searched", hint)

@@ -103,7 +103,7 @@ class McpSource(Source):
         for server in sorted(servers):
             listed_tools = {build_local_tool_name(server, tool) for tool in servers[server].tools}
             if self.runtime.replay:
-                yield Health("mcp servers", "ok", f"{server}: not asked beside a replay")
+                yield Health("mcp servers", "ok", f"{server}: not contacted while a recording is open")
             elif unaccepted_count := len(listed_tools - self.tools.keys()):
                 detail = f"{server}: {unaccepted_count} of {len(listed_tools)} listed tools are not accepted"
                 yield Health("mcp servers", "warn", detail, f"interlock mcp-servers accept {server}")

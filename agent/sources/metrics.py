@@ -194,7 +194,7 @@ class MetricsSource(Source):
 
     def _check_health_of_all_stores(self) -> Iterator[Health]:
         if self.runtime.replay:
-            yield Health("metrics", "ok", "not asked beside a replay")
+            yield Health("metrics", "ok", "not contacted while a recording is open")
             return
         if not self._cluster_by_store:
             hint = "name Prometheus, Thanos, Mimir or VictoriaMetrics under metrics.sources"

@@ -24,6 +24,7 @@ from interlock.core.drafts.preview import ChangePreview
 from interlock.core.policy.changes import ApprovalRequirements
 from interlock.core.redaction import Redactor
 from interlock.core.text.invisible_chars import count_invisible_chars
+from interlock.core.text.wording import format_count
 
 DIGEST_DISPLAY_LENGTH = 12
 """Number of digest characters that every surface shows, so that people can compare two digests by eye."""
@@ -237,7 +238,7 @@ def _describe_target_manager(preview: Preview) -> str:
 
 
 def _describe_blast_radius(radius: BlastRadius) -> list[str]:
-    lines = [f"{len(radius.pods)} pods: {', '.join(radius.pods[:20])}"] if radius.pods else []
+    lines = [f"{format_count(len(radius.pods), 'pod')}: {', '.join(radius.pods[:20])}"] if radius.pods else []
     if len(radius.pods) > 20:
         lines[0] += f" and {len(radius.pods) - 20} more"
     if radius.replicas_left is not None:

@@ -217,7 +217,7 @@ def _add_page_routes(
 ) -> None:
     auth, site = chat.auth, chat.site
     app.include_router(ChangePages(backends, auth, site).build_router())
-    app.include_router(ChatPages(chat).build_router())
+    app.include_router(ChatPages(chat, incidents).build_router())
     app.include_router(IncidentPages(chat, incidents).build_router())
     app.include_router(OfferRoutes(chat, incidents).build_router())
     app.include_router(NoteRoutes(chat).build_router())

@@ -35,6 +35,7 @@ def render_page(
     include_time_script: bool = False,
     heading: Child = None,
     main_class: str | None = None,
+    sidebar: Child = None,
 ) -> str:
     """Render a complete HTML page.
 
@@ -67,6 +68,7 @@ def render_page(
         "body",
         _render_page_header(site, viewer_id, current_nav_item),
         _render_recording_banner(site.recording_label) if site.recording_label else None,
+        sidebar,
         render_tag("main", main_heading, *body, id="main", tabindex="-1", class_=main_class),
     )
     return "<!doctype html>\n" + (render_tag("html", head, body_element, lang="en")).markup + "\n"

@@ -3,6 +3,7 @@
 import pytest
 
 from interlock.core.identity import Principal
+from tests.support.browser.axe import violations
 from tests.support.browser.served import serving
 
 ANSWERED = "document.querySelectorAll('.turn').length == {} && !!document.querySelector('#newest') && !document.querySelector('.asking')"
@@ -77,3 +78,32 @@ def test_from_the_chart_to_a_request_and_its_rehearsed_approval(visit, service):
     tab.send("Emulation.setFocusEmulationEnabled", enabled=True)
     tab.until("document.querySelector('#newest .changes').innerText.includes('Cancelled')")
     assert tab.loads == loads and tab.script("!!document.querySelector('.offers')")
+
+
+def test_the_sidebar_appears_with_the_first_answer_and_opens_by_keyboard_on_a_phone(visit):
+    question = "what do the logs of acquirer say?"
+    is_list_visible = "document.querySelector('#recent').checkVisibility()"
+    desktop = visit(width=1024)
+    desktop.script("document.querySelector('#question').focus()")
+    desktop.type(question)
+    desktop.press("Enter")
+    desktop.until(ANSWERED.format(1))
+    assert "INFO request method=POST" in desktop.text()
+    assert desktop.script(is_list_visible)
+    assert desktop.script("document.querySelector('#recent [aria-current]').innerText") == question
+    sidebar_edge = desktop.script("document.querySelector('#recent').getBoundingClientRect().right")
+    assert sidebar_edge <= desktop.script("document.querySelector('main').getBoundingClientRect().left")
+
+    phone = visit(desktop.script("location.pathname"), width=390)
+    assert not phone.script(is_list_visible)
+    phone.tab_to("Your conversations")
+    phone.press("Enter")
+    phone.tab_to(question, most=4)
+    assert violations(phone) == []
+    phone.press("Escape")
+    phone.until(f"!{is_list_visible}")
+    assert phone.focused() == "Your conversations"
+
+
+def test_a_served_replay_does_not_triage_its_alert_unasked(visit):
+    assert "No alert has come in" in visit("/incidents").text()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -84,3 +85,21 @@ def test_a_form_of_another_page_asks_nothing(service: str, provider: Any) -> Non
     with signed_in(service, provider, "ana") as ana:
         answer = ana.post("/ask", data=QUESTION, headers={"origin": "https://evil.example"})
     assert answer.status_code == 403
+
+
+def test_the_sidebar_lists_only_the_readers_own_conversations(service: str, provider: Any) -> None:
+    with signed_in(service, provider, "cy") as owner, signed_in(service, provider, "dee") as reader:
+        owner.post("/ask", data={"question": "help", "conversation": "cv_private"})
+        owner.post("/ask", data={"question": "help", "conversation": "cv_shared"})
+        reader.post("/ask", data={"question": "help", "conversation": "cv_reader"})
+        owner_page = owner.get("/conversations/cv_shared").text
+        turn_number = re.findall(r'id="turn-(\d+)"', owner_page)[0]
+        owner.post("/conversations/cv_shared/share", data={"until": turn_number})
+        reader_page = reader.get("/conversations/cv_shared").text
+    assert list_sidebar_conversations(owner_page) == ["cv_shared", "cv_private"]
+    assert list_sidebar_conversations(reader_page) == ["cv_reader"]
+
+
+def list_sidebar_conversations(page: str) -> list[str]:
+    sidebar = page.partition('id="sidebar"')[2].partition("</nav>")[0]
+    return re.findall(r'href="/conversations/(\w+)"', sidebar)

@@ -124,11 +124,19 @@ async function settle(turn, answer, place) {
   tellTimes(newest);
   const unmoved = Math.abs(scrollY - turn.top) < 5;
   turn.turn.replaceWith(newest);
+  showSidebar($("#sidebar", page));
   if (unmoved) newest.scrollIntoView({ block: "start" });
   document.title = page.title;
   $(".dock .chips")?.remove();
   const next = $(".dock .chips", page);
   if (next) $(".composer").before(next);
+}
+
+function showSidebar(sidebar) {
+  if ($("#sidebar:focus-within")) return;
+  tellTimes(sidebar);
+  $("#sidebar")?.remove();
+  $("main").before(sidebar);
 }
 
 document.addEventListener("asking", () => {

@@ -29,6 +29,7 @@ def render_conversation_page(
     *,
     site: Site,
     user_id: str,
+    sidebar: Html,
     sharing_form: Html = EMPTY_HTML,
     clusters: Sequence[str] = (),
 ) -> str:
@@ -53,11 +54,12 @@ def render_conversation_page(
         include_script=True,
         heading=EMPTY_HTML,
         main_class="narrow",
+        sidebar=sidebar,
     )
 
 
 def render_shared_conversation_page(
-    turns: Sequence[TurnView], note: Html, *, site: Site, user_id: str
+    turns: Sequence[TurnView], note: Html, *, site: Site, user_id: str, sidebar: Html
 ) -> str:
     """Render another user's conversation as a read-only page."""
     articles = (render_turn_article(turn_view, is_first=not index) for index, turn_view in enumerate(turns))
@@ -75,6 +77,7 @@ def render_shared_conversation_page(
         include_script=True,
         heading=EMPTY_HTML,
         main_class="narrow",
+        sidebar=sidebar,
     )
 
 

@@ -5,13 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from urllib.parse import quote
 
-from interlock.agent.question.model import read_stored_question
-from interlock.core.clock import parse_time
 from interlock.core.store.conversations import Turn
-from interlock.core.text.wording import format_count, shorten_with_ellipsis
+from interlock.core.text.wording import format_count
 from interlock.surfaces.http.pages.chat.answer_text import AnswerTextRenderer
+from interlock.surfaces.http.pages.chat.conversation_list import render_past_conversations
 from interlock.surfaces.http.pages.chat.current_problems import MAX_PROBLEMS, CurrentProblems
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import (
@@ -21,7 +19,6 @@ from interlock.surfaces.http.pages.layout import (
     render_section,
 )
 from interlock.surfaces.http.pages.navigation import CHAT_NAV, Site
-from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 from interlock.tools.diagnose.report.stored_problems import StoredProblem
 
 EXAMPLE_QUESTIONS = (
@@ -212,32 +209,6 @@ def _describe_cluster_state(overview: CurrentProblems) -> str:
     if len(overview.troubles) == MAX_PROBLEMS:
         state = f"at least {state}"
     return f"{state}; read only in part" if overview.is_partial else state
-
-
-def render_past_conversations(first_turns: Sequence[Turn], now: datetime) -> Html:
-    """Render the list of the reader's own conversations, each titled with its first question."""
-    rows = [
-        render_tag(
-            "li",
-            render_tag(
-                "a",
-                shorten_with_ellipsis(read_stored_question(turn).text, 90),
-                href=f"/conversations/{quote(turn.conversation)}",
-            ),
-            _render_turn_time(turn, now),
-        )
-        for turn in first_turns
-    ]
-    return (
-        render_section("Your conversations", render_tag("ul", *rows, class_="earlier"))
-        if rows
-        else EMPTY_HTML
-    )
-
-
-def _render_turn_time(turn: Turn, now: datetime) -> Html:
-    asked_at = parse_time(turn.at)
-    return render_time_element(asked_at, format_utc_time(asked_at, now))
 
 
 def _render_problem_card(trouble: StoredProblem, conversation: str, now: datetime, cluster: str = "") -> Html:

@@ -28,7 +28,7 @@ from interlock.agent.question.model import Question
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.store.conversations import generate_conversation_id
-from interlock.core.text.wording import format_count
+from interlock.core.text.wording import format_count, shorten_with_ellipsis
 from interlock.surfaces.answers import split_sentences
 from interlock.surfaces.http.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.context import ChatContext
@@ -45,6 +45,7 @@ from interlock.surfaces.http.pages.times import format_utc_time, render_time_ele
 MAX_INCIDENTS, MAX_SEARCHED_INCIDENTS = 100, 500
 _TONE_BY_SEVERITY = {"critical": "bad", "error": "bad", "high": "bad", "page": "bad", "warning": "warn"}
 _MAX_MARKED_ALERTS = 4
+_MAX_SUMMARY_LENGTH = 200
 _NO_ALERTS_MESSAGE = "No alert has come in. Alertmanager, Grafana and PagerDuty bring them by webhook:"
 _CREATE_TOKEN_COMMAND = "interlock token create svc:alertmanager --scope alerts --days 365 > interlock.token"  # noqa: S105 - not a credential
 
@@ -177,6 +178,10 @@ class IncidentPages:
             alerts,
             class_="state",
         )
+        if incident.alerts and (summary := incident.alerts[0].annotations.get("summary")):
+            yield render_tag(
+                "p", f"Alert: {shorten_with_ellipsis(summary, _MAX_SUMMARY_LENGTH)}", class_="soft"
+            )
         investigate_form = render_tag(
             "form",
             render_tag("button", "Look into it myself", type="submit"),

@@ -9,21 +9,22 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
-from contextlib import suppress
 from urllib.parse import quote
 
 from fastapi import APIRouter, Request
 from fastapi.responses import PlainTextResponse, RedirectResponse, Response, StreamingResponse
 from starlette.concurrency import run_in_threadpool
 
+from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.question.model import Question
 from interlock.core.clock import SystemClock
-from interlock.core.errors import BadInput, InterlockError, NotFound, StoreFailed
+from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, StoreFailed
 from interlock.core.store.conversations import MAX_CONVERSATION_ID_LENGTH, Turn, generate_conversation_id
 from interlock.core.store.shares import get_last_shared_turn, share_conversation_up_to_turn
 from interlock.surfaces.http.auth.authn import Caller
 from interlock.surfaces.http.error_responses import TooMany
 from interlock.surfaces.http.pages.chat.context import HTML_MEDIA_TYPE, ChatContext
+from interlock.surfaces.http.pages.chat.conversation_list import render_conversation_sidebar
 from interlock.surfaces.http.pages.chat.conversation_page import (
     render_conversation_page,
     render_pending_turn_template,
@@ -49,7 +50,8 @@ from interlock.surfaces.http.pages.style import CHAT_SCRIPT_HEADERS
 class ChatPages:
     """The route handlers for the chat pages."""
 
-    def __init__(self, context: ChatContext) -> None:
+    def __init__(self, context: ChatContext, incidents: IncidentClient) -> None:
+        self._incidents = incidents
         self._context = context
         self._problem_cache = CurrentProblemsCache(context.runtime)
         self._diagnosis_turn = asyncio.Lock()
@@ -118,12 +120,22 @@ class ChatPages:
             return self._context.build_error_response(error, request)
 
     async def show_conversation(self, request: Request, name: str) -> Response:
-        """Show a conversation that the reader owns or that its owner has shared."""
+        """Show a conversation that the reader owns or that its owner has shared. A triage leads to its incident."""
 
         def build_conversation_response(caller: Caller) -> Response:
             context, reader = self._context, caller.principal
-            turns = context.attach_changes(context.load_turns(name, reader), reader)
+            try:
+                turns = context.attach_changes(context.load_turns(name, reader), reader)
+            except Forbidden:
+                incident_id = self._incidents.incidents.find_id_by_conversation(name)
+                if incident_id is None:
+                    raise
+                visible_incident = self._incidents.get(reader, incident_id)
+                return RedirectResponse(f"/incidents/{quote(visible_incident.id)}", 303)
             site = context.build_site_for_caller(caller)
+            sidebar = render_conversation_sidebar(
+                self._list_own_conversations(caller), SystemClock().now(), name
+            )
             last_turn, last_shared_turn = turns[-1].turn, get_last_shared_turn(context.runtime.store, name)
             if last_turn.principal == reader.id:
                 sharing_form = (
@@ -133,7 +145,13 @@ class ChatPages:
                 )
                 clusters = context.list_selectable_clusters(reader)
                 markup = render_conversation_page(
-                    name, turns, site=site, user_id=reader.id, sharing_form=sharing_form, clusters=clusters
+                    name,
+                    turns,
+                    site=site,
+                    user_id=reader.id,
+                    sidebar=sidebar,
+                    sharing_form=sharing_form,
+                    clusters=clusters,
                 )
             else:
                 note = render_shared_by_note(
@@ -141,7 +159,9 @@ class ChatPages:
                     len(turns),
                     last_turn.number < last_shared_turn,
                 )
-                markup = render_shared_conversation_page(turns, note, site=site, user_id=reader.id)
+                markup = render_shared_conversation_page(
+                    turns, note, site=site, user_id=reader.id, sidebar=sidebar
+                )
             return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
 
         return await self._context.serve_authenticated_page(request, build_conversation_response)
@@ -238,15 +258,17 @@ class ChatPages:
 
         return await self._context.serve_authenticated_page(request, build_fragment_response)
 
+    def _list_own_conversations(self, caller: Caller) -> list[Turn]:
+        conversations = self._context.runtime.conversations
+        try:
+            return conversations.list_recent_conversations(caller.principal, max_conversations=10)
+        except StoreFailed:
+            return []
+
     def _render_home_for_caller(self, caller: Caller, conversation: str) -> str:
-        first_turns: list[Turn] = []
-        with suppress(StoreFailed):
-            first_turns = self._context.runtime.conversations.list_recent_conversations(
-                caller.principal, max_conversations=10
-            )
         return render_home_page(
             conversation,
-            first_turns,
+            self._list_own_conversations(caller),
             SystemClock().now(),
             render_pending_turn_template(),
             site=self._context.build_site_for_caller(caller),

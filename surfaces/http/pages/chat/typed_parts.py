@@ -6,6 +6,7 @@ from interlock.agent.answers.parts import Code, Part, Sentences, Steps, Table, f
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.prose import render_markdown_html
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
+from interlock.surfaces.log_lines import format_log_line
 
 
 def render_typed_parts(turn_view: TurnView) -> Html:
@@ -55,4 +56,5 @@ def _render_part_body(part: Part, turn_view: TurnView) -> Html:
             )
             return join_html([table, render_tag("p", f"{part.omitted} more rows") if part.omitted else None])
         case Code():
-            return render_tag("pre", part.text, tabindex="0")
+            lines = map(format_log_line, part.text.split("\n"))
+            return render_tag("pre", "\n".join(lines), tabindex="0")

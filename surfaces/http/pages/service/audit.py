@@ -20,10 +20,23 @@ from interlock.surfaces.http.pages.times import format_utc_time, render_time_ele
 from interlock.tools.registry import load_all_tools
 
 _LABEL_BY_KIND = {
+    "alerts.received": "sent alerts",
     "audit.read": "read the audit log",
     "changes.halt": "halted all changes",
     "changes.resume": "resumed changes",
     "change.request": "requested a change",
+    "change.propose": "previewed a change",
+    "change.refuse": "refused a request",
+    "change.vote": "approved a change that needs more approvals",
+    "change.approve": "approved a change",
+    "change.deny": "denied a change",
+    "change.revoke": "revoked a change",
+    "change.expire": "marked a change as expired",
+    "change.stale": "marked a change as out of date",
+    "change.claim": "started to execute a change",
+    "change.succeed": "recorded that a change succeeded",
+    "change.fail": "recorded that a change failed",
+    "change.lose": "recorded that the outcome of a change is unknown",
     "configuration.changed": "the settings are new",
     "evidence.read": "opened evidence",
     "evidence.refused": "was refused evidence",
@@ -135,7 +148,7 @@ def _render_record_group(
         return
     for record in tool_calls or ([] if is_tool_group else records):
         label = (
-            _describe_tool_call(record)
+            f"made 1 read: {_describe_tool_call(record)}"
             if is_tool_group
             else _LABEL_BY_KIND.get(record.kind, record.kind.replace(".", ": "))
         )
@@ -151,12 +164,16 @@ def _render_record_group(
                 label,
             ),
             render_tag("p", detail, class_="soft") if detail else None,
-            _render_conversation_link(record, reader),
+            _render_record_link(record, reader),
         )
 
 
-def _render_conversation_link(record: Record, reader: str) -> Html | None:
-    """Link the reader's own questions. Another person's conversation opens only if they share it."""
+def _render_record_link(record: Record, reader: str) -> Html | None:
+    """Link changes and the reader's own questions. Another person's conversation opens only if they share it."""
+    if record.kind.startswith("change.") and (change_id := record.body.get("change")):
+        return render_tag(
+            "p", render_tag("a", "Open the change", href=f"/changes/{quote(str(change_id), safe='')}")
+        )
     if record.kind != "question.answered" or record.body.get("principal") != reader:
         return None
     path = f"/conversations/{quote(str(record.body.get('conversation')), safe='')}"
