@@ -53,7 +53,11 @@ def test_an_order_is_offered_and_nothing_is_requested(
 ) -> None:
     answer = ask(demo, order).answer
     (offer,) = parse_answer_offers(answer)
-    assert (offer.action, offer.reason) == (action, order)
+    assert offer.action == action
+    if order == "roll back feature-store":
+        assert offer.reason.startswith(f"{order}. The diagnosis finds out-of-memory kills in feature-store.")
+    else:
+        assert offer.reason == order
     assert args.items() <= offer.args.items()
     assert answer["requests"] == [] and str(answer["brief"]).startswith("I changed nothing")
 
