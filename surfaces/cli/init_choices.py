@@ -61,7 +61,7 @@ def collect_init_choices(
     has_sources = folders or sources.stores or sources.forges
     if has_sources and not confirm_or_use_default("Use these sources?", default=True):
         folders = ()
-        sources = DiscoveredSources()
+        sources = DiscoveredSources(ingress_class=sources.ingress_class)
     return InitChoices(
         clusters=tuple(selected_clusters),
         other_clusters=tuple(clusters[len(selected_clusters) :]),

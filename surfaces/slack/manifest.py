@@ -6,6 +6,9 @@ https://docs.slack.dev/reference/app-manifest
 
 from __future__ import annotations
 
+import json
+from urllib.parse import quote
+
 from pydantic import JsonValue
 
 from interlock.surfaces.slack.deliveries import VIA_TRIAGE
@@ -33,6 +36,12 @@ OPTIONAL_SCOPES = frozenset({"files:read", "mpim:history", "mpim:read"})
 EVENTS = ("app_mention", "message.channels", "message.groups", "message.im", "message.mpim")
 SLASH_COMMAND = "/interlock"
 EVENTS_PATH = "/slack/events"
+
+
+def build_create_app_link() -> str:
+    """Return the address of Slack's form for a new app, with the manifest filled in."""
+    manifest = json.dumps(build_app_manifest(), separators=(",", ":"))
+    return f"https://api.slack.com/apps?new_app=1&manifest_json={quote(manifest, safe='')}"
 
 
 def build_app_manifest(url: str = "") -> dict[str, JsonValue]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
 from collections.abc import Mapping
 from contextlib import suppress
@@ -19,13 +20,16 @@ if TYPE_CHECKING:
     from interlock.surfaces.cli.first_settings import InitChoices
 
 _WRITE_ACCOUNT = "interlock/interlock-approvals"
+_TEAM_OPTIONS = frozenset(
+    {"image", "build", "postgres", "issuer", "approvers", "askers", "slack", "knowledge", "model_url", "ca"}
+)
 
 
 @click.command(
     epilog="\b\nExamples:\n"
     "  interlock init\n"
     "  interlock init --namespace monitoring --namespace argocd\n"
-    "  interlock init --team ops.example.com --image IMAGE --postgres URL --issuer URL --approvers sre\n"
+    "  interlock init --team ops.example.com --image IMAGE --build --postgres URL --issuer URL --approvers sre\n"
     "  interlock init --edits\n"
     "  interlock init --terraform --login git.example.com/ops=GIT_TOKEN\n"
     "  interlock init --yes --model ollama:qwen3 --output ~/.config/interlock/interlock.yaml"
@@ -95,6 +99,7 @@ _WRITE_ACCOUNT = "interlock/interlock-approvals"
 @click.option(
     "--forge", type=click.Choice(["github", "gitlab", "gitea"]), help="The kind of your own Git host."
 )
+@click.option("--tenant", default="", metavar="NAME", help="Your tenant in Loki and Tempo.")
 @click.option(
     "--team",
     "domain",
@@ -103,6 +108,7 @@ _WRITE_ACCOUNT = "interlock/interlock-approvals"
     help="Write Helm values and an install script for interlock.DOMAIN.",
 )
 @click.option("--image", default="", metavar="IMAGE", help="With --team: Interlock's image.")
+@click.option("--build", is_flag=True, help="With --team: let the script build and push the image.")
 @click.option(
     "--postgres", default="", metavar="URL", help="With --team: the database, without its password."
 )
@@ -112,6 +118,13 @@ _WRITE_ACCOUNT = "interlock/interlock-approvals"
 )
 @click.option("--askers", multiple=True, metavar="GROUP", help="With --team: who else may ask (repeatable).")
 @click.option("--slack", is_flag=True, help="With --team: connect Slack.")
+@click.option(
+    "--knowledge",
+    multiple=True,
+    metavar="URL",
+    help="With --team: a Git repository of runbooks or code that all askers may read (repeatable).",
+)
+@click.option("--model-url", default="", metavar="URL", help="With --team: the model's endpoint or gateway.")
 @click.option(
     "--ca", type=click.Path(path_type=Path, exists=True, dir_okay=False), help="With --team: your own CA."
 )
@@ -131,13 +144,17 @@ def init(
     account: str,
     namespaces: tuple[str, ...],
     forge: str | None,
+    tenant: str,
     domain: str,
     image: str,
+    build: bool,
     postgres: str,
     issuer: str,
     approvers: tuple[str, ...],
     askers: tuple[str, ...],
     slack: bool,
+    knowledge: tuple[str, ...],
+    model_url: str,
     ca: Path | None,
 ) -> None:
     """Write a settings file for this machine.
@@ -165,6 +182,9 @@ def init(
             askers=askers,
             has_slack=slack,
             ca_file=ca,
+            builds_image=build,
+            knowledge_urls=knowledge,
+            model_url=model_url,
         )
         if context.get_parameter_source("output") is click.core.ParameterSource.DEFAULT:
             output = Path("values.yaml")
@@ -178,7 +198,7 @@ def init(
         text, workspace_names = render_settings_with_terraform(
             existing_file, logins, mirror, registry, force=force, output=output
         )
-        _write_settings_and_handshake(output, text, existing_file)
+        _write_settings_with_backup(output, text, existing_file)
         click.echo(
             f'wrote {output}\n\nnext: interlock ask "what would the plan of {workspace_names[0]} change?"'
         )
@@ -197,12 +217,12 @@ def init(
         raise BadInput(
             f"{existing_file} exists", hint="replace it with --force, or name another file with --output"
         )
-    search = SourceSearch(namespaces, forge_kind=forge or "", for_chart=bool(team))
+    search = SourceSearch(namespaces, forge_kind=forge or "", for_chart=bool(team), tenant=tenant)
     choices = collect_init_choices(model, search, output, is_interactive=is_interactive)
     if team:
         _write_team_setup(output, existing_file, team, choices)
         return
-    _write_settings_and_handshake(output, render_initial_settings(choices), existing_file)
+    _write_settings_with_backup(output, render_initial_settings(choices), existing_file)
     if is_interactive:
         _offer_embedding_model(context)
     click.echo(f"wrote {output}; the doctor tries it now\n")
@@ -219,15 +239,21 @@ def _validate_option_groups(options: Mapping[str, object]) -> None:
         raise click.UsageError("--account goes with --edits.")
     if given_options & {"logins", "mirror", "registry"} and not options["terraform"]:
         raise click.UsageError("--login, --mirror and --registry go with --terraform.")
-    team_options = given_options & {"image", "postgres", "issuer", "approvers", "askers", "slack", "ca"}
+    team_options = given_options & _TEAM_OPTIONS
     if team_options and not options["domain"]:
-        raise click.UsageError(f"--{min(team_options)} goes with --team.")
+        raise click.UsageError(f"--{min(team_options).replace('_', '-')} goes with --team.")
+    if options["model_url"] and not options["model"]:
+        raise click.UsageError("--model-url goes with --model.")
+    if not re.fullmatch(r"[!-~]*", str(options["tenant"])):
+        raise click.UsageError("--tenant takes only ASCII letters, digits and punctuation.")
 
 
 def _write_team_setup(
     output: Path, existing_file: Path | None, team: TeamOptions, choices: InitChoices
 ) -> None:
-    from interlock.surfaces.cli.discovery.team import render_install_script, render_team_values
+    from interlock.surfaces.cli.discovery.install_script import render_install_script
+    from interlock.surfaces.cli.discovery.team import render_team_values
+    from interlock.surfaces.cli.discovery.team_steps import render_remaining_steps
 
     if not choices.clusters:
         raise BadInput("--team needs the cluster to install in", hint="set KUBECONFIG")
@@ -235,14 +261,15 @@ def _write_team_setup(
     script_file = output.with_name("install-interlock.sh")
     script = render_install_script(team, choices, output)
     _write_settings_with_backup(script_file, script, script_file if script_file.exists() else None)
-    click.echo(f"wrote {output} and {script_file}\n\nnext: read both, then run: bash {script_file}")
+    click.echo(f"wrote {output} and {script_file}\n\nThat was step 1. Next:")
+    click.echo(render_remaining_steps(team, choices, script_file))
 
 
 def _write_task_setup(output: Path, existing_file: Path | None, image: str) -> None:
     from interlock.surfaces.cli.task_setup import TASK_NAMESPACE, build_task_setup
 
     settings_text, secret_names = build_task_setup(existing_file, image)
-    _write_settings_and_handshake(output, settings_text, existing_file)
+    _write_settings_with_backup(output, settings_text, existing_file)
     click.echo(
         f"added approvals.tasks to {output}; remove those that you do not want\n\n"
         f"next: create the namespace {TASK_NAMESPACE} and these Secrets, each with the key URL: {', '.join(secret_names)}\n"
@@ -255,7 +282,7 @@ def _write_edit_setup(output: Path, existing_file: Path | None, account: str) ->
 
     setup = build_edit_setup(existing_file, account)
     if setup.settings_text:
-        _write_settings_and_handshake(output, setup.settings_text, existing_file)
+        _write_settings_with_backup(output, setup.settings_text, existing_file)
         click.echo(f"added approvals.edits to {output}; after you change it, run this command again")
     manifest_file = output.with_name("interlock-edits.yaml")
     _write_settings_with_backup(
@@ -281,17 +308,6 @@ def _offer_embedding_model(context: click.Context) -> None:
         context.invoke(fetch_model)
     except InterlockError as error:
         click.echo(f"warning: {error.message}\nhint: run `interlock index fetch-model` later", err=True)
-
-
-def _write_settings_and_handshake(path: Path, text: str, existing_file: Path | None) -> None:
-    """Write the settings. If they are trusted, record their MCP handshake, as `config trust` does."""
-    from interlock.core.settings_files import is_file_trusted
-    from interlock.surfaces.cli.commands.mcp import prepare_first_start
-    from interlock.surfaces.cli.options import RuntimeOptions
-
-    _write_settings_with_backup(path, text, existing_file)
-    if is_file_trusted(path, os.environ):
-        prepare_first_start(RuntimeOptions(config=path, replay=None, cluster_url=None, knowledge=()), ())
 
 
 def _write_settings_with_backup(path: Path, text: str, existing_file: Path | None) -> None:

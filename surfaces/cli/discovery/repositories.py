@@ -49,6 +49,15 @@ class DiscoveredForge:
     def token_variable(self) -> str:
         return f"{self.name.upper().replace('-', '_')}_TOKEN"
 
+    @property
+    def is_encrypted(self) -> bool:
+        """Whether the host uses TLS. No other host gets a token that can write."""
+        return self.origin.startswith("https://")
+
+    def name_token_key(self, access: str) -> str:
+        """Return the key of the `read` or `write` token in a team's Secret."""
+        return f"{self.name}-{access}-token"
+
     def build_entry(self) -> dict[str, JsonValue]:
         """Return the host's settings, without a login."""
         entry: dict[str, JsonValue] = {
@@ -57,7 +66,7 @@ class DiscoveredForge:
         }
         if self.origin not in _PUBLIC_FORGES:
             entry["url"] = f"{self.origin}/api/v3" if self.kind == "github" else self.origin
-        if self.origin.startswith("http://"):
+        if not self.is_encrypted:
             entry["plain_http"] = True
         return entry
 

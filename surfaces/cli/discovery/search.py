@@ -1,6 +1,6 @@
 """Searches clusters for stores, servers and repositories, and prints each result and each failed read.
 
-It lists Services, Applications and GitRepositories. It reads no Secret.
+It lists Services, Applications, GitRepositories and IngressClasses. It reads no Secret.
 """
 
 from __future__ import annotations
@@ -36,14 +36,19 @@ from interlock.surfaces.cli.discovery.stores import (
 
 _MAX_OBJECTS = 20_000
 _MAX_STORES = 24
+_DEFAULT_CLASS_ANNOTATION = "ingressclass.kubernetes.io/is-default-class"
 
 
 @dataclass(frozen=True)
 class DiscoveredSources:
-    """The stores, working or not, and the Git hosts of a known kind."""
+    """The stores, working or not, and the Git hosts of a known kind.
+
+    `ingress_class` is set if an Ingress must name its class.
+    """
 
     stores: tuple[DiscoveredStore, ...] = ()
     forges: tuple[DiscoveredForge, ...] = ()
+    ingress_class: str = ""
 
 
 @dataclass(frozen=True)
@@ -53,25 +58,29 @@ class SourceSearch:
     namespaces: Sequence[str]
     forge_kind: str
     for_chart: bool
+    tenant: str = ""
 
     def find_sources(self, clusters: ClustersSettings) -> DiscoveredSources:
         stores: list[DiscoveredStore] = []
         deployers: list[KubeObject] = []
+        ingress_class = ""
         for name in clusters.named:
             click.echo(f"looking for services in {name}")
             try:
                 with closing(_open_cluster_reader(name, clusters)) as reader:
                     services = self._list_objects(reader, "services")
-                    stores += _find_stores(name, services, clusters)
+                    stores += _find_stores(name, services, clusters, self.tenant)
                     for line in describe_servers(services, for_chart=self.for_chart):
                         click.echo(line)
                     deployers += self._find_deployers(reader)
+                    if self.for_chart:
+                        ingress_class = _choose_ingress_class(reader)
             except InterlockError as error:
                 _print_outside_text(f"not read: {name}: {error.message}")
         forges = group_repositories(deployers, self.forge_kind)
         for forge in forges:
             _print_forge(forge)
-        return DiscoveredSources(tuple(stores), tuple(forge for forge in forges if forge.kind))
+        return DiscoveredSources(tuple(stores), tuple(forge for forge in forges if forge.kind), ingress_class)
 
     def _find_deployers(self, reader: ClusterReader) -> list[KubeObject]:
         deployers = []
@@ -104,9 +113,9 @@ def _open_cluster_reader(name: str, clusters: ClustersSettings) -> ClusterReader
 
 
 def _find_stores(
-    cluster: str, services: Sequence[KubeObject], clusters: ClustersSettings
+    cluster: str, services: Sequence[KubeObject], clusters: ClustersSettings, tenant: str
 ) -> list[DiscoveredStore]:
-    groups = group_store_candidates(cluster, services)
+    groups = group_store_candidates(cluster, services, tenant)
     if not groups:
         click.echo(f"stores: none among the {len(services)} Services that were read")
     if len(groups) > _MAX_STORES:
@@ -117,7 +126,22 @@ def _find_stores(
     for store in stores:
         result = f"is left out: {store.problem}" if store.problem else "answers"
         _print_outside_text(f"{store.kind.name}: {store.url} {result}")
+        if store.problem and store.kind.has_tenants and not tenant:
+            click.echo("     hint: if it has tenants, name yours with --tenant")
     return stores
+
+
+def _choose_ingress_class(reader: ClusterReader) -> str:
+    """Return the only class of a cluster that has no default one. Most controllers ignore an Ingress without it."""
+    classes = reader.list_objects("ingressclasses.networking.k8s.io", None, limit=_MAX_OBJECTS).objects
+    if any(entry.annotations.get(_DEFAULT_CLASS_ANNOTATION) == "true" for entry in classes):
+        return ""
+    names = [entry.name for entry in classes]
+    _print_outside_text(f"ingress classes: {', '.join(names) or 'none'}")
+    if len(names) == 1:
+        return names[0]
+    click.echo("     hint: there is no default class, so set ingress.className in the values")
+    return ""
 
 
 def _print_forge(forge: DiscoveredForge) -> None:

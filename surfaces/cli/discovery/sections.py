@@ -27,6 +27,8 @@ def build_store_sections(stores: Iterable[DiscoveredStore], *, for_chart: bool) 
             entry["kind"] = kind.name
         if kind.section != "logs":
             entry["cluster"] = store.cluster
+        if store.tenant:
+            entry["tenant"] = store.tenant
         if for_chart:
             entry["plain_http"] = True
         else:

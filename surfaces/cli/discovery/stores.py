@@ -37,14 +37,15 @@ class StoreKind:
     response_key: str
     section: str
     group: str = "sources"
+    has_tenants: bool = False
 
 
 # Alertmanager comes first, because its Service is often named after the Prometheus chart.
 STORE_KINDS = (
     StoreKind("alertmanager", (9093, 80), "/api/v2/status", "versionInfo", "metrics", group="alertmanagers"),
     StoreKind("prometheus", (9090, 80), "/api/v1/query?query=1", "data", "metrics"),
-    StoreKind("loki", (3100, 80), "/loki/api/v1/labels", "status", "logs"),
-    StoreKind("tempo", (3200, 3100, 80), "/api/search?limit=1", "metrics", "traces"),
+    StoreKind("loki", (3100, 80), "/loki/api/v1/labels", "status", "logs", has_tenants=True),
+    StoreKind("tempo", (3200, 3100, 80), "/api/search?limit=1", "metrics", "traces", has_tenants=True),
     StoreKind("jaeger", (16686, 80), "/api/services", "data", "traces"),
     StoreKind(
         "jaeger", (16686, 80), "/api/v3/services", "services", "traces"
@@ -60,6 +61,7 @@ class DiscoveredStore:
     cluster: str
     url: str
     problem: str = ""
+    tenant: str = ""
 
 
 def find_product_port(service: KubeObject, product: str, usual_ports: Sequence[int]) -> int | None:
@@ -78,7 +80,9 @@ def is_headless(service: KubeObject) -> bool:
     return service.get_text("spec", "clusterIP") == "None"
 
 
-def group_store_candidates(cluster: str, services: Iterable[KubeObject]) -> list[list[DiscoveredStore]]:
+def group_store_candidates(
+    cluster: str, services: Iterable[KubeObject], tenant: str = ""
+) -> list[list[DiscoveredStore]]:
     """Group the candidates by kind and namespace, the likeliest first: charts give one store several Services."""
     groups: dict[tuple[str, str], list[DiscoveredStore]] = defaultdict(list)
     for service in sorted(services, key=_rank_service):
@@ -90,7 +94,8 @@ def group_store_candidates(cluster: str, services: Iterable[KubeObject]) -> list
         for kind, port in ports.items():
             if kind.name == next(iter(ports)).name:
                 url = f"http://{service.name}.{service.namespace}.svc:{port}"
-                groups[kind.name, service.namespace].append(DiscoveredStore(kind, cluster, url))
+                store = DiscoveredStore(kind, cluster, url, tenant=tenant if kind.has_tenants else "")
+                groups[kind.name, service.namespace].append(store)
     return [groups[key] for key in sorted(groups)]
 
 
@@ -114,8 +119,14 @@ def _rank_service(service: KubeObject) -> tuple[bool, bool, str]:
 def _probe_store(store: DiscoveredStore, clusters: ClustersSettings, environment: Mapping[str, str]) -> str:
     kind = store.kind
     proxy = ServiceProxy(store.cluster, store.url, kind.probe.partition("?")[0], clusters, environment)
+    headers = {"x-scope-orgid": store.tenant} if store.tenant else {}
     service = Service(
-        kind.name, store.url, timeout_seconds=_PROBE_SECONDS, retry_statuses=frozenset(), service_proxy=proxy
+        kind.name,
+        store.url,
+        headers=headers.copy,
+        timeout_seconds=_PROBE_SECONDS,
+        retry_statuses=frozenset(),
+        service_proxy=proxy,
     )
     try:
         with closing(ServiceReader(service)) as reader:

@@ -1,16 +1,15 @@
-"""Builds a team's Helm values, and the script that creates their Secrets and installs the chart.
-
-Neither holds a secret. Interlock does not run the script.
-"""
+"""Checks the options of `init --team`, and builds the Helm values. They hold no secret."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import chain, count
 from pathlib import Path
-from shlex import quote
+from urllib.parse import urlsplit
 
+import click
 from pydantic import JsonValue
 
 from interlock.agent.llm.access import PROVIDERS
@@ -21,30 +20,22 @@ from interlock.surfaces.cli.discovery.sections import build_store_sections, rend
 from interlock.surfaces.cli.first_settings import InitChoices
 
 _TEAM = "team"
-_SCRIPT = """\
-#!/usr/bin/env bash
-# Installs or upgrades Interlock. Run it where `interlock init` ran. Arguments go to Helm.
-set -euo pipefail
-context={context}
-namespace=${{INSTALL_NAMESPACE:-interlock}}
-chart=${{INSTALL_CHART:-deploy/chart}}
-for file in "$chart" {files}; do
-  [ -e "$file" ] || {{ echo "$file is missing: see docs/start/install.md" >&2; exit 2; }}
-done
-for variable in {variables}; do
-  if [ -z "${{!variable:-}}" ] && [ -t 0 ]; then read -rsp "$variable: " "$variable"; echo; fi
-  [ -n "${{!variable:-}}" ] || {{ echo "set $variable" >&2; exit 2; }}
-done
+_HTTPS_URL_PATTERN = r"https://[\w.-]+(:\d+)?(/[\w.%~+-]*)*"
+_MAX_SOURCE_NAME_CHARS = 36
 
-run_kubectl() {{ kubectl --context "$context" -n "$namespace" "$@"; }}
-apply_object() {{ run_kubectl create "$@" --dry-run=client -o yaml | run_kubectl apply --server-side -f -; }}
 
-apply_object namespace "$namespace"
-run_kubectl label --overwrite namespace "$namespace" pod-security.kubernetes.io/enforce=restricted
-{ca_command}apply_object secret tls interlock-tls --cert=tls.crt --key=tls.key
-apply_object secret generic team{secret_options}
-helm upgrade --install interlock "$chart" --kube-context "$context" -n "$namespace" -f {values_file} --wait "$@"
-"""
+@dataclass(frozen=True)
+class OidcClient:
+    """The OIDC client of one of the two services."""
+
+    name: str
+    subdomain: str
+    secret_key: str
+
+
+_CHAT_CLIENT = OidcClient("interlock", "interlock", "oidc-client-secret")
+_APPROVALS_CLIENT = OidcClient("interlock-approvals", "approvals", "approvals-client-secret")
+OIDC_CLIENTS = (_CHAT_CLIENT, _APPROVALS_CLIENT)
 
 
 @dataclass(frozen=True)
@@ -59,6 +50,9 @@ class TeamOptions:
     askers: Sequence[str]
     has_slack: bool
     ca_file: Path | None
+    builds_image: bool = False
+    knowledge_urls: Sequence[str] = ()
+    model_url: str = ""
 
     def __post_init__(self) -> None:
         formats = (
@@ -66,27 +60,44 @@ class TeamOptions:
             (self.image, r"\S+", "--image registry.example.com/interlock:TAG"),
             (
                 self.postgres,
-                r"(?!.*password=)postgresql://[^:@/]+@[^@\s]+",
+                r"(?!.*password=)postgresql://[^:@/\[\]]+@([\w.,:-]+|\[[0-9A-Fa-f:]+\](:\d+)?)([/?][^@\s]*)?",
                 "--postgres postgresql://OWNER@HOST/DATABASE (without the password)",
             ),
             (self.issuer, r"https://[^@\s]+", "--issuer https://id.example.com"),
             ("".join(self.approvers), r".+", "--approvers GROUP"),
+            (self.model_url, r"(https?://[^@?\s]+)?", "--model-url https://HOST/PATH (without a key)"),
+            *(
+                (url, _HTTPS_URL_PATTERN, "--knowledge https://HOST/REPOSITORY.git (without a login)")
+                for url in self.knowledge_urls
+            ),
         )
         if examples := [example for value, pattern, example in formats if not re.fullmatch(pattern, value)]:
             raise BadInput("options of --team are missing or malformed", hint=f"write {' '.join(examples)}")
+        if self.builds_image and "@" in self.image:
+            raise BadInput("--build cannot push to a digest", hint="give --image a tag")
+
+    def list_read_forges(self, deployed_forges: Sequence[DiscoveredForge]) -> list[DiscoveredForge]:
+        """List the Git hosts that need a read token: those that deploy, and those of `knowledge_urls`."""
+        forges = {forge.origin: forge for forge in deployed_forges}
+        for origin in map(_extract_origin, self.knowledge_urls):
+            forges.setdefault(origin, DiscoveredForge(origin, kind="git", repositories=()))
+        return list(forges.values())
 
 
 def render_team_values(team: TeamOptions, choices: InitChoices) -> str:
     """Render the chart's values for the first cluster."""
-    approvals: dict[str, JsonValue] = {"host": f"approvals.{team.domain}", "clientId": "interlock-approvals"}
+    approvals: dict[str, JsonValue] = {
+        "host": f"{_APPROVALS_CLIENT.subdomain}.{team.domain}",
+        "clientId": _APPROVALS_CLIENT.name,
+    }
     values: dict[str, JsonValue] = {
         "image": team.image,
         "cluster": choices.clusters[0].name,
         "replicas": 2,
-        "host": f"interlock.{team.domain}",
-        "ingress": {"tlsSecret": "interlock-tls"},
+        "host": f"{_CHAT_CLIENT.subdomain}.{team.domain}",
+        "ingress": {"className": choices.sources.ingress_class, "tlsSecret": "interlock-tls"},
         "postgres": {"url": team.postgres, "secret": _TEAM},
-        "oidc": {"issuer": team.issuer, "clientId": "interlock", "secret": _TEAM},
+        "oidc": {"issuer": team.issuer, "clientId": _CHAT_CLIENT.name, "secret": _TEAM},
         "access": {
             "ask": [*dict.fromkeys([*team.askers, *team.approvers])],
             "approve": [*team.approvers],
@@ -99,10 +110,14 @@ def render_team_values(team: TeamOptions, choices: InitChoices) -> str:
     if team.has_slack:
         values["slack"] = {"secret": _TEAM}
     if choices.model:
-        values["model"] = {"name": choices.model, "secret": _TEAM if _needs_key(choices.model) else ""}
+        values["model"] = _build_model_values(choices.model, team.model_url)
     if forges := choices.sources.forges:
         values["platforms"] = _build_forge_entries(forges, "read")
-        approvals["forges"] = _build_forge_entries(_select_writable_forges(forges), "write")
+        approvals["forges"] = _build_forge_entries([forge for forge in forges if forge.is_encrypted], "write")
+    if team.knowledge_urls:
+        values["knowledge"] = {
+            "git": _build_knowledge_entries(team.knowledge_urls, team.list_read_forges(forges))
+        }
     stores = choices.sources.stores
     settings = build_store_sections([store for store in stores if not store.problem], for_chart=True)
     if any(host in team.issuer for host in ENTRA_ISSUER_HOSTS):
@@ -112,48 +127,37 @@ def render_team_values(team: TeamOptions, choices: InitChoices) -> str:
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
 
 
-def render_install_script(team: TeamOptions, choices: InitChoices, values_file: Path) -> str:
-    """Render the script. It asks for each secret that is not in the environment, before it changes anything."""
-    variables = {key: key.upper().replace("-", "_") for key in _list_secret_keys(team, choices)}
-    files = ["tls.crt", "tls.key", str(values_file)]
-    ca_command = ""
-    if team.ca_file:
-        files.append(str(team.ca_file))
-        ca_command = f"apply_object configmap company-ca --from-file=ca.crt={quote(str(team.ca_file))}\n"
-    return _SCRIPT.format(
-        context=quote(choices.clusters[0].context),
-        files=" ".join(map(quote, files)),
-        variables=" ".join(variables.values()),
-        ca_command=ca_command,
-        # Unlike --from-literal, a pipe keeps the secret out of the process list.
-        secret_options="".join(
-            f' \\\n  --from-file={key}=<(printf %s "${variable}")' for key, variable in variables.items()
-        ),
-        values_file=quote(str(values_file)),
-    )
+def needs_model_key(model: str) -> bool:
+    return bool(model and PROVIDERS[model.partition(":")[0]].key_variable)
 
 
-def _list_secret_keys(team: TeamOptions, choices: InitChoices) -> list[str]:
-    keys = ["postgres-password", "oidc-client-secret", "approvals-client-secret"]
-    if team.has_slack:
-        keys += ["slack-bot-token", "slack-app-token"]
-    if choices.model and _needs_key(choices.model):
-        keys.append("model-key")
-    keys += [f"{forge.name}-read-token" for forge in choices.sources.forges]
-    return keys + [f"{forge.name}-write-token" for forge in _select_writable_forges(choices.sources.forges)]
+def _build_model_values(model: str, url: str) -> dict[str, JsonValue]:
+    """Return the model's values, and warn if the pods cannot know its address."""
+    provider = model.partition(":")[0]
+    if not url and (PROVIDERS[provider].private or provider == "ollama"):
+        click.echo(f"warning: {provider} needs an address: add --model-url URL, or set model.url", err=True)
+    return {"name": model, "url": url, "secret": _TEAM if needs_model_key(model) else ""}
 
 
-def _needs_key(model: str) -> bool:
-    return bool(PROVIDERS[model.partition(":")[0]].key_variable)
+def _build_knowledge_entries(urls: Sequence[str], forges: Sequence[DiscoveredForge]) -> dict[str, JsonValue]:
+    """Name each repository as the chart requires, and give it the read token of its own host."""
+    token_keys = {forge.origin: forge.name_token_key("read") for forge in forges}
+    entries: dict[str, JsonValue] = {}
+    for url in dict.fromkeys(urls):
+        repository = url.rstrip("/").rpartition("/")[2].removesuffix(".git")
+        name = re.sub(r"[^a-z0-9]+", "-", repository.lower())[:_MAX_SOURCE_NAME_CHARS].strip("-") or "git"
+        candidates = chain([name], (f"{name}-{number}" for number in count(2)))
+        free_name = next(candidate for candidate in candidates if candidate not in entries)
+        entries[free_name] = {"url": url, "secret": _TEAM, "tokenKey": token_keys[_extract_origin(url)]}
+    return entries
 
 
-def _select_writable_forges(forges: Sequence[DiscoveredForge]) -> list[DiscoveredForge]:
-    """Leave out the hosts to which a token that can write would travel unencrypted."""
-    return [forge for forge in forges if forge.origin.startswith("https://")]
+def _extract_origin(url: str) -> str:
+    return f"https://{urlsplit(url).netloc.lower()}"
 
 
 def _build_forge_entries(forges: Sequence[DiscoveredForge], access: str) -> dict[str, JsonValue]:
     return {
-        forge.name: forge.build_entry() | {"secret": _TEAM, "secretKey": f"{forge.name}-{access}-token"}
+        forge.name: forge.build_entry() | {"secret": _TEAM, "secretKey": forge.name_token_key(access)}
         for forge in forges
     }

@@ -1,6 +1,8 @@
 """`interlock init` finds a cluster's stores, servers and repositories, under the names that their charts use."""
 
 import json
+import re
+from urllib.parse import unquote
 
 import pytest
 import yaml
@@ -9,6 +11,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.surfaces.cli.discovery.repositories import group_repositories
 from interlock.surfaces.cli.discovery.stores import choose_working_store, group_store_candidates
+from interlock.surfaces.slack.manifest import build_app_manifest
 from tests.fakes.http_service import Reply, served
 
 PORTS = {
@@ -41,6 +44,7 @@ SPECS = {
     ("source.toolkit.fluxcd.io/v1", "gitrepositories", "GitRepository"): {
         "fleet": {"url": "ssh://git@github.com/acme/fleet"}
     },
+    ("networking.k8s.io/v1", "ingressclasses", "IngressClass"): {"alb": {}},
 }
 TEAM_OPTIONS = (
     *("--team", "ops.example.com", "--image", "interlock:1", "--issuer", "https://id.example.com"),
@@ -76,6 +80,8 @@ def requested_paths(interlock, tmp_path, monkeypatch):
     def answer_request(request):
         paths.append(request.path)
         service = request.path.partition("/services/")[2].partition("/proxy/")[0]
+        if service == "loki-gateway:80" and request.headers.get("x-scope-orgid") == "shop":
+            service = "loki:3100"
         document = STORE_RESPONSES.get(service) or documents.get(request.path)
         return Reply.of(document) if document else Reply.of({}, 404)
 
@@ -116,6 +122,7 @@ def test_a_team_gets_values_and_a_script_that_creates_their_secrets(interlock, t
     assert "via_cluster" not in values["settings"]["logs"]["sources"]["loki"]
     assert values["platforms"]["github"]["secretKey"] == "github-read-token"
     assert values["approvals"]["forges"]["github"]["secretKey"] == "github-write-token"
+    assert values["ingress"]["className"] == "alb"
     for key in ("github-read-token", "github-write-token", "slack-app-token"):
         assert f"--from-file={key}=" in script
 
@@ -128,8 +135,52 @@ def test_a_team_on_entra_id_gets_the_claim_that_approvals_need(interlock, tmp_pa
     assert values["settings"]["identity"] == {"oidc": {"subject_claim": "oid"}}
 
 
-def test_a_database_password_is_neither_written_nor_repeated(interlock, tmp_path):
-    result = interlock("init", *TEAM_OPTIONS, "postgresql://interlock:planted@db/interlock")
+@pytest.mark.usefixtures("requested_paths")
+def test_a_team_is_told_the_steps_of_the_install_page(interlock, repo_root):
+    output = interlock("init", *TEAM_OPTIONS, "postgresql://ops-bot@db/a%22b").out
+    install_page = (repo_root / "docs/start/install.md").read_text()
+    step_pattern = re.compile(r"(?m)^ ?(\d+)\. ")
+    assert ["1", *step_pattern.findall(output)] == step_pattern.findall(install_page)
+    assert 'CREATE DATABASE "a""b" OWNER "ops-bot";' in output
+    assert "https://approvals.ops.example.com/login/callback" in output
+    assert json.loads(unquote(re.search(r"manifest_json=(\S+)", output)[1])) == build_app_manifest()
+
+
+@pytest.mark.usefixtures("requested_paths")
+def test_a_tenant_goes_only_to_stores_that_have_tenants(interlock, tmp_path):
+    interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--tenant", "shop")
+    settings = yaml.safe_load((tmp_path / "values.yaml").read_text())["settings"]
+    assert settings["logs"]["sources"]["loki"]["url"] == "http://loki-gateway.ops.svc:80"
+    assert settings["logs"]["sources"]["loki"]["tenant"] == "shop"
+    assert "tenant" not in settings["metrics"]["sources"]["prometheus"]
+
+
+@pytest.mark.usefixtures("requested_paths")
+def test_a_knowledge_repository_gets_only_the_token_of_its_host(interlock, tmp_path):
+    options = (
+        "--knowledge=https://GitHub.com/acme/docs.git",
+        "--knowledge=https://github.com.test/acme/docs",
+    )
+    interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", *options)
+    entries = yaml.safe_load((tmp_path / "values.yaml").read_text())["knowledge"]["git"]
+    assert entries["docs"]["tokenKey"] == "github-read-token"
+    assert entries["docs-2"]["tokenKey"] != "github-read-token"
+    assert entries["docs-2"]["tokenKey"] in (tmp_path / "install-interlock.sh").read_text()
+
+
+@pytest.mark.parametrize(
+    "option",
+    [
+        "--postgres=postgresql://interlock:planted@db/interlock",
+        "--postgres=postgresql://interlock@[planted/interlock",
+        "--knowledge=https://bot:planted@github.com/acme/docs",
+        "--model-url=https://models.test/v1?key=planted",
+    ],
+)
+def test_a_secret_in_an_address_is_neither_written_nor_repeated(interlock, tmp_path, option):
+    result = interlock(
+        "init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--model=openai:a", option
+    )
     assert result.code == 2
     assert "planted" not in result.err
     assert not (tmp_path / "values.yaml").exists()

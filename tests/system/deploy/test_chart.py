@@ -258,7 +258,7 @@ def test_the_alerts_are_valid_and_use_metrics_that_interlock_has(tmp_path: Path)
         ({"postgres": {"url": ""}}, "set postgres.url"),
         ({"oidc": {"secret": ""}}, "oidc.issuer needs"),
         ({"approvals": {"clientId": "interlock"}}, "second OIDC client"),
-        ({"approvals": {"host": "interlock.example.com"}}, "must differ"),
+        ({"approvals": {"host": "interlock.ops.example.com"}}, "must differ"),
         ({"access": {"approve": []}}, "nobody could approve"),
         ({"reads": [{"apiGroups": [""], "resources": ["secrets"]}]}, "/reads/0/resources"),
         ({"reads": [{"apiGroups": [""], "resources": ["*"]}]}, "/reads/0/resources"),

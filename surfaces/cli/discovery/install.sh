@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# Installs or upgrades Interlock. Run it where `interlock init` ran. Arguments go to Helm.
+# Each secret comes from its variable, or else from a prompt, or else from the last run.
+set -euo pipefail
+# @INSTALLATION@
+namespace=${INSTALL_NAMESPACE:-interlock}
+chart=${INSTALL_CHART:-deploy/chart}
+
+stop_with() { echo "error: $1" >&2; exit 2; }
+run_kubectl() { kubectl --context "$context" -n "$namespace" "$@"; }
+apply_object() { run_kubectl create "$@" --dry-run=client -o yaml | run_kubectl apply --server-side -f -; }
+
+check_prerequisites() {
+  for program in kubectl helm; do
+    command -v "$program" > /dev/null || stop_with "$program is not installed"
+  done
+  for file in "$chart" "$values_file" tls.crt tls.key ${ca_file:+"$ca_file"}; do
+    [ -e "$file" ] || stop_with "$file is missing: see docs/start/install.md"
+  done
+}
+
+read_secret() {
+  local key=$1 variable=$2 label=$3 stored_value
+  [ -z "${!variable:-}" ] || return 0
+  stored_value=$(run_kubectl get secret team --ignore-not-found -o "go-template={{with index .data \"$key\"}}{{base64decode .}}{{end}}")
+  if [ -t 0 ]; then
+    IFS= read -rsp "$label${stored_value:+ (Enter keeps the stored one)}: " "${variable?}"
+    echo >&2
+  fi
+  printf -v "$variable" %s "${!variable:-$stored_value}"
+  [ -n "${!variable}" ] || stop_with "set $variable ($label)"
+}
+
+# Entra ID, Okta and Cognito assign client IDs. The answer is written in quotes, so the question comes only once.
+save_client_id() {
+  local name=$1 variable=$2 new_values
+  local pattern="clientId: $name([,}]|\$)"
+  grep -Eq "$pattern" "$values_file" || return 0
+  if [ -z "${!variable:-}" ] && [ -t 0 ]; then read -rp "ID of the OIDC client $name [$name]: " "${variable?}"; fi
+  local client_id=${!variable:-$name}
+  [[ $client_id =~ ^[A-Za-z0-9._:@-]+$ ]] || stop_with "write this client ID into $values_file yourself"
+  new_values=$(sed -E "s/$pattern/clientId: \"$client_id\"\\1/" "$values_file")
+  printf '%s\n' "$new_values" > "$values_file"
+}
+
+find_builder() {
+  for program in docker podman buildah; do
+    if "$program" info > /dev/null 2>&1; then echo "$program"; return; fi
+  done
+  stop_with "building the image needs a working Docker, Podman or Buildah"
+}
+
+# A tag that is in use is not pushed again, because the nodes would then run different code under one name.
+build_and_push_image() {
+  local image=$1 installed_image builder architecture
+  installed_image=$(run_kubectl get statefulset interlock-chat --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}')
+  if [ "$image" = "$installed_image" ]; then
+    echo "$image is installed. To build a new image, change its tag in $values_file."
+    return
+  fi
+  builder=${INSTALL_BUILDER:-$(find_builder)}
+  architecture=$(run_kubectl get nodes -o 'jsonpath={.items[0].status.nodeInfo.architecture}')
+  "$builder" build --platform "linux/$architecture" -f Containerfile -t "$image" .
+  "$builder" push "$image" || stop_with "cannot push $image: run $builder login ${image%%/*}"
+}
+
+explain_failure() {
+  run_kubectl get pods || true
+  run_kubectl logs --selector app.kubernetes.io/instance=interlock --prefix --tail=5 --ignore-errors || true
+  echo "error: Helm failed. Correct the cause above, and run this script again."
+  exit 1
+} >&2
+
+check_prerequisites
+image=$(helm template interlock "$chart" -f "$values_file" --show-only templates/migrate.yaml | sed -n 's/^ *image: //p' | tr -d '"')
+read_secrets
+save_client_id interlock OIDC_CLIENT_ID
+save_client_id interlock-approvals APPROVALS_CLIENT_ID
+is_dry_run=false
+case " $* " in *" --dry-run"*) is_dry_run=true ;; esac
+if $builds_image && ! $is_dry_run; then build_and_push_image "$image"; fi
+
+apply_object namespace "$namespace"
+run_kubectl label --overwrite namespace "$namespace" pod-security.kubernetes.io/enforce=restricted
+if [ -n "$ca_file" ]; then apply_object configmap company-ca --from-file=ca.crt="$ca_file"; fi
+apply_object secret tls interlock-tls --cert=tls.crt --key=tls.key
+store_secrets
+
+# Pods read their secrets when they start, so a changed Secret must replace them.
+secret_version=$(run_kubectl get secret team -o 'jsonpath={.metadata.resourceVersion}')
+echo "Installing. Helm waits until the pods are ready."
+helm upgrade --install interlock "$chart" --kube-context "$context" -n "$namespace" -f "$values_file" \
+  --set-string "podAnnotations.secret-version=$secret_version" --wait --timeout 10m "$@" || explain_failure
+if $is_dry_run; then exit; fi
+run_kubectl exec interlock-chat-0 -- interlock doctor

@@ -1,0 +1,32 @@
+"""Fills in the script that installs Interlock for a team. It holds no secret, and Interlock does not run it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from shlex import join, quote
+
+from interlock.surfaces.cli.discovery.team import TeamOptions
+from interlock.surfaces.cli.discovery.team_steps import list_team_secrets
+from interlock.surfaces.cli.first_settings import InitChoices
+
+_TEMPLATE = Path(__file__).with_name("install.sh")
+
+
+def render_install_script(team: TeamOptions, choices: InitChoices, values_file: Path) -> str:
+    """Render the script. It collects every secret before it changes anything."""
+    secrets = list_team_secrets(team, choices)
+    # Unlike --from-literal, a pipe keeps the secret out of the process list.
+    secret_options = [f'--from-file={secret.key}=<(printf %s "${secret.variable}")' for secret in secrets]
+    lines = [
+        "read_secrets() {",
+        *(f"  read_secret {join([secret.key, secret.variable, secret.label])}" for secret in secrets),
+        "}",
+        "store_secrets() {",
+        " \\\n    ".join(["  apply_object secret generic team", *secret_options]),
+        "}",
+        f"context={quote(choices.clusters[0].context)}",
+        f"values_file={quote(str(values_file))}",
+        f"ca_file={quote(str(team.ca_file or ''))}",
+        f"builds_image={str(team.builds_image).lower()}",
+    ]
+    return _TEMPLATE.read_text(encoding="utf-8").replace("# @INSTALLATION@", "\n".join(lines))

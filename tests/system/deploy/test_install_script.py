@@ -1,0 +1,120 @@
+"""The script of `init --team`, with real kubectl and Helm on a real API server. Helm only makes a dry run."""
+
+import json
+import os
+import pty
+import subprocess
+from base64 import b64decode
+from pathlib import Path
+
+import pytest
+import yaml
+
+from evals.install.company import CERTIFICATES
+from interlock.surfaces.cli.discovery.install_script import render_install_script
+from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
+from interlock.surfaces.cli.discovery.search import DiscoveredSources
+from interlock.surfaces.cli.discovery.team import TeamOptions, render_team_values
+from interlock.surfaces.cli.discovery.team_steps import list_team_secrets
+from interlock.surfaces.cli.first_settings import InitChoices
+from interlock.surfaces.cli.local_discovery import find_kubeconfig_clusters
+from tests.support.lanes import missing
+from tests.system.deploy.test_chart import CHART, HELM, rendered, secret_files
+
+pytestmark = pytest.mark.cluster
+TEAM = TeamOptions(
+    domain="ops.example.com",
+    image="registry.example.com/interlock:1",
+    postgres="postgresql://interlock@db/interlock",
+    issuer="https://login.microsoftonline.com/tenant/v2.0",
+    approvers=["sre"],
+    askers=[],
+    has_slack=True,
+    ca_file=Path("ca.crt"),
+    knowledge_urls=["https://git.example.com/ops/Run_Books.git"],
+)
+PASSWORD = " a'b\"$(touch ran)\\ %s"
+
+
+@pytest.fixture
+def choices(kube_cluster):
+    return InitChoices(
+        clusters=tuple(find_kubeconfig_clusters({"KUBECONFIG": str(kube_cluster.kubeconfig)})),
+        other_clusters=(),
+        plugins=(),
+        other_plugins=(),
+        model="openai:it's$(>ran)",
+        folders=(),
+        sources=DiscoveredSources(
+            forges=(DiscoveredForge("https://github.com", "github", ("acme/gitops",)),)
+        ),
+    )
+
+
+@pytest.fixture
+def run_script(choices, kube_cluster, kube_namespace, tmp_path):
+    if HELM is None:
+        missing("no helm: run make test-deps")
+    (tmp_path / "my values.yaml").write_text(render_team_values(TEAM, choices))
+    (tmp_path / "install.sh").write_text(render_install_script(TEAM, choices, Path("my values.yaml")))
+    subprocess.run(["bash", "-ec", CERTIFICATES], cwd=tmp_path, check=True, capture_output=True)
+    environment = {
+        "PATH": f"{Path(HELM).parent}:{os.environ['PATH']}",
+        "HOME": str(tmp_path),
+        "KUBECONFIG": str(kube_cluster.kubeconfig),
+        "INSTALL_NAMESPACE": kube_namespace,
+        "INSTALL_CHART": str(CHART),
+    }
+
+    def run_with_answers(answers=(), **variables):
+        keyboard, terminal = pty.openpty()
+        os.write(keyboard, "".join(f"{answer}\n" for answer in answers).encode())
+        try:
+            return subprocess.run(
+                ["bash", "install.sh", "--dry-run=client"],
+                stdin=terminal if answers else subprocess.DEVNULL,
+                capture_output=True,
+                text=True,
+                env=environment | variables,
+                cwd=tmp_path,
+                timeout=300,
+                check=False,
+            )
+        finally:
+            os.close(keyboard)
+            os.close(terminal)
+
+    return run_with_answers
+
+
+def test_answers_reach_the_pods_and_a_rerun_keeps_them(
+    run_script, choices, kube_cluster, kube_namespace, tmp_path
+):
+    keys = [secret.key for secret in list_team_secrets(TEAM, choices)]
+    first_run = run_script([*(PASSWORD for _ in keys), "0oa-chat", "12345"])
+    assert first_run.returncode == 0, first_run.stderr
+    assert PASSWORD not in first_run.stdout + first_run.stderr
+
+    second_run = run_script(MODEL_KEY="rotated")
+    assert second_run.returncode == 0, second_run.stderr
+    secret = kube_cluster.get("v1", "Secret", kube_namespace, "team")
+    stored_values = {key: b64decode(value).decode() for key, value in secret["data"].items()}
+    assert stored_values == dict.fromkeys(keys, PASSWORD) | {"model-key": "rotated"}
+    assert f'secret-version: "{secret["metadata"]["resourceVersion"]}"' in second_run.stdout
+    assert not (tmp_path / "ran").exists()
+
+    release = rendered((tmp_path / "my values.yaml").read_text())
+    mounted_keys = {key for pod in release.pods().values() for key in secret_files(pod)}
+    assert mounted_keys - set((CHART / "files/keys.txt").read_text().split()) == set(keys)
+    assert "write-token" not in json.dumps(release.pods()["chat"])
+    for side, client_id in (("chat", "0oa-chat"), ("approvals", "12345")):
+        oidc = yaml.safe_load(release.settings(side))["identity"]["oidc"]
+        assert oidc["client_id"] == client_id
+        assert oidc["subject_claim"] == "oid"
+
+
+def test_a_missing_secret_stops_the_script_before_any_change(run_script, kube_cluster, kube_namespace):
+    result = run_script(POSTGRES_PASSWORD=PASSWORD)
+    assert result.returncode == 2
+    assert "set OIDC_CLIENT_SECRET" in result.stderr
+    assert not kube_cluster.list("v1", "Secret", kube_namespace, fieldSelector="metadata.name=interlock-tls")
