@@ -104,8 +104,14 @@ PROOFS = (
     Entry(
         "proof",
         "lab-init",
-        "In the lab: from init to an answer through the service proxy, and to a dry run of a team's release",
+        "In the lab: from init to an answer through the service proxy",
         "evals.install.discovery",
+    ),
+    Entry(
+        "proof",
+        "install-steps",
+        "In the lab, the twelve steps of a team's set-up; then Slack, Prometheus, Loki, Git and approvals are used",
+        "evals.install.steps",
     ),
     Entry(
         "proof",

@@ -19,16 +19,17 @@ from evals.install.lab import NODE_IP, Lab, conda_program, free_port, until
 from evals.lab.cluster import KIT, report
 
 HERE = Path(__file__).parent
-CHAT, APPROVALS = "https://interlock.example.com", "https://approvals.example.com"
+CHAT = "https://interlock.ops.example.com"
+APPROVALS = "https://approvals.ops.example.com"
 TEAM = "Without init"
 TRAEFIK = "traefik=3.7.1"
 _DATABASE = ("-n", "database")
-_NAMES = ("interlock", "approvals", "id", "models", "git")
+_NAMES = ("interlock.ops", "approvals.ops", "id", "models", "git")
 CERTIFICATES = """
 key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 7'
 openssl req -x509 $key -subj /CN=company -keyout ca.key -out ca.crt -addext keyUsage=keyCertSign
 openssl req -x509 $key -subj /CN=example.com -keyout tls.key -out tls.crt -CA ca.crt -CAkey ca.key \
-  -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.example.com'
+  -addext basicConstraints=CA:FALSE -addext 'subjectAltName=DNS:*.example.com,DNS:*.ops.example.com'
 openssl x509 -in tls.crt -pubkey -noout | openssl pkey -pubin -outform der | openssl dgst -sha256 -binary | base64
 """
 
@@ -111,7 +112,7 @@ def open_company(lab: Lab) -> Iterator[Company]:
     report("starting DNS, ingress, PostgreSQL and the identity provider")
     lab.variables |= {
         "POSTGRES_PASSWORD": f"p@ss:/%{secrets.token_hex(8)}",  # characters that a URL would have to escape
-        "CLIENT_SECRET": secrets.token_hex(16),
+        "OIDC_CLIENT_SECRET": secrets.token_hex(16),
         "APPROVALS_CLIENT_SECRET": secrets.token_hex(16),
     }
     company = Company(lab, free_port(), lab.shell(CERTIFICATES).strip())

@@ -1,43 +1,34 @@
-"""The proof `lab-init`: from `interlock init` to an answer on a laptop, and to a team's Secrets and release.
-
-It runs beside other work on a node, so the chart is installed only as a dry run. The model is scripted.
-"""
+"""The proof `lab-init`: from `interlock init` to an answer on a laptop. The model is scripted."""
 
 from __future__ import annotations
 
 import json
 import os
 import pty
-import re
-import secrets
 import subprocess  # noqa: TID251
 import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import closing
+from functools import partial
 from pathlib import Path
-from typing import Any
 
 import click
 import yaml
 
 from evals.bench.report import Figure, report
-from evals.install import page
-from evals.install.company import CERTIFICATES
-from evals.install.lab import HELM, conda_program, fact, of_tests, until
+from evals.install.lab import fact, of_tests, until
+from evals.install.stand_ins import quote_tool_results
 from evals.lab.cluster import Cluster
 from evals.lab.gitops import GitOps, open_gitops, running_node
 from evals.lab.programs import run
-from evals.places import ROOT
-from interlock.core.clusters.objects import JsonView
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
-from interlock.core.settings import Settings, load_settings
+from interlock.core.settings import load_settings
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 from interlock.tools.metrics.prometheus import READ_PATHS
 from interlock.tools.metrics.settings import MetricsSettings
 
 NAMESPACE = "lab-init"
-TEAM_NAMESPACE = "lab-init-team"
 _SERVICES_PATH = f"/api/v1/namespaces/{NAMESPACE}/services"
 _OTHER_REQUESTS = (
     ("GET", "/api/v1/status/config"),
@@ -60,9 +51,9 @@ def main(cache: Path) -> int:
         try:
             with open_gitops(cluster, NAMESPACE) as gitops:
                 _deploy_stores(cluster, gitops)
-                figures = [*_follow_laptop_setup(cluster, gitops), *_follow_team_setup(cluster)]
+                figures = list(_follow_laptop_setup(cluster, gitops))
         finally:
-            cluster.kubectl("delete", "namespace", NAMESPACE, TEAM_NAMESPACE, "--ignore-not-found")
+            cluster.kubectl("delete", "namespace", NAMESPACE, "--ignore-not-found")
     report(figures)
     return int(not all(figure.holds for figure in figures))
 
@@ -77,7 +68,7 @@ def _deploy_stores(cluster: Cluster, gitops: GitOps) -> None:
 
 
 def _build_environment(cluster: Cluster) -> dict[str, str]:
-    programs = (sys.executable, cluster.program, conda_program("helm", HELM))
+    programs = (sys.executable, cluster.program)
     path = os.pathsep.join([*(str(Path(program).parent) for program in programs), os.environ["PATH"]])
     variables = {name: value for name, value in cluster.environment().items() if not name.endswith("_KEY")}
     return variables | {"PATH": path, "KUBECACHEDIR": str(cluster.scratch / "kubectl")}
@@ -124,20 +115,9 @@ def _follow_laptop_setup(cluster: Cluster, gitops: GitOps) -> Iterator[Figure]:
 
 def _ask_question(folder: Path, environment: dict[str, str]) -> Iterator[Figure]:
     fake = of_tests("fakes.openai_server")
-
-    def quote_tool_results(request: dict[str, Any]) -> object:
-        results = [str(message["content"]) for message in request["messages"] if message["role"] == "tool"]
-        if not results:
-            return fake.Reply(
-                calls=(fake.ToolCall.of("metrics_query", query="up"), fake.ToolCall.of("trace_digest"))
-            )
-        sentences = []
-        for result, quotation in zip(results, ("localhost:14269", "price-basket"), strict=False):
-            if quotation in result and (evidence_id := re.search(r"\bE\d+", result)):
-                sentences.append(f"The store reports `{quotation}` [{evidence_id[0]}].")
-        return fake.Reply(" ".join(sentences))
-
-    with fake.serving(quote_tool_results) as model:
+    calls = (fake.ToolCall.of("metrics_query", query="up"), fake.ToolCall.of("trace_digest"))
+    script = partial(quote_tool_results, calls=calls, quotations=("localhost:14269", "price-basket"))
+    with fake.serving(script) as model:
         variables = {
             "OPENAI_BASE_URL": model.url,
             "OPENAI_API_KEY": "unused",
@@ -169,55 +149,3 @@ def _check_other_requests(settings_file: Path, environment: dict[str, str]) -> F
     return fact(
         "other Services and paths are refused", unsent_count == total, f"{unsent_count} of {total} unsent"
     )
-
-
-def _follow_team_setup(cluster: Cluster) -> Iterator[Figure]:
-    folder = cluster.scratch / "team"
-    folder.mkdir()
-    (folder / "deploy").symlink_to(ROOT / "deploy")
-    environment = _build_environment(cluster) | {"INSTALL_NAMESPACE": TEAM_NAMESPACE}
-    init_command, install_command = page.commands("For a team")
-    commands = f"{CERTIFICATES}\n{init_command} --namespace {NAMESPACE} --forge gitea --ca ca.crt"
-    run(["bash", "-ec", commands], environment=environment, cwd=folder)
-    variables = re.findall(r'printf %s "\$(\w+)"', (folder / "install-interlock.sh").read_text())
-    environment |= {variable: secrets.token_hex(16) for variable in variables}
-    for _ in range(2):  # the script must also work when its Secrets exist
-        output = run(
-            ["bash", "-ec", f"{install_command} --dry-run=server -o json"],
-            environment=environment,
-            cwd=folder,
-        )
-    release = json.loads(output.splitlines()[-1])
-    manifest = "\n---\n".join([release["manifest"], *(hook["manifest"] for hook in release["hooks"])])
-    admitted = cluster.kubectl("-n", TEAM_NAMESPACE, "apply", "--dry-run=server", "-f", "-", stdin=manifest)
-    yield fact(
-        "the API server admits the release (dry run)", "statefulset.apps/interlock-approvals" in admitted
-    )
-    objects = list(filter(None, yaml.safe_load_all(manifest)))
-    secret = json.loads(cluster.kubectl("-n", TEAM_NAMESPACE, "get", "secret/team", "-o", "json"))
-    yield fact(
-        "the Secret has exactly the mounted keys", set(secret["data"]) == set(_iter_mounted_keys(objects))
-    )
-    sections: set[str] = set()
-    for kube_object in objects:
-        settings = yaml.safe_load(kube_object.get("data", {}).get("interlock.yaml", "{}"))
-        Settings(
-            json.loads(json.dumps(settings), object_hook=_replace_secret_reference)
-        ).validate_all_sections()
-        sections |= settings.keys()
-    yield fact(
-        "both services' settings are valid",
-        sections >= {"metrics", "traces", "platforms", "slack", "approvals"},
-    )
-
-
-def _iter_mounted_keys(objects: list[dict[str, Any]]) -> Iterator[str]:
-    for kube_object in objects:
-        for volume in JsonView(kube_object).get_children("spec", "template", "spec", "volumes"):
-            for source in volume.get_children("projected", "sources"):
-                if source.get_text("secret", "name") == "team":
-                    yield from (item.get_text("key") for item in source.get_children("secret", "items"))
-
-
-def _replace_secret_reference(mapping: dict[str, Any]) -> object:
-    return secrets.token_hex(32) if mapping.keys() & {"from_file", "from_env"} else mapping

@@ -105,7 +105,7 @@ def prove_gitops(company: Company, wait_seconds: int) -> Iterator[Figure]:
     """Break a workload by a pull request, ask who did it, and fix it by another."""
     with open_gitops(company.lab.cluster, "mono") as gitops:
         monorepo = Monorepo(gitops)
-        _deploy_applications(company, gitops)
+        deploy_applications(company, gitops, gitops.clone_url)
         _connect_gitea(company, gitops)
         requester = company.client()
         requester.sign_in(CHAT, REQUESTER)
@@ -116,14 +116,15 @@ def prove_gitops(company: Company, wait_seconds: int) -> Iterator[Figure]:
         yield check_health_page(company)
 
 
-def _deploy_applications(company: Company, gitops: GitOps) -> None:
+def deploy_applications(company: Company, gitops: GitOps, clone_url: str) -> None:
+    """Let Argo CD deploy a chart and an overlay from this address of the repository."""
     gitops.commit(_FILES, "Add prices and reports")
-    repository = {"repoURL": gitops.clone_url, "targetRevision": "main"}
+    repository = {"repoURL": clone_url, "targetRevision": "main"}
     chart = {**repository, "path": "charts/service", "helm": {"valueFiles": [f"$values/{VALUES_FILE}"]}}
     gitops.add_application("prices", "", "pricing", sources=[chart, {**repository, "ref": "values"}])
     gitops.add_application("reports", "apps/reports", "reporting")
     gitops.sync("reports")
-    _wait_for_memory_limit(company, "192Mi")
+    wait_for_memory_limit(company, "192Mi")
     company.lab.kubectl("-n", "pricing", "rollout", "status", "deployment/prices", "--timeout=180s")
 
 
@@ -175,7 +176,7 @@ def _check_blame(company: Company, monorepo: Monorepo, requester: Client) -> Ite
         monorepo.merge_pull_request(
             "apps/ledger/values.yaml", smaller, "Save memory in ledger", MAINTAINERS[1]
         )
-    _wait_for_memory_limit(company, "48Mi")
+    wait_for_memory_limit(company, "48Mi")
     until(
         "the crash", lambda: "OOMKilled" in company.lab.kubectl("-n", "pricing", "get", "pods", "-o", "yaml")
     )
@@ -190,16 +191,16 @@ def _check_blame(company: Company, monorepo: Monorepo, requester: Client) -> Ite
 def _check_fix(
     company: Company, monorepo: Monorepo, requester: Client, wait_seconds: int
 ) -> Iterator[Figure]:
-    fix = _propose_memory_limit(company, requester, "pricing", "prices", "192Mi")
+    fix = propose_memory_limit(company, requester, "pricing", "prices", "192Mi")
     proposed_at, commits_before = time.monotonic(), len(monorepo.unrelated_commits)
-    other_fix = _propose_memory_limit(company, requester, "pricing", "prices", "256Mi")
-    overlay_fix = _propose_memory_limit(company, requester, "reporting", "reports", "256Mi")
+    other_fix = propose_memory_limit(company, requester, "pricing", "prices", "256Mi")
+    overlay_fix = propose_memory_limit(company, requester, "reporting", "reports", "256Mi")
     time.sleep(max(0, proposed_at + wait_seconds - time.monotonic()))
     yield measured("approved after", time.monotonic() - proposed_at, "s")
     yield measured("commits meanwhile", len(monorepo.unrelated_commits) - commits_before, "commits")
     with browser.chromium(*company.browser_arguments()) as chromium:
         tab = chromium.tab()
-        outcome, pulls = _approve_and_wait(company, tab, fix), monorepo.list_interlock_pull_requests()
+        outcome, pulls = approve_and_wait(company, tab, fix), monorepo.list_interlock_pull_requests()
         is_right = (
             len(pulls) == 1 and monorepo.gitops.read(VALUES_FILE, pulls[0].get_text("head", "ref")) == VALUES
         )
@@ -208,11 +209,11 @@ def _check_fix(
 
         values = f"{monorepo.gitops.read(VALUES_FILE)}logLevel: debug\n"
         monorepo.merge_pull_request(VALUES_FILE, values, "Log more in prices", MAINTAINERS[1])
-        outcome = _approve_and_wait(company, tab, other_fix)
+        outcome = approve_and_wait(company, tab, other_fix)
         is_stale = outcome.startswith("STALE") and len(monorepo.list_interlock_pull_requests()) == 1
         yield fact("same values: stale", is_stale, f"after a commit to the values: {outcome}")
 
-        outcome, pulls = _approve_and_wait(company, tab, overlay_fix), monorepo.list_interlock_pull_requests()
+        outcome, pulls = approve_and_wait(company, tab, overlay_fix), monorepo.list_interlock_pull_requests()
         is_rendered = len(pulls) == 2 and any(
             "rendered with Kustomize" in pull.get_text("body") for pull in pulls
         )
@@ -228,7 +229,7 @@ def _check_confinement(company: Company) -> Figure:
     return fact("a renderer gets no token", is_confined, f"bubblewrap in the pod: {problem}")
 
 
-def _propose_memory_limit(company: Company, requester: Client, namespace: str, name: str, memory: str) -> str:
+def propose_memory_limit(company: Company, requester: Client, namespace: str, name: str, memory: str) -> str:
     arguments = {
         "namespace": namespace,
         "kind": "Deployment",
@@ -236,7 +237,8 @@ def _propose_memory_limit(company: Company, requester: Client, namespace: str, n
         "container": "app",
         "limits": {"memory": memory},
     }
-    args = {"cluster": "prod", "change": "set-resources", "arguments": arguments}
+    values = yaml.safe_load((company.lab.home / "values.yaml").read_text(encoding="utf-8"))
+    args = {"cluster": values["cluster"], "change": "set-resources", "arguments": arguments}
     response = requester.post(
         f"{CHAT}/api/v1/changes", {"action": "pull-request", "args": args, "reason": "it needs memory"}
     )
@@ -247,7 +249,7 @@ def _propose_memory_limit(company: Company, requester: Client, namespace: str, n
     return change_id
 
 
-def _approve_and_wait(company: Company, tab: browser.Tab, change_id: str) -> str:
+def approve_and_wait(company: Company, tab: browser.Tab, change_id: str) -> str:
     browser.open_change(tab, f"{APPROVALS}/changes/{change_id}", APPROVER)
     if not browser.approve(tab):
         raise LabError(f"{change_id} cannot be approved: {tab.text()[:600]}")
@@ -265,7 +267,7 @@ def _wait_for_state_after(company: Company, change_id: str, *passing_states: str
     return until(f"the change {change_id}", read_outcome)
 
 
-def _wait_for_memory_limit(company: Company, memory: str) -> None:
+def wait_for_memory_limit(company: Company, memory: str) -> None:
     def refresh_and_compare() -> bool:
         company.lab.kubectl(
             "-n",

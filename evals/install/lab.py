@@ -106,7 +106,7 @@ class Lab:
 
 
 @contextmanager
-def open_lab(cache: Path | None) -> Iterator[Lab]:
+def open_lab(cache: Path | None, *, loads_image: bool = True) -> Iterator[Lab]:
     """Start the node, load the image and break the application; a `LabError` becomes the command's error."""
     app = load_app("shop")
     try:
@@ -117,7 +117,8 @@ def open_lab(cache: Path | None) -> Iterator[Lab]:
             (home / "bin" / "helm").symlink_to(helm)
             shutil.copytree(ROOT / "deploy", home / "deploy")
             lab = Lab(app, cluster, cluster.kubeconfig.parents[1], home)
-            lab.load_image()
+            if loads_image:
+                lab.load_image()
             with deployed(cluster, app, app.select([BROKEN])):
                 inject_faults(cluster, app.select([BROKEN]))
                 yield lab

@@ -5,10 +5,11 @@ from __future__ import annotations
 import base64
 import json
 import os
+import re
 import secrets
 import subprocess  # noqa: TID251
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -21,6 +22,8 @@ from interlock.agent.doctor import model_probe as probe
 from interlock.surfaces.slack.manifest import build_app_manifest
 
 ROLL_BACK = f"roll back the worker in {BROKEN}"
+READ_STORES = f"what do metrics and stored logs show about {BROKEN}?"
+STORE_QUOTATIONS = ("localhost:9090", "the quince ledger is locked")
 RUNBOOK = "# The price list\n\nThe worker keeps the quince price list in memory, and needs 192Mi for it.\n"
 SLACK_USER, SLACK_CHANNEL = "UANA", "COPS"
 _REPOSITORY = """
@@ -31,9 +34,25 @@ git add . && git -c user.name=lab -c user.email=lab@example.com commit -q -m 'Ad
 """
 
 
+def quote_tool_results(request: dict[str, Any], calls: Sequence[object], quotations: Sequence[str]) -> object:
+    """Play a model that makes these calls, and then repeats each quotation that its call returned."""
+    fake = of_tests("fakes.openai_server")
+    results = [str(message["content"]) for message in request["messages"] if message["role"] == "tool"]
+    if not results:
+        return fake.Reply(calls=calls)
+    sentences = []
+    for result, quotation in zip(results, quotations, strict=False):
+        if quotation in result and (evidence_id := re.search(r"\bE\d+", result)):
+            sentences.append(f"The store reports `{quotation}` [{evidence_id[0]}].")
+    return fake.Reply(" ".join(sentences))
+
+
 @contextmanager
 def model(company: Company) -> Iterator[None]:
-    """Serve a model that passes the doctor's test, requests the roll-back when it is told to, and refuses everything else."""
+    """Serve a model that passes the doctor's test, requests the roll-back when it is told to, and refuses everything else.
+
+    For `READ_STORES` it queries Prometheus and Loki, and repeats the `STORE_QUOTATIONS` that they return.
+    """
     fake = of_tests("fakes.openai_server")
     args = {"namespace": BROKEN, "kind": "Deployment", "name": "worker", "revision": 1}
     call = fake.ToolCall.of("request_change", action="rollout-undo", args=args, reason="revision 2 is killed")
@@ -45,6 +64,12 @@ def model(company: Company) -> Iterator[None]:
             if last_message["role"] == "tool":
                 return fake.Reply(last_message["content"])
             return fake.Reply(calls=(fake.ToolCall.of(probe.TOOL),))
+        if READ_STORES in messages and request.get("tools"):
+            calls = (
+                fake.ToolCall.of("metrics_query", query="up"),
+                fake.ToolCall.of("log_search", source="loki", namespace=BROKEN),
+            )
+            return quote_tool_results(request, calls, STORE_QUOTATIONS)
         if ROLL_BACK not in messages or not request.get("tools"):
             return fake.Reply(status=400)
         if "rollout-undo" in json.dumps([message.get("tool_calls") for message in request["messages"]]):
@@ -58,10 +83,10 @@ def model(company: Company) -> Iterator[None]:
 
 
 @contextmanager
-def slack(company: Company, email: str) -> Iterator[tuple[Any, dict[str, object]]]:
+def slack(company: Company, email: str, manifest: object = None) -> Iterator[tuple[Any, dict[str, object]]]:
     """Yield a workspace with one person, and the values that lead the pods to it in place of slack.com."""
     with of_tests("fakes.slack_server").running_slack() as workspace:
-        workspace.create_app(build_app_manifest())
+        workspace.create_app(manifest or build_app_manifest())
         workspace.add_user(SLACK_USER, name="Ana", email=email)
         workspace.add_channel(SLACK_CHANNEL, SLACK_USER, "U0BOT")
         app, port = workspace.app, str(workspace.port)

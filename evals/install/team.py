@@ -169,7 +169,7 @@ def roll_back(company: Company, requester: browser.Tab, approver: browser.Tab) -
     yield fact("the application recovers", state == "SUCCEEDED")
 
 
-def separation(company: Company) -> Iterator[Figure]:
+def separation(company: Company, *secret_variables: str) -> Iterator[Figure]:
     """No file or variable of a chat pod holds a secret of the approvals or the owner's password."""
     lab = company.lab
     held = lab.kubectl(
@@ -181,7 +181,8 @@ def separation(company: Company) -> Iterator[Figure]:
         )
         for key in ("approvals-key", "approvals-session-key", "approvals-database-password")
     ]
+    others += [lab.variables[variable] for variable in secret_variables]
     yield fact(
         "the chat holds its own secrets only",
-        lab.variables["CLIENT_SECRET"] in held and not any(each in held for each in others),
+        lab.variables["OIDC_CLIENT_SECRET"] in held and not any(each in held for each in others),
     )

@@ -11,6 +11,10 @@ if [ "${1:-}" = inside ]; then
   api=$(sed -nE 's/.*127\.0\.0\.1:([0-9]+).*/\1/p' "$RUN/kubeconfig")
   socat "TCP-LISTEN:$api,bind=127.0.0.1,reuseaddr,fork,nodelay" "UNIX-CONNECT:$RUN/api.sock" &
   socat "UNIX-LISTEN:$RUN/gitea.sock,fork,mode=600,unlink-early" "TCP:127.0.0.1:$2,nodelay" &
+  # For https://git.example.com, a proof links ingress.sock to its ingress, and saves its CA as tmp/git.example.com.
+  echo "127.0.0.1 localhost git.example.com" > "$HERE/hosts"
+  mount --bind "$HERE/hosts" /etc/hosts
+  socat TCP-LISTEN:443,bind=127.0.0.1,reuseaddr,fork,nodelay "UNIX-CONNECT:$HERE/ingress.sock" &
   gitea --config "$HERE/app.ini" web > "$RUN/log/gitea.log" 2>&1 &
   redis-server --bind 127.0.0.1 --save "" --hz 1 > /dev/null &
   export ARGOCD_FAKE_IN_CLUSTER=true ARGOCD_GPG_ENABLED=false KUBECONFIG=$HERE/kubeconfig TMPDIR=$HERE/tmp
@@ -82,7 +86,7 @@ metadata: {name: argocd-secret, labels: {app.kubernetes.io/part-of: argocd}}
 stringData: {server.secretkey: "$(openssl rand -hex 16)"}
 YAML
 
-setsid "${alone[@]}" unshare --net "$KIT/gitops.sh" inside "$port" > "$RUN/log/argocd.log" 2>&1 < /dev/null 9>&- &
+setsid "${alone[@]}" unshare --net --mount "$KIT/gitops.sh" inside "$port" > "$RUN/log/argocd.log" 2>&1 < /dev/null 9>&- &
 remember relay-gitops $!
 setsid socat "TCP-LISTEN:$port,bind=127.0.0.1,reuseaddr,fork,nodelay" "UNIX-CONNECT:$RUN/gitea.sock" > /dev/null 2>&1 < /dev/null 9>&- &
 remember relay-gitea $!

@@ -1,31 +1,12 @@
 #!/bin/bash
-# Builds the Containerfile with buildah into an archive for load.sh, and prints its path. Nothing is pulled: the base is Debian 12,
-# made by debootstrap. Layers stay in $LAB/buildah, so a second build redoes only what changed.
-# Needs root, buildah and debootstrap. pip and the model's download trust the CAs of this machine, which stay out of the image.
+# Builds the Containerfile with buildah.sh into an archive for load.sh, and prints its path.
 # usage: interlock.sh
 . "$(dirname "$0")/common.sh"
-for program in buildah debootstrap; do
-  command -v $program > /dev/null || { echo "building the image needs $program: apt-get install $program" >&2; exit 1; }
-done
-claim
-buildah() { command buildah --root "$LAB/buildah/layers" --runroot "$LAB/buildah/run" "$@"; }
-base=localhost/debian:12 image=$REGISTRY/interlock:lab archive=$LAB/images/interlock.tar
+image=$REGISTRY/interlock:lab archive=$LAB/images/interlock.tar
+"$KIT/buildah.sh" build --tag "$image" "$KIT/../../.." >&2
 mkdir -p "$LAB/images"
-
-if ! buildah inspect --type image $base > /dev/null 2>&1; then
-  container=$(buildah from scratch)
-  root=$(buildah mount "$container")
-  debootstrap --variant=minbase bookworm "$root" >&2
-  # As in Debian's slim image, no manuals and no translations are kept or installed later.
-  printf 'path-exclude /usr/share/%s/*\n' doc info locale man > "$root/etc/dpkg/dpkg.cfg.d/slim"
-  rm -rf "$root"/usr/share/{doc,info,locale,man}/* "$root"/var/cache/apt/{archives/*.deb,*.bin} "$root"/var/lib/apt/lists/*
-  echo 'Dir::Cache::pkgcache ""; Dir::Cache::srcpkgcache ""; DPkg::Post-Invoke {"rm -f /var/cache/apt/archives/*.deb";};' > "$root/etc/apt/apt.conf.d/slim"
-  buildah commit --quiet --rm "$container" $base >&2
-fi
-buildah build --layers --pull-never --isolation chroot --build-arg BASE=$base --tag "$image" \
-  --secret "id=ca,src=${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" "$KIT/../../.." >&2
 
 # Buildah compresses the layers of an OCI archive, which takes longer than the build. Those of Docker's format it does not.
 rm -f "$archive"
-buildah push --quiet "$image" "docker-archive:$archive:$image" >&2
+"$KIT/buildah.sh" push --quiet "$image" "docker-archive:$archive:$image" >&2
 echo "$archive"

@@ -8,8 +8,8 @@ const groups = (name) => (name === "guest" ? [] : name.startsWith("sre-") ? ["en
 
 const provider = new Provider("https://id.example.com", {
   clients: [
-    client("interlock", process.env.CLIENT_SECRET, "interlock.example.com"),
-    client("interlock-approvals", process.env.APPROVALS_CLIENT_SECRET, "approvals.example.com"),
+    client(process.env.OIDC_CLIENT_ID ?? "interlock", process.env.OIDC_CLIENT_SECRET, "interlock.ops.example.com"),
+    client(process.env.APPROVALS_CLIENT_ID ?? "interlock-approvals", process.env.APPROVALS_CLIENT_SECRET, "approvals.ops.example.com"),
   ],
   claims: { email: ["email", "email_verified"], groups: ["groups"] },
   conformIdTokenClaims: false, // puts the claims into the ID token, as Keycloak, Okta and Entra do

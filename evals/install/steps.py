@@ -1,0 +1,150 @@
+"""The proof `install-steps`: follows "For a team" of the install page in a fresh clone, and uses every source.
+
+`open_company` makes the DNS names, the certificate and the OIDC clients. Slack and the model are stand-ins.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shlex
+import uuid
+from collections.abc import Iterator
+from pathlib import Path
+from urllib.parse import unquote
+
+import click
+import yaml
+
+from evals.bench.report import Figure, report
+from evals.install import browser, page, stand_ins, team
+from evals.install.company import APPROVALS, CHAT, Company, open_company
+from evals.install.gitops import Monorepo, approve_and_wait, propose_memory_limit, wait_for_memory_limit
+from evals.install.lab import (
+    IMAGES,
+    Lab,
+    at_most,
+    cache_option,
+    conda_program,
+    fact,
+    free_port,
+    open_lab,
+)
+from evals.install.sources import GIT_ORIGIN, TENANT, open_repository, open_stores
+from evals.lab.cluster import KIT
+from evals.lab.gitops import READER, WRITER, GitOps
+from evals.places import ROOT
+from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
+
+_SECTION = "For a team"
+_LAB_OPTIONS = f"--ca ca.crt --forge gitea --tenant {TENANT} --model openai:gpt-5 --model-url https://models.example.com/v1"
+_WRITE_TOKEN = DiscoveredForge(GIT_ORIGIN, "gitea", ()).token_variable.replace("_TOKEN", "_WRITE_TOKEN")
+_READ_TOKEN = _WRITE_TOKEN.replace("_WRITE_", "_READ_")
+
+
+@click.command()
+@cache_option
+def main(cache: Path | None) -> int:
+    """Set up a team from the last commit. Needs root, buildah, debootstrap, Chromium, and LOKI=PROGRAM."""
+    if not os.environ.get("LOKI"):
+        raise click.UsageError("Set LOKI to a program of https://github.com/grafana/loki/releases.")
+    with open_lab(cache, loads_image=False) as lab:
+        _prepare_laptop(lab)
+        with open_company(lab) as company, open_stores(lab), open_repository(company) as gitops:
+            figures = list(_follow_steps(company, gitops))
+    report(figures)
+    return int(not all(figure.holds for figure in figures))
+
+
+def _prepare_laptop(lab: Lab) -> None:
+    """Provide a checkout, uv and Buildah. The client IDs are random, as Entra ID assigns them."""
+    lab.shell(
+        f"git init -q; git fetch -q --depth=1 {shlex.quote(str(ROOT))} HEAD; git reset -q --hard FETCH_HEAD"
+    )
+    (lab.home / "bin/uvx").symlink_to(conda_program("uv", "uv").with_name("uvx"))
+    registry_port = str(free_port())
+    lab.kit("forward.sh", "registry", registry_port)
+    lab.variables |= {
+        "UV_CACHE_DIR": str(lab.folder / "uv"),
+        "INSTALL_BUILDER": str(KIT / "buildah.sh"),
+        "REGISTRY_PORT": registry_port,
+        "OIDC_CLIENT_ID": str(uuid.uuid4()),
+        "APPROVALS_CLIENT_ID": str(uuid.uuid4()),
+    }
+
+
+def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
+    lab = company.lab
+    init_command, install_command = page.commands(_SECTION)
+    init_command = init_command.replace("ops/runbooks", gitops.repository)
+    instructions = _run_and_show(lab, f"{init_command} {_LAB_OPTIONS}")
+    yield at_most("steps", int(re.findall(r"(?m)^ ?(\d+)\. ", instructions)[-1]), 12, "steps")
+    yield fact(
+        "init names both redirects", all(f"{url}/login/callback" in instructions for url in (CHAT, APPROVALS))
+    )
+    [statements] = re.findall(r"(?s)CREATE ROLE \"interlock\".*?GRANT OPTION;", instructions)
+    company.sql(statements.replace("POSTGRES_PASSWORD", lab.variables["POSTGRES_PASSWORD"]), "postgres")
+    [encoded_manifest] = re.findall(r"manifest_json=(\S+)", instructions)
+    manifest = json.loads(unquote(encoded_manifest))
+    lab.variables |= {_READ_TOKEN: gitops.token(READER), _WRITE_TOKEN: gitops.token(WRITER)}
+    with (
+        stand_ins.model(company),
+        stand_ins.slack(company, f"{team.REQUESTER}@example.com", manifest) as (workspace, slack_values),
+        browser.chromium(*company.browser_arguments()) as chromium,
+    ):
+        (lab.home / "slack.yaml").write_text(yaml.safe_dump(slack_values), encoding="utf-8")
+        yield from _run_script(lab, f"{install_command} -f slack.yaml")
+        company.wait_for_ingress()
+        requester = chromium.tab()
+        approver = chromium.tab()
+        yield from team.first_answer(company, requester)
+        yield from team.slack(workspace)
+        yield from _check_sources(company)
+        yield from team.roll_back(company, requester, approver)
+        yield _check_pull_request(company, gitops, approver)
+        yield fact("audit verify holds", _run_and_show(lab, page.block("Check")).startswith("ok"))
+        yield team.check_health_page(company)
+    yield from team.separation(company, _WRITE_TOKEN)
+
+
+def _run_script(lab: Lab, command: str) -> Iterator[Figure]:
+    """Run it with a mistyped password, then correctly, and then without any secret."""
+    output = _run_and_show(lab, f"! POSTGRES_PASSWORD=mistyped {command} 2>&1")
+    yield fact("a mistyped password is named", "password authentication failed" in output)
+    _run_and_show(lab, command)
+    events = lab.kubectl("get", "events", "--field-selector=reason=Pulled")
+    yield fact("the node pulls the built image", f'Successfully pulled image "{IMAGES[1]}"' in events)
+    pod_id = lab.get("pod/interlock-chat-0").get_text("metadata", "uid")
+    _run_and_show(lab, f"unset {' '.join(lab.variables)}; INSTALL_BUILDER=false {command}")
+    yield fact(
+        "a rerun restarts nothing", lab.get("pod/interlock-chat-0").get_text("metadata", "uid") == pod_id
+    )
+
+
+def _check_sources(company: Company) -> Iterator[Figure]:
+    client = company.client()
+    client.sign_in(CHAT, team.REQUESTER)
+    response = client.post(f"{CHAT}/api/v1/ask", {"question": stand_ins.READ_STORES})
+    for store, quotation in zip(("Prometheus", "Loki"), stand_ins.STORE_QUOTATIONS, strict=True):
+        yield fact(f"an answer quotes {store}", quotation in response.json().get_text("answer"))
+    response = client.post(f"{CHAT}/api/v1/ask", {"question": "which runbook covers the quince price list?"})
+    yield fact("a runbook comes from Git", "price-list.md" in response.text)
+
+
+def _check_pull_request(company: Company, gitops: GitOps, approver: browser.Tab) -> Figure:
+    client = company.client()
+    client.sign_in(CHAT, team.REQUESTER)
+    change_id = propose_memory_limit(company, client, "pricing", "prices", "256Mi")
+    outcome = approve_and_wait(company, approver, change_id)
+    [pull_request] = Monorepo(gitops).list_interlock_pull_requests()
+    gitops.merge(pull_request.get_int("number") or 0)
+    wait_for_memory_limit(company, "256Mi")
+    return fact("an approved pull request syncs", outcome.startswith("SUCCEEDED"))
+
+
+def _run_and_show(lab: Lab, command: str) -> str:
+    click.echo(f"$ {command}", err=True)
+    output = lab.shell(command)
+    click.echo(output, err=True)
+    return output
