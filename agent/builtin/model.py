@@ -137,7 +137,6 @@ class Reply:
     """The commands that the question requests."""
     suggested_actions: tuple[Command, ...] = ()
     """The actions that would undo the suspect change."""
-    suggestion_reason: str = ""
     leads_with_finding: bool = False
     """Whether the cause is unknown, but the reply starts with what is known instead of "I cannot tell"."""
     missing_source: str = ""

@@ -17,12 +17,7 @@ from interlock.agent.context.reader import Reader
 from interlock.agent.context.suspects import parse_symptom_start_time
 from interlock.agent.question.vocabulary import ACTIONS
 from interlock.core.text.wording import format_name_list, format_time_of_day, truncate_words_with_ellipsis
-from interlock.tools.compare.headline import (
-    describe_difference,
-    describe_difference_kind,
-    list_derived_values,
-)
-from interlock.tools.compare.model import Difference
+from interlock.tools.compare.headline import describe_difference, list_derived_values
 from interlock.tools.dependencies.activity import Activity
 from interlock.tools.dependencies.candidates import RankingReport
 from interlock.tools.dependencies.tool import render_activity
@@ -47,7 +42,7 @@ def add_observed_differences(
     comparison = SubjectComparison(
         reader, namespace, name, parse_symptom_start_time(question.text, reader.now)
     )
-    return lead_with_comparison(reply, comparison)
+    return _lead_with_comparison(reply, comparison)
 
 
 def keep_earlier_suspect(
@@ -61,7 +56,7 @@ def keep_earlier_suspect(
     if not subjects or any(reader.diagnose(ref).ongoing_problems for ref in subjects):
         return reply
     comparison = SubjectComparison(reader, earlier.namespace, earlier.name, earlier.stated_onset)
-    finding = lead_with_comparison(
+    finding = _lead_with_comparison(
         Reply((), "unknown", subjects=tuple(filter(None, map(parse_object_ref, earlier.about)))), comparison
     )
     suspect = _find_suspect(comparison)
@@ -91,8 +86,7 @@ def keep_earlier_suspect(
     return replace(finding, statements=(*lead, *finding.statements), commands=reply.commands)
 
 
-def lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
-    """Replace the reply's first statement with the strongest difference and its suspect, if there is one."""
+def _lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
     difference = comparison.find_strongest_difference()
     if difference is None:
         return reply
@@ -108,7 +102,6 @@ def lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
             reply,
             subjects=tuple(dict.fromkeys((*reply.subjects, suspect.workload))),
             suggested_actions=_suggest_rollback(suspect, comparison.reader),
-            suggestion_reason=_format_rollback_reason(difference, suspect),
         )
     else:
         statements.append(Statement("No change near that time stands out, so I cannot tell the cause."))
@@ -135,15 +128,6 @@ def _find_suspect(comparison: SubjectComparison) -> Activity | None:
     onset = comparison.report.onset
     activity = select_suspect_activity(comparison.activities)
     return activity if activity and onset and activity.at <= onset else None
-
-
-def _format_rollback_reason(difference: Difference, suspect: Activity) -> str:
-    """Name the symptom for approvers, without log text or a name from another namespace."""
-    workload_name = difference.workload.name
-    if difference.workload.namespace != suspect.subject.namespace:
-        workload_name = "a workload of another namespace"
-    symptom = f"{describe_difference_kind(difference)} in {workload_name}"
-    return f"This rollout is the main suspect for {symptom}, which began shortly after it."
 
 
 def _suggest_rollback(suspect: Activity, reader: Reader) -> tuple[Command, ...]:

@@ -96,8 +96,7 @@ def verify_and_render_reply(
         diagnosis_id=reply.diagnosis_id,
         commands=reply.commands,
         suggested_actions=reply.suggested_actions,
-        suggestion_reason=reply.suggestion_reason,
-        rejects_diagnosis=bool(reply.suggested_actions) and not reply.diagnosis_id,
+        suggestion_reason="This rollout is the main suspect: the symptom began shortly after it.",
     )
 
 

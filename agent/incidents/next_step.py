@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 
-from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
@@ -17,7 +16,6 @@ from interlock.tools.diagnose.report.stored_problems import StoredProblem
 
 MAX_STEPS = 2
 NO_CLUSTER_STEP = "Next: name a cluster, for none is configured; `interlock doctor` says how."
-_COMPARISON_STEP = "Next: check what changed at that time, and undo it if it explains the symptom."
 _NEXT_STEP_PATTERN = re.compile(r"\bnext\b", re.IGNORECASE)
 _DEFAULT_STEP_BY_STATE = {
     "active": "Next: read the runbook and the evidence; no fix is known for this.",
@@ -31,15 +29,10 @@ def suggest_next_step(answer: JsonView, evidence_store: EvidenceStore, reader: P
     """Return one sentence with the next step, taken from the diagnosis behind the answer.
 
     If the diagnosis names no step, use a default for its state. Return '' if the brief (the answer's short
-    summary) already contains the word `next`, or if nothing was diagnosed or compared.
+    summary) already contains the word `next`, or if nothing was diagnosed.
     """
-    if _NEXT_STEP_PATTERN.search(answer.get_text("brief")):
+    if _NEXT_STEP_PATTERN.search(answer.get_text("brief")) or not answer.get_child("verdict").raw:
         return ""
-    if not answer.get_child("verdict").raw:
-        cited_tools = {citation.get_text("tool") for citation in answer.get_children("evidence")}
-        return (
-            _COMPARISON_STEP if "compare" in cited_tools and answer.get_text("mode") == BUILT_IN_MODEL else ""
-        )
     steps = [
         f"{format_name_with_namespace(problem.subject)}: {problem.next.rstrip('.')}"
         for citation in answer.get_children("evidence")

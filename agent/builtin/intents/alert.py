@@ -14,16 +14,8 @@ from interlock.agent.builtin import wording
 from interlock.agent.builtin.intents.cause import build_diagnosis_reply, fetch_problem_background_sections
 from interlock.agent.builtin.intents.cloud import describe_cloud_resource
 from interlock.agent.builtin.intents.knowledge import fetch_runbook_section
-from interlock.agent.builtin.model import (
-    Reply,
-    Section,
-    Statement,
-    build_cannot_tell_reply,
-    drop_none_statements,
-)
-from interlock.agent.builtin.observations import lead_with_comparison
+from interlock.agent.builtin.model import Reply, Statement, build_cannot_tell_reply, drop_none_statements
 from interlock.agent.builtin.situation import Situation, Sources
-from interlock.agent.context.alert_comparison import find_alert_comparison
 from interlock.agent.context.cloud import get_alert_resource
 from interlock.agent.context.diagnosis import CitedProblem, Diagnosis
 from interlock.agent.context.names import CONTROLLER_KINDS, parse_object_ref
@@ -79,12 +71,6 @@ def diagnose_alert(alert_fields: Mapping[str, JsonValue], sources: Sources) -> R
         is_matched=bool(subject or problems) or not diagnosis.ongoing_problems,
     )
     reply = build_alert_triage_reply(alert, situation)
-    if (subject or not problems) and (comparison := find_alert_comparison(reader, alert, namespace, subject)):
-        findings = Section(
-            "What the checks found", tuple(fact for problem in problems for fact in problem.facts)
-        )
-        reply = Reply((), "unknown", sections=(findings,), subjects=reply.subjects)
-        reply = lead_with_comparison(reply, comparison)
     if problems and reply.diagnosis_id:
         return replace(reply, sections=fetch_problem_background_sections(situation, reader))
     # If no problem explains the alert, the alert's own runbook is the best next step.

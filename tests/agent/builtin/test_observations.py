@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 from click.testing import CliRunner
 
-from interlock.agent.alerts.alert import Alert
-from interlock.agent.question.model import Question
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import local_principal
 from interlock.core.settings import Settings
@@ -43,20 +41,8 @@ def test_the_difference_comes_first_and_follow_ups_keep_the_suspect(open_convers
         answer = ask_question(question, continued=True)
         assert "The main suspect is a change at 00:55 UTC, the acquirer rollout" in answer["brief"]
         assert [offer["label"] for offer in answer["offers"]] == ["Roll acquirer back to revision 1"]
-        assert "more declined requests in arcades-api" in answer["offers"][0]["reason"]
         assert "unverified" not in answer["answer"]
     assert ask_question("just deployed arcades-api, a bit worried")["brief"].startswith("94 %")
-
-
-def test_an_alert_gets_the_difference_only_if_it_names_it(open_conversation):
-    ask_question = open_conversation("issuer_declines")
-
-    def triage_alert(name):
-        alert = Alert(name, "firing", labels={"alertname": name, "namespace": "wisteria"})
-        return ask_question(Question("", local_principal(), alert=alert))
-
-    assert triage_alert("TooManyCardsDeclined")["brief"].startswith("94 % of payments")
-    assert triage_alert("RackTemperatureHigh")["brief"].startswith("I cannot tell")
 
 
 def test_a_worry_is_no_symptom(open_conversation):
