@@ -122,7 +122,7 @@ def deploy_applications(company: Company, gitops: GitOps, clone_url: str) -> Non
     repository = {"repoURL": clone_url, "targetRevision": "main"}
     chart = {**repository, "path": "charts/service", "helm": {"valueFiles": [f"$values/{VALUES_FILE}"]}}
     gitops.add_application("prices", "", "pricing", sources=[chart, {**repository, "ref": "values"}])
-    gitops.add_application("reports", "apps/reports", "reporting")
+    gitops.add_application("reports", "apps/reports", "reporting", clone_url=clone_url)
     gitops.sync("reports")
     wait_for_memory_limit(company, "192Mi")
     company.lab.kubectl("-n", "pricing", "rollout", "status", "deployment/prices", "--timeout=180s")

@@ -115,12 +115,13 @@ class GitOps:
         self_heal: bool = False,
         create_namespace: bool = True,
         sources: Sequence[Mapping[str, object]] = (),
+        clone_url: str = "",
     ) -> None:
         """Let Argo CD deploy a folder, or `sources`, to a namespace. It looks at Git every two to three minutes, and at `sync`."""
         if create_namespace:
             self.cluster.kubectl("create", "namespace", namespace)
         self.applications[name] = namespace
-        source = {"repoURL": self.clone_url, "path": path, "targetRevision": "main"}
+        source = {"repoURL": clone_url or self.clone_url, "path": path, "targetRevision": "main"}
         spec = {
             "project": "default",
             **({"sources": sources} if sources else {"source": source}),
