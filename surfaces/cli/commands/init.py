@@ -21,7 +21,19 @@ if TYPE_CHECKING:
 
 _WRITE_ACCOUNT = "interlock/interlock-approvals"
 _TEAM_OPTIONS = frozenset(
-    {"image", "build", "postgres", "issuer", "approvers", "askers", "slack", "knowledge", "model_url", "ca"}
+    {
+        "image",
+        "build",
+        "postgres",
+        "issuer",
+        "approvers",
+        "askers",
+        "slack",
+        "knowledge",
+        "loki",
+        "model_url",
+        "ca",
+    }
 )
 
 
@@ -124,6 +136,7 @@ _TEAM_OPTIONS = frozenset(
     metavar="URL",
     help="With --team: a Git repository of runbooks or code that all askers may read (repeatable).",
 )
+@click.option("--loki", default="", metavar="URL", help="With --team: a Loki that needs a login.")
 @click.option("--model-url", default="", metavar="URL", help="With --team: the model's endpoint or gateway.")
 @click.option(
     "--ca", type=click.Path(path_type=Path, exists=True, dir_okay=False), help="With --team: your own CA."
@@ -154,6 +167,7 @@ def init(
     askers: tuple[str, ...],
     slack: bool,
     knowledge: tuple[str, ...],
+    loki: str,
     model_url: str,
     ca: Path | None,
 ) -> None:
@@ -185,6 +199,8 @@ def init(
             builds_image=build,
             knowledge_urls=knowledge,
             model_url=model_url,
+            loki_url=loki,
+            tenant=tenant,
         )
         if context.get_parameter_source("output") is click.core.ParameterSource.DEFAULT:
             output = Path("values.yaml")

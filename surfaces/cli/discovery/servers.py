@@ -18,12 +18,18 @@ class _ServerKind:
     port: int
     section: str
     grant: str
+    user: str = "interlock"
 
 
 _SERVER_KINDS = (
     _ServerKind("pgbouncer", 6432, "databases", "stats_users = interlock"),
+    # On the same server, the role `interlock` may own Interlock's database. The chat must not get that login.
     _ServerKind(
-        "postgres", 5432, "databases", "CREATE ROLE interlock LOGIN PASSWORD '...' IN ROLE pg_monitor"
+        "postgres",
+        5432,
+        "databases",
+        "CREATE ROLE interlock_monitor LOGIN PASSWORD '...' IN ROLE pg_monitor",
+        user="interlock_monitor",
     ),
     _ServerKind(
         "mysql",
@@ -65,7 +71,7 @@ def describe_servers(services: Iterable[KubeObject], *, for_chart: bool) -> Iter
 
 
 def _build_entry(kind: _ServerKind, host: str, port: int, *, for_chart: bool) -> dict[str, JsonValue]:
-    entry: dict[str, JsonValue] = {"kind": kind.name, "user": "interlock"}
+    entry: dict[str, JsonValue] = {"kind": kind.name, "user": kind.user}
     if kind.name == "rabbitmq":
         entry |= {"url": f"http://{host}:{port}", "plain_http": True}
     elif kind.name == "kafka":
@@ -73,5 +79,5 @@ def _build_entry(kind: _ServerKind, host: str, port: int, *, for_chart: bool) ->
     else:
         entry |= {"host": host, "port": port}
     if for_chart:
-        return entry | {"secret": "team"}
+        return entry | {"secret": "team", "secretKey": f"{host}-password"}
     return entry | {"secret_variable": f"{kind.name.upper()}_PASSWORD"}

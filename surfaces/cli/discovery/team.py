@@ -53,6 +53,9 @@ class TeamOptions:
     builds_image: bool = False
     knowledge_urls: Sequence[str] = ()
     model_url: str = ""
+    loki_url: str = ""
+    """A Loki that needs a login. The user names it, because any Service could call itself Loki."""
+    tenant: str = ""
 
     def __post_init__(self) -> None:
         formats = (
@@ -66,6 +69,11 @@ class TeamOptions:
             (self.issuer, r"https://[^@\s]+", "--issuer https://id.example.com"),
             ("".join(self.approvers), r".+", "--approvers GROUP"),
             (self.model_url, r"(https?://[^@?\s]+)?", "--model-url https://HOST/PATH (without a key)"),
+            (
+                self.loki_url,
+                r"(https?://([\w.-]+@)?[\w.-]+(:\d+)?(/[\w./-]*)?)?",
+                "--loki https://[USER@]HOST (without the secret)",
+            ),
             *(
                 (url, _HTTPS_URL_PATTERN, "--knowledge https://HOST/REPOSITORY.git (without a login)")
                 for url in self.knowledge_urls
@@ -118,8 +126,15 @@ def render_team_values(team: TeamOptions, choices: InitChoices) -> str:
         values["knowledge"] = {
             "git": _build_knowledge_entries(team.knowledge_urls, team.list_read_forges(forges))
         }
-    stores = choices.sources.stores
+    stores = [store for store in choices.sources.stores if not (team.loki_url and store.kind.name == "loki")]
     settings = build_store_sections([store for store in stores if not store.problem], for_chart=True)
+    if team.loki_url:
+        settings["logs"] = {"sources": {"loki": _build_loki_entry(team)}}
+        values["extra"] = {
+            "env": [
+                {"name": "LOKI_TOKEN", "valueFrom": {"secretKeyRef": {"name": _TEAM, "key": "loki-token"}}}
+            ]
+        }
     if any(host in team.issuer for host in ENTRA_ISSUER_HOSTS):
         settings["identity"] = {"oidc": {"subject_claim": "oid"}}  # the service refuses Entra's `sub`
     values["settings"] = settings
@@ -137,6 +152,18 @@ def _build_model_values(model: str, url: str) -> dict[str, JsonValue]:
     if not url and (PROVIDERS[provider].private or provider == "ollama"):
         click.echo(f"warning: {provider} needs an address: add --model-url URL, or set model.url", err=True)
     return {"name": model, "url": url, "secret": _TEAM if needs_model_key(model) else ""}
+
+
+def _build_loki_entry(team: TeamOptions) -> dict[str, JsonValue]:
+    user = urlsplit(team.loki_url).username or ""
+    return {
+        "kind": "loki",
+        "url": team.loki_url.replace(f"{user}@", ""),
+        "plain_http": team.loki_url.startswith("http://"),
+        "tenant": team.tenant,
+        "user": user,
+        "secret_variable": "LOKI_TOKEN",
+    }
 
 
 def _build_knowledge_entries(urls: Sequence[str], forges: Sequence[DiscoveredForge]) -> dict[str, JsonValue]:

@@ -79,6 +79,11 @@ def _iter_steps(team: TeamOptions, choices: InitChoices) -> Iterator[_Step]:
             f"Redirect address: https://{client.subdomain}.{team.domain}/login/callback",
             TeamSecret(client.secret_key, f"Secret of the OIDC client {client.name}"),
         )
+    if team.loki_url:
+        yield _Step(
+            f"Create a token or password that reads {team.loki_url}.",
+            TeamSecret("loki-token", "Loki's token or password"),
+        )
     if team.has_slack:
         yield from _iter_slack_steps()
     yield from _iter_token_steps(team.list_read_forges(choices.sources.forges), choices.sources.forges)

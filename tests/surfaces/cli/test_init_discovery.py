@@ -2,6 +2,7 @@
 
 import json
 import re
+from base64 import b64encode
 from urllib.parse import unquote
 
 import pytest
@@ -10,8 +11,10 @@ import yaml
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.surfaces.cli.discovery.repositories import group_repositories
+from interlock.surfaces.cli.discovery.servers import describe_servers
 from interlock.surfaces.cli.discovery.stores import choose_working_store, group_store_candidates
 from interlock.surfaces.slack.manifest import build_app_manifest
+from interlock.tools.logs.settings import LogsSettings
 from tests.fakes.http_service import Reply, served
 
 PORTS = {
@@ -168,12 +171,36 @@ def test_a_knowledge_repository_gets_only_the_token_of_its_host(interlock, tmp_p
     assert entries["docs-2"]["tokenKey"] in (tmp_path / "install-interlock.sh").read_text()
 
 
+@pytest.mark.usefixtures("requested_paths")
+def test_only_the_named_loki_gets_its_login(interlock, tmp_path):
+    interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--loki=https://reader@logs.test")
+    values = yaml.safe_load((tmp_path / "values.yaml").read_text())
+    [source] = LogsSettings.model_validate(values["settings"]["logs"]).sources.values()
+    [variable] = values["extra"]["env"]
+    service = source.build_service("loki", {variable["name"]: "password"})
+    assert service.url == "https://logs.test"
+    assert f"Basic {b64encode(b'reader:password').decode()}" in service.headers().values()
+    key = variable["valueFrom"]["secretKeyRef"]["key"]
+    assert f"--from-file={key}=" in (tmp_path / "install-interlock.sh").read_text()
+
+
+def test_a_database_source_is_not_given_the_login_of_our_own_database():
+    service = KubeObject(
+        {"metadata": {"name": "postgres", "namespace": "data"}, "spec": {"ports": [{"port": 5432}]}}
+    )
+    *_, settings_line = describe_servers([service], for_chart=True)
+    entry = yaml.safe_load(settings_line)["databases"]["postgres"]
+    assert entry["user"] == "interlock_monitor"
+    assert entry["secretKey"] == "postgres.data.svc-password"
+
+
 @pytest.mark.parametrize(
     "option",
     [
         "--postgres=postgresql://interlock:planted@db/interlock",
         "--postgres=postgresql://interlock@[planted/interlock",
         "--knowledge=https://bot:planted@github.com/acme/docs",
+        "--loki=https://reader:planted@logs.test",
         "--model-url=https://models.test/v1?key=planted",
     ],
 )

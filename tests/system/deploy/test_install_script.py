@@ -31,6 +31,7 @@ TEAM = TeamOptions(
     askers=[],
     has_slack=True,
     ca_file=Path("ca.crt"),
+    loki_url="https://logs.example.com",
     knowledge_urls=["https://git.example.com/ops/Run_Books.git"],
 )
 PASSWORD = " a'b\"$(touch ran)\\ %s"
@@ -105,7 +106,8 @@ def test_answers_reach_the_pods_and_a_rerun_keeps_them(
 
     release = rendered((tmp_path / "my values.yaml").read_text())
     mounted_keys = {key for pod in release.pods().values() for key in secret_files(pod)}
-    assert mounted_keys - set((CHART / "files/keys.txt").read_text().split()) == set(keys)
+    assert mounted_keys - set((CHART / "files/keys.txt").read_text().split()) == set(keys) - {"loki-token"}
+    assert "loki-token" in json.dumps(release.pods()["chat"]["containers"][0]["env"])
     assert "write-token" not in json.dumps(release.pods()["chat"])
     for side, client_id in (("chat", "0oa-chat"), ("approvals", "12345")):
         oidc = yaml.safe_load(release.settings(side))["identity"]["oidc"]
