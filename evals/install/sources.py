@@ -26,7 +26,7 @@ def open_stores(lab: Lab) -> Iterator[None]:
     """Run Prometheus in the cluster, and Loki behind a Service. Loki has one line that no pod has logged."""
     with of_tests("tools.logs.real_servers").loki() as loki_url:
         stream = {
-            "stream": {"namespace": BROKEN, "pod": "ledger-0"},
+            "stream": {"namespace": BROKEN, "pod": "ledger-0", "level": "error"},
             "values": [[str(time.time_ns()), stand_ins.STORE_QUOTATIONS[1]]],
         }
         with httpx.Client(base_url=loki_url, headers={"x-scope-orgid": TENANT}, trust_env=False) as loki:

@@ -26,6 +26,7 @@ READ_STORES = f"what do metrics and stored logs show about {BROKEN}?"
 STORE_QUOTATIONS = ("localhost:9090", "the quince ledger is locked")
 RUNBOOK = "# The price list\n\nThe worker keeps the quince price list in memory, and needs 192Mi for it.\n"
 SLACK_USER, SLACK_CHANNEL = "UANA", "COPS"
+SLACK_DIRECT_MESSAGE = "DANA"
 _REPOSITORY = """
 git init -q --initial-branch=main git/ops/runbooks.git && cd git/ops/runbooks.git
 printf %s "$RUNBOOK" > price-list.md
@@ -89,6 +90,7 @@ def slack(company: Company, email: str, manifest: object = None) -> Iterator[tup
         workspace.create_app(manifest or build_app_manifest())
         workspace.add_user(SLACK_USER, name="Ana", email=email)
         workspace.add_channel(SLACK_CHANNEL, SLACK_USER, "U0BOT")
+        workspace.add_channel(SLACK_DIRECT_MESSAGE, SLACK_USER, "U0BOT", kind="im")
         app, port = workspace.app, str(workspace.port)
         company.lab.variables |= {"SLACK_BOT_TOKEN": app.bot_token, "SLACK_APP_TOKEN": app.app_token}
         company.lab.kit("expose.sh", port)

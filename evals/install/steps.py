@@ -99,7 +99,7 @@ def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
         requester = chromium.tab()
         approver = chromium.tab()
         yield from team.first_answer(company, requester)
-        yield from team.slack(workspace)
+        yield from team.slack(workspace, stand_ins.SLACK_DIRECT_MESSAGE)
         yield from _check_sources(company)
         yield from team.roll_back(company, requester, approver)
         yield _check_pull_request(company, gitops, approver)

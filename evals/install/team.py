@@ -108,10 +108,10 @@ def runbooks(company: Company) -> Iterator[Figure]:
     yield fact("runbooks come from Git, no links", link == "/etc/interlock/secrets/model-key")
 
 
-def slack(workspace: Any) -> Iterator[Figure]:  # noqa: ANN401 - a stand-in of the tests
+def slack(workspace: Any, channel: str = stand_ins.SLACK_CHANNEL) -> Iterator[Figure]:  # noqa: ANN401 - a stand-in of the tests
     """Somebody who signed in to the page is answered in Slack, with no line of settings about them."""
     until("Slack's socket", lambda: workspace.app.sockets)
-    workspace.say(stand_ins.SLACK_USER, stand_ins.SLACK_CHANNEL, f"<@U0BOT> {QUESTION}")
+    workspace.say(stand_ins.SLACK_USER, channel, f"<@U0BOT> {QUESTION}")
     answers = until("Slack", lambda: [call for call in workspace.calls if "48Mi" in json.dumps(call)], 90)
     yield fact("Slack (stand-in) answers", bool(answers))
 
