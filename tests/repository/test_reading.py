@@ -46,6 +46,7 @@ OTHER = {
     "index/readers/docx.py": "parts of an archive, as bytes for an XML parser",
     "index/store/": "our own index",
     "surfaces/cli/commands/replay.py": "the alerts that we ship, as bytes for parse_alert",
+    "surfaces/cli/discovery/install_script.py": "the script that we ship",
     "surfaces/cli/piped_input.py": "/proc",
     "surfaces/cli/main.py": "/dev/null",
     "surfaces/mcp/local/handshake.py": "the client's pipe",

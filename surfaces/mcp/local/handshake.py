@@ -78,6 +78,16 @@ def refuse_requests(streams: ClientStreams, pending_lines: Sequence[str], reason
                 streams.send_message({"jsonrpc": "2.0", "id": request_id, "error": error})
 
 
+def _order_legacy_schemas(tool: Message) -> Message:
+    """Order the keys as the SDK does for legacy clients, so that a later list keeps their prompt cache valid."""
+    ordered_tool = dict(tool)
+    for name in ("inputSchema", "outputSchema"):
+        schema = tool[name]
+        leading_fields = {key: schema[key] for key in ("properties", "required", "type") if key in schema}
+        ordered_tool[name] = leading_fields | schema
+    return ordered_tool
+
+
 def _find_result(replies: Message, request: Message, *, is_initialized: bool) -> Message:
     """Return the prepared result of a request. Raises LookupError if there is none."""
     method = request["method"]
@@ -87,7 +97,10 @@ def _find_result(replies: Message, request: Message, *, is_initialized: bool) ->
         if params["protocolVersion"] in LEGACY_REVISIONS and {"capabilities", "clientInfo"} <= params.keys():
             return {**replies["legacy"][method], "protocolVersion": params["protocolVersion"]}
     elif is_initialized and revision is None:
-        return dict(replies["legacy"][method])
+        result = dict(replies["legacy"][method])
+        if method == "tools/list":
+            result["tools"] = [_order_legacy_schemas(tool) for tool in result["tools"]]
+        return result
     elif not is_initialized and revision == MODERN_REVISION:
         return {**replies["legacy"].get(method, {}), **replies["modern"][method]}
     raise LookupError(method)

@@ -35,6 +35,9 @@ def record_handshake(server: Server) -> Message:
     meta = {handshake.META_PREFIX + name: value for name, value in envelope.items()}
     legacy = anyio.run(_collect_results, server, ("initialize", *_LIST_METHODS), opening)
     modern = anyio.run(_collect_results, server, ("server/discover", *_LIST_METHODS), {"_meta": meta})
+    if legacy["tools/list"]["tools"] == modern["tools/list"]["tools"]:
+        # `handshake` can derive the legacy order of keys from this one, but not the reverse.
+        legacy["tools/list"]["tools"] = modern["tools/list"]["tools"]
     for method in _LIST_METHODS:
         modern[method] = {
             key: value for key, value in modern[method].items() if legacy[method].get(key) != value

@@ -87,6 +87,7 @@ def test_point_19_the_list_is_the_same_for_every_caller_era_and_process(
     seen.append(speak.stdio(told, PYTHONHASHSEED="1"))
     assert all(one == seen[0] for one in seen)
     assert all(json.dumps(one) == json.dumps(seen[1]) for one in seen[1:]), "to the byte, within one era"
+    assert json.dumps(speak.stdio(told, era="legacy")) == json.dumps(seen[0])
 
 
 def test_point_19_descriptions_are_static_and_change_only_with_this_hash(serve: Any, wire: Any) -> None:
