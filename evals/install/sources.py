@@ -1,15 +1,14 @@
-"""Starts the sources that a team has before it installs: Prometheus, Loki with tenants, and Gitea with Argo CD."""
+"""Starts the sources that a team has before it installs: Prometheus, Loki with a login, and Gitea with Argo CD."""
 
 from __future__ import annotations
 
+import secrets
 import shutil
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from urllib.parse import urlsplit
-
-import httpx  # noqa: TID251 - fills the lab's Loki
 
 from evals.install import stand_ins
 from evals.install.company import Company
@@ -19,18 +18,20 @@ from evals.lab.gitops import GitOps, open_gitops
 
 GIT_ORIGIN = "https://git.example.com"
 TENANT = "payments"
+LOKI_URL = "http://loki-gateway.monitoring.svc"
 
 
 @contextmanager
 def open_stores(lab: Lab) -> Iterator[None]:
-    """Run Prometheus in the cluster, and Loki behind a Service. Loki has one line that no pod has logged."""
-    with of_tests("tools.logs.real_servers").loki() as loki_url:
-        stream = {
-            "stream": {"namespace": BROKEN, "pod": "ledger-0", "level": "error"},
-            "values": [[str(time.time_ns()), stand_ins.STORE_QUOTATIONS[1]]],
-        }
-        with httpx.Client(base_url=loki_url, headers={"x-scope-orgid": TENANT}, trust_env=False) as loki:
-            loki.post("/loki/api/v1/push", json={"streams": [stream]}).raise_for_status()
+    """Run Prometheus in the cluster, and Loki's stand-in behind a Service.
+
+    The stand-in wants a token and a tenant, and has one line that no pod has logged.
+    """
+    lab.variables["LOKI_TOKEN"] = secrets.token_hex(16)
+    loki = of_tests("fakes.loki_server").Loki(multi_tenant=True, token=lab.variables["LOKI_TOKEN"])
+    labels = {"namespace": BROKEN, "pod": "ledger-0", "level": "error"}
+    loki.push(time.time_ns(), stand_ins.STORE_QUOTATIONS[1], TENANT, **labels)
+    with of_tests("fakes.http_service").served(loki) as loki_url:
         port = str(urlsplit(loki_url).port)
         lab.kit("expose.sh", port)
         lab.kit("load.sh", lab.kit("images.sh", "prometheus").strip())

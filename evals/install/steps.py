@@ -1,12 +1,11 @@
 """The proof `install-steps`: follows "For a team" of the install page in a fresh clone, and uses every source.
 
-`open_company` makes the DNS names, the certificate and the OIDC clients. Slack and the model are stand-ins.
+`open_company` makes the DNS names, the certificate and the OIDC clients. Slack, Loki and the model are stand-ins.
 """
 
 from __future__ import annotations
 
 import json
-import os
 import re
 import shlex
 import uuid
@@ -31,14 +30,17 @@ from evals.install.lab import (
     free_port,
     open_lab,
 )
-from evals.install.sources import GIT_ORIGIN, TENANT, open_repository, open_stores
+from evals.install.sources import GIT_ORIGIN, LOKI_URL, TENANT, open_repository, open_stores
 from evals.lab.cluster import KIT
 from evals.lab.gitops import READER, WRITER, GitOps
 from evals.places import ROOT
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 
 _SECTION = "For a team"
-_LAB_OPTIONS = f"--ca ca.crt --forge gitea --tenant {TENANT} --model openai:gpt-5 --model-url https://models.example.com/v1"
+_LAB_OPTIONS = (
+    f"--ca ca.crt --forge gitea --loki {LOKI_URL} --tenant {TENANT} "
+    "--model openai:gpt-5 --model-url https://models.example.com/v1"
+)
 _WRITE_TOKEN = DiscoveredForge(GIT_ORIGIN, "gitea", ()).token_variable.replace("_TOKEN", "_WRITE_TOKEN")
 _READ_TOKEN = _WRITE_TOKEN.replace("_WRITE_", "_READ_")
 
@@ -46,9 +48,7 @@ _READ_TOKEN = _WRITE_TOKEN.replace("_WRITE_", "_READ_")
 @click.command()
 @cache_option
 def main(cache: Path | None) -> int:
-    """Set up a team from the last commit. Needs root, buildah, debootstrap, Chromium, and LOKI=PROGRAM."""
-    if not os.environ.get("LOKI"):
-        raise click.UsageError("Set LOKI to a program of https://github.com/grafana/loki/releases.")
+    """Set up a team from the last commit. Needs root, buildah, debootstrap and Chromium."""
     with open_lab(cache, loads_image=False) as lab:
         _prepare_laptop(lab)
         with open_company(lab) as company, open_stores(lab), open_repository(company) as gitops:

@@ -13,6 +13,8 @@ from types import FrameType
 
 from evals.lab.scenarios import LabError
 
+_SHOWN_CHARS = 4000
+
 
 def this_interlock() -> Path:
     """Return the `interlock` command of the running environment."""
@@ -52,7 +54,8 @@ def run(
                     os.killpg(process.pid, signal.SIGTERM)
                     process.communicate()
     if process.returncode not in accept or (process.returncode and not output):
-        raise LabError(f"{command} ended with {process.returncode}: {errors[-2000:].strip()}")
+        output_ends = [stream[-_SHOWN_CHARS:].strip() for stream in (output, errors) if stream.strip()]
+        raise LabError("\n".join([f"{command} ended with {process.returncode}:", *output_ends]))
     return output
 
 
