@@ -116,6 +116,13 @@ class Store:
                 return connection
 
 
+def connect_to_database(url: URL, *, wait_seconds: float = 0) -> Store:
+    """Connect to a database without reading or migrating its schema. Raises StoreFailed if that fails."""
+    store = Store(_create_database_engine(url.render_as_string(hide_password=False)))
+    store.ping(wait_seconds)
+    return store
+
+
 def open_store(url: str, *, wait_seconds: float = 0) -> Store:
     """Open the database at the SQLAlchemy `url` and migrate it to the schema that this code knows.
 
@@ -161,10 +168,16 @@ def open_configured_store(settings: Settings, directory: Path, *, wait_seconds: 
     store_settings = settings.get_section(StoreSettings)
     if not store_settings.url:
         return open_default_sqlite_store(directory)
-    url = parse_database_url(store_settings.url)
-    if store_settings.password:
-        url = url.set(password=store_settings.password.get_secret_value())
+    url = build_database_url(store_settings)
     return open_store(url.render_as_string(hide_password=False), wait_seconds=wait_seconds)
+
+
+def build_database_url(settings: StoreSettings) -> URL:
+    """Return `store.url` with `store.password` in it. Raises BadInput if the URL is empty or invalid."""
+    url = parse_database_url(settings.url)
+    if settings.password:
+        return url.set(password=settings.password.get_secret_value())
+    return url
 
 
 def parse_database_url(url: str) -> URL:

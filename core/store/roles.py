@@ -62,7 +62,7 @@ def create_database_roles(store: Store, settings: StoreSettings) -> list[str]:
         connection.exec_driver_sql(script.replace("%", "%%"))
         for role in roles.values():
             if role.password:
-                _set_role_password(connection, role)
+                set_role_password(connection, role)
     return role_names
 
 
@@ -76,7 +76,7 @@ def _parse_role_from_url(default_name: str, url: SecretStr | None) -> Role:
     return Role(name, "" if LOGIN_PARAMETER in database_url.query else database_url.password or "")
 
 
-def _set_role_password(connection: Connection, role: Role) -> None:
+def set_role_password(connection: Connection, role: Role) -> None:
     """Set the role's password.
 
     The server receives only a SCRAM verifier, so that no statement log contains the password.
@@ -85,4 +85,5 @@ def _set_role_password(connection: Connection, role: Role) -> None:
     verifier = driver_connection.pgconn.encrypt_password(
         role.password.encode(), role.name.encode(), b"scram-sha-256"
     )
-    connection.exec_driver_sql(f"ALTER ROLE {role.name} LOGIN PASSWORD '{verifier.decode()}'")
+    quoted_name = connection.dialect.identifier_preparer.quote_identifier(role.name)
+    connection.exec_driver_sql(f"ALTER ROLE {quoted_name} LOGIN PASSWORD '{verifier.decode()}'")

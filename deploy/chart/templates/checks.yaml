@@ -6,6 +6,9 @@
 {{- if and .postgres.url (not .postgres.secret) (not (regexMatch "[?&]login=" .postgres.url)) }}
 {{- fail "postgres.url needs postgres.secret: the Secret that holds the owner's password" }}
 {{- end }}
+{{- if and (.postgres.admin).user (not (and .postgres.secret .postgres.admin.secret)) }}
+{{- fail "postgres.admin.user needs postgres.admin.secret, and postgres.secret with the password that the new owner gets" }}
+{{- end }}
 {{- if and .oidc.issuer (not (and .host .oidc.clientId .oidc.secret)) }}
 {{- fail "oidc.issuer needs host, oidc.clientId and oidc.secret" }}
 {{- end }}

@@ -1,6 +1,8 @@
 {{- /* Brings the schema up to date, and gives the two roles their passwords and grants, before a new pod starts. */ -}}
 {{- if .Values.postgres.url }}
 {{- $this := list . "migrate" }}
+{{- /* `helm upgrade --reuse-values` keeps the defaults of the older chart, which has no `admin`. */}}
+{{- $admin := .Values.postgres.admin | default dict }}
 {{- $identity := include "interlock.accountAnnotations" $this }}
 {{- if $identity }}
 apiVersion: v1
@@ -30,8 +32,12 @@ spec:
         - name: migrate
           {{- include "interlock.container" . | nindent 10 }}
           {{- include "interlock.jobResources" . | nindent 10 }}
-          args: [store, migrate, --roles, --wait=60]
+          args: [store, migrate, --roles, --wait=60{{ with $admin.user }}, {{ printf "--admin=%s" . | quote }}{{ end }}]
           env:
+            {{- if $admin.user }}
+            - name: POSTGRES_ADMIN_PASSWORD
+              valueFrom: {secretKeyRef: {name: {{ quote $admin.secret }}, key: {{ quote $admin.passwordKey }}, optional: true}}
+            {{- end }}
             {{- include "interlock.ownerEnv" . | nindent 12 }}
             {{- range $side := list "chat" "approvals" }}
             - name: {{ upper $side }}_PASSWORD

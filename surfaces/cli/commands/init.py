@@ -25,6 +25,7 @@ _TEAM_OPTIONS = frozenset(
         "image",
         "build",
         "postgres",
+        "postgres_admin",
         "issuer",
         "approvers",
         "askers",
@@ -124,6 +125,12 @@ _TEAM_OPTIONS = frozenset(
 @click.option(
     "--postgres", default="", metavar="URL", help="With --team: the database, without its password."
 )
+@click.option(
+    "--postgres-admin",
+    default="",
+    metavar="USER",
+    help="With --team: let the installation create the database and its owner, as this administrator.",
+)
 @click.option("--issuer", default="", metavar="URL", help="With --team: the OIDC provider.")
 @click.option(
     "--approvers", multiple=True, metavar="GROUP", help="With --team: who approves and operates (repeatable)."
@@ -162,6 +169,7 @@ def init(
     image: str,
     build: bool,
     postgres: str,
+    postgres_admin: str,
     issuer: str,
     approvers: tuple[str, ...],
     askers: tuple[str, ...],
@@ -201,6 +209,7 @@ def init(
             model_url=model_url,
             loki_url=loki,
             tenant=tenant,
+            postgres_admin=postgres_admin,
         )
         if context.get_parameter_source("output") is click.core.ParameterSource.DEFAULT:
             output = Path("values.yaml")

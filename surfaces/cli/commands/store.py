@@ -5,6 +5,7 @@ data.
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -19,6 +20,8 @@ if TYPE_CHECKING:
     from interlock.core.settings import Settings
     from interlock.core.store import Store
 
+_ADMIN_PASSWORD_VARIABLE = "POSTGRES_ADMIN_PASSWORD"  # noqa: S105
+
 
 @click.group()
 def store() -> None:
@@ -28,7 +31,8 @@ def store() -> None:
 @store.command(
     epilog="\b\nExamples:\n"
     "  interlock store migrate\n"
-    "  INTERLOCK_STORE_URL=postgresql://owner@db/interlock interlock store migrate --roles --wait 120"
+    "  INTERLOCK_STORE_URL=postgresql://owner@db/interlock interlock store migrate --roles --wait 120\n"
+    "  interlock store migrate --roles --admin postgres"
 )
 @click.option("--roles", is_flag=True, help="Also create the roles and grants for split mode (PostgreSQL).")
 @click.option(
@@ -38,8 +42,15 @@ def store() -> None:
     metavar="SECONDS",
     help="Wait for the database server to respond.",
 )
+@click.option(
+    "--admin",
+    default="",
+    metavar="USER",
+    help="First create the database and its owner, if they are missing, as this PostgreSQL administrator. "
+    f"The password comes from {_ADMIN_PASSWORD_VARIABLE} or a prompt; without one, nothing is created.",
+)
 @add_config_option
-def migrate(roles: bool, wait: int, config: Path | None) -> None:
+def migrate(roles: bool, wait: int, admin: str, config: Path | None) -> None:
     """Migrate the database to this version's schema, connecting as its owner.
 
     It is safe to repeat, and to run while replicas are serving. Role names and passwords come from
@@ -49,6 +60,8 @@ def migrate(roles: bool, wait: int, config: Path | None) -> None:
     from interlock.core.store.settings import StoreSettings
     from interlock.core.store.tables import HEAD_REVISION
 
+    if admin:
+        _create_missing_database(load_cli_settings(config), admin, wait)
     with _open_settings_and_store(config, wait) as (settings, database):
         click.echo(f"the schema is {HEAD_REVISION}")
         if roles:
@@ -118,6 +131,23 @@ def redact(config: Path | None) -> None:
     with _open_settings_and_store(config) as (_, database), database.write() as connection:
         changed_counts = mask_stored_secrets(connection)
     click.echo(f"masked secrets in {sum(changed_counts.values())} rows")
+
+
+def _create_missing_database(settings: Settings, admin_name: str, wait_seconds: int) -> None:
+    from interlock.core.store import build_database_url
+    from interlock.core.store.creation import create_database
+    from interlock.core.store.roles import Role
+    from interlock.core.store.settings import StoreSettings
+
+    owner_url = build_database_url(settings.get_section(StoreSettings))
+    password = os.environ.get(_ADMIN_PASSWORD_VARIABLE, "")
+    if not password and sys.stdin.isatty():
+        password = click.prompt(f"PostgreSQL password of {admin_name}", hide_input=True, err=True)
+    if not password:  # the chart's Job on an upgrade: the administrator's Secret has been deleted
+        click.echo(f"{_ADMIN_PASSWORD_VARIABLE} is not set, so the database must exist")
+        return
+    created_objects = create_database(owner_url, Role(admin_name, password), wait_seconds=wait_seconds)
+    click.echo(f"created {' and '.join(created_objects)}" if created_objects else "the database exists")
 
 
 @contextmanager

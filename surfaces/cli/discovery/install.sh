@@ -19,16 +19,43 @@ check_prerequisites() {
   done
 }
 
+read_stored_secret() {
+  run_kubectl get secret team --ignore-not-found -o "go-template={{with index .data \"$1\"}}{{base64decode .}}{{end}}"
+}
+
 read_secret() {
   local key=$1 variable=$2 label=$3 stored_value
   [ -z "${!variable:-}" ] || return 0
-  stored_value=$(run_kubectl get secret team --ignore-not-found -o "go-template={{with index .data \"$key\"}}{{base64decode .}}{{end}}")
+  stored_value=$(read_stored_secret "$key")
   if [ -t 0 ]; then
     IFS= read -rsp "$label${stored_value:+ (Enter keeps the stored one)}: " "${variable?}"
     echo >&2
   fi
   printf -v "$variable" %s "${!variable:-$stored_value}"
   [ -n "${!variable}" ] || stop_with "set $variable ($label)"
+}
+
+generate_secret() {
+  local key=$1 variable=$2 value
+  value=${!variable:-$(read_stored_secret "$key")}
+  printf -v "$variable" %s "${value:-$(od -An -N24 -tx1 /dev/urandom | tr -d ' \n')}"
+}
+
+# Helm creates the approvals service only after a migration, so an installed one has its database.
+read_admin_password() {
+  local installed_service
+  [ -n "$postgres_admin" ] || return 0
+  installed_service=$(run_kubectl get statefulset interlock-approvals --ignore-not-found -o name)
+  [ -z "$installed_service" ] || return 0
+  read_secret postgres-admin-password POSTGRES_ADMIN_PASSWORD "PostgreSQL password of $postgres_admin, used once to create the database"
+}
+
+# Only the migration reads this Secret. It is deleted when the script ends, also after a failure or Ctrl-C.
+lend_admin_password() {
+  [ -n "$postgres_admin" ] || return 0
+  trap 'run_kubectl delete secret postgres-admin --ignore-not-found' EXIT
+  [ -n "${POSTGRES_ADMIN_PASSWORD:-}" ] || return 0
+  apply_object secret generic postgres-admin --from-file=password=<(printf %s "$POSTGRES_ADMIN_PASSWORD")
 }
 
 # Entra ID, Okta and Cognito assign client IDs. The answer is written in quotes, so the question comes only once.
@@ -73,6 +100,7 @@ explain_failure() {
 
 check_prerequisites
 image=$(helm template interlock "$chart" -f "$values_file" --show-only templates/migrate.yaml | sed -n 's/^ *image: //p' | tr -d '"')
+read_admin_password
 read_secrets
 save_client_id interlock OIDC_CLIENT_ID
 save_client_id interlock-approvals APPROVALS_CLIENT_ID
@@ -85,6 +113,7 @@ run_kubectl label --overwrite namespace "$namespace" pod-security.kubernetes.io/
 if [ -n "$ca_file" ]; then apply_object configmap company-ca --from-file=ca.crt="$ca_file"; fi
 apply_object secret tls interlock-tls --cert=tls.crt --key=tls.key
 store_secrets
+lend_admin_password
 
 # Pods read their secrets when they start, so a changed Secret must replace them.
 secret_version=$(run_kubectl get secret team -o 'jsonpath={.metadata.resourceVersion}')

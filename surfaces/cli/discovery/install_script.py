@@ -6,7 +6,7 @@ from pathlib import Path
 from shlex import join, quote
 
 from interlock.surfaces.cli.discovery.team import TeamOptions
-from interlock.surfaces.cli.discovery.team_steps import list_team_secrets
+from interlock.surfaces.cli.discovery.team_steps import TeamSecret, list_team_secrets
 from interlock.surfaces.cli.first_settings import InitChoices
 
 _TEMPLATE = Path(__file__).with_name("install.sh")
@@ -19,7 +19,7 @@ def render_install_script(team: TeamOptions, choices: InitChoices, values_file: 
     secret_options = [f'--from-file={secret.key}=<(printf %s "${secret.variable}")' for secret in secrets]
     lines = [
         "read_secrets() {",
-        *(f"  read_secret {join([secret.key, secret.variable, secret.label])}" for secret in secrets),
+        *(f"  {_render_secret_command(secret)}" for secret in secrets),
         "}",
         "store_secrets() {",
         " \\\n    ".join(["  apply_object secret generic team", *secret_options]),
@@ -27,6 +27,13 @@ def render_install_script(team: TeamOptions, choices: InitChoices, values_file: 
         f"context={quote(choices.clusters[0].context)}",
         f"values_file={quote(str(values_file))}",
         f"ca_file={quote(str(team.ca_file or ''))}",
+        f"postgres_admin={quote(team.postgres_admin)}",
         f"builds_image={str(team.builds_image).lower()}",
     ]
     return _TEMPLATE.read_text(encoding="utf-8").replace("# @INSTALLATION@", "\n".join(lines))
+
+
+def _render_secret_command(secret: TeamSecret) -> str:
+    if secret.is_generated:
+        return join(["generate_secret", secret.key, secret.variable])
+    return join(["read_secret", secret.key, secret.variable, secret.label])

@@ -56,6 +56,8 @@ class TeamOptions:
     loki_url: str = ""
     """A Loki that needs a login. The user names it, because any Service could call itself Loki."""
     tenant: str = ""
+    postgres_admin: str = ""
+    """The administrator as whom the installation creates the database. Without one, the user creates it."""
 
     def __post_init__(self) -> None:
         formats = (
@@ -66,6 +68,7 @@ class TeamOptions:
                 r"(?!.*password=)postgresql://[^:@/\[\]]+@([\w.,:-]+|\[[0-9A-Fa-f:]+\](:\d+)?)([/?][^@\s]*)?",
                 "--postgres postgresql://OWNER@HOST/DATABASE (without the password)",
             ),
+            (self.postgres_admin, r"[A-Za-z0-9_.@-]*", "--postgres-admin USER (without the password)"),
             (self.issuer, r"https://[^@\s]+", "--issuer https://id.example.com"),
             ("".join(self.approvers), r".+", "--approvers GROUP"),
             (self.model_url, r"(https?://[^@?\s]+)?", "--model-url https://HOST/PATH (without a key)"),
@@ -83,6 +86,11 @@ class TeamOptions:
             raise BadInput("options of --team are missing or malformed", hint=f"write {' '.join(examples)}")
         if self.builds_image and "@" in self.image:
             raise BadInput("--build cannot push to a digest", hint="give --image a tag")
+        if self.postgres_admin:
+            from interlock.core.store import parse_database_url
+            from interlock.core.store.creation import validate_owner_url
+
+            validate_owner_url(parse_database_url(self.postgres), self.postgres_admin)
 
     def list_read_forges(self, deployed_forges: Sequence[DiscoveredForge]) -> list[DiscoveredForge]:
         """List the Git hosts that need a read token: those that deploy, and those of `knowledge_urls`."""
@@ -98,13 +106,16 @@ def render_team_values(team: TeamOptions, choices: InitChoices) -> str:
         "host": f"{_APPROVALS_CLIENT.subdomain}.{team.domain}",
         "clientId": _APPROVALS_CLIENT.name,
     }
+    postgres: dict[str, JsonValue] = {"url": team.postgres, "secret": _TEAM}
+    if team.postgres_admin:
+        postgres["admin"] = {"user": team.postgres_admin}
     values: dict[str, JsonValue] = {
         "image": team.image,
         "cluster": choices.clusters[0].name,
         "replicas": 2,
         "host": f"{_CHAT_CLIENT.subdomain}.{team.domain}",
         "ingress": {"className": choices.sources.ingress_class, "tlsSecret": "interlock-tls"},
-        "postgres": {"url": team.postgres, "secret": _TEAM},
+        "postgres": postgres,
         "oidc": {"issuer": team.issuer, "clientId": _CHAT_CLIENT.name, "secret": _TEAM},
         "access": {
             "ask": [*dict.fromkeys([*team.askers, *team.approvers])],

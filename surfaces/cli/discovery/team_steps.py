@@ -14,6 +14,7 @@ from interlock.surfaces.cli.discovery.team import OIDC_CLIENTS, TeamOptions, nee
 from interlock.surfaces.cli.first_settings import InitChoices
 from interlock.surfaces.slack.manifest import build_create_app_link
 
+_OWNER_PASSWORD_KEY = "postgres-password"  # noqa: S105
 _DATABASE_STEP = """\
 Create the database with psql, and choose its password:
 CREATE ROLE {owner} LOGIN CREATEROLE PASSWORD 'POSTGRES_PASSWORD';
@@ -35,10 +36,11 @@ _WRITE_PERMISSIONS = {
 
 @dataclass(frozen=True)
 class TeamSecret:
-    """A key of the team's Secret. `label` is what the script's prompt calls it."""
+    """A key of the team's Secret. `label` is what the script's prompt calls it. A generated one has no prompt."""
 
     key: str
     label: str
+    is_generated: bool = False
 
     @property
     def variable(self) -> str:
@@ -64,13 +66,16 @@ def render_remaining_steps(team: TeamOptions, choices: InitChoices, script_file:
 def list_team_secrets(team: TeamOptions, choices: InitChoices) -> list[TeamSecret]:
     """List the secrets that the values refer to."""
     secrets = [step.secret for step in _iter_steps(team, choices) if step.secret]
+    if team.postgres_admin:
+        secrets.append(TeamSecret(_OWNER_PASSWORD_KEY, "PostgreSQL password of the owner", is_generated=True))
     if needs_model_key(choices.model):
         secrets.append(TeamSecret("model-key", f"Key for {choices.model}"))
     return secrets
 
 
 def _iter_steps(team: TeamOptions, choices: InitChoices) -> Iterator[_Step]:
-    yield _build_database_step(team.postgres)
+    if not team.postgres_admin:
+        yield _build_database_step(team.postgres)
     yield _Step(f"Point the DNS record *.{team.domain} at your ingress controller.")
     yield _Step(f"Save a certificate for *.{team.domain} here, as tls.crt and tls.key.")
     for client in OIDC_CLIENTS:
@@ -95,7 +100,7 @@ def _build_database_step(url: str) -> _Step:
     database = unquote(parts.path.removeprefix("/")) or owner
     return _Step(
         _DATABASE_STEP.format(owner=_quote_identifier(owner), database=_quote_identifier(database)),
-        TeamSecret("postgres-password", f"PostgreSQL password of {owner}"),
+        TeamSecret(_OWNER_PASSWORD_KEY, f"PostgreSQL password of {owner}"),
     )
 
 

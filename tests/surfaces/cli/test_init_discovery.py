@@ -140,13 +140,35 @@ def test_a_team_on_entra_id_gets_the_claim_that_approvals_need(interlock, tmp_pa
 
 @pytest.mark.usefixtures("requested_paths")
 def test_a_team_is_told_the_steps_of_the_install_page(interlock, repo_root):
-    output = interlock("init", *TEAM_OPTIONS, "postgresql://ops-bot@db/a%22b").out
+    options = ("--postgres-admin=postgres", "--loki=https://logs.test")
+    output = interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", *options).out
     install_page = (repo_root / "docs/start/install.md").read_text()
     step_pattern = re.compile(r"(?m)^ ?(\d+)\. ")
     assert ["1", *step_pattern.findall(output)] == step_pattern.findall(install_page)
-    assert 'CREATE DATABASE "a""b" OWNER "ops-bot";' in output
+    assert "CREATE DATABASE" not in output
     assert "https://approvals.ops.example.com/login/callback" in output
     assert json.loads(unquote(re.search(r"manifest_json=(\S+)", output)[1])) == build_app_manifest()
+
+
+@pytest.mark.usefixtures("requested_paths")
+def test_without_an_administrator_the_team_gets_the_statements(interlock, tmp_path):
+    output = interlock("init", *TEAM_OPTIONS, "postgresql://ops-bot@db/a%22b").out
+    assert 'CREATE DATABASE "a""b" OWNER "ops-bot";' in output
+    assert "admin" not in yaml.safe_load((tmp_path / "values.yaml").read_text())["postgres"]
+
+
+@pytest.mark.parametrize(
+    ("url", "problem"),
+    [
+        ("postgresql://postgres@db/interlock", "must not be the database's owner"),
+        ("postgresql://interlock@db/interlock?login=aws", "a cloud's token"),
+    ],
+)
+def test_an_owner_that_cannot_be_created_is_refused_before_the_other_steps(interlock, tmp_path, url, problem):
+    result = interlock("init", *TEAM_OPTIONS, url, "--postgres-admin=postgres")
+    assert result.code == 2
+    assert problem in result.err
+    assert not (tmp_path / "values.yaml").exists()
 
 
 @pytest.mark.usefixtures("requested_paths")
@@ -199,6 +221,7 @@ def test_a_database_source_is_not_given_the_login_of_our_own_database():
     [
         "--postgres=postgresql://interlock:planted@db/interlock",
         "--postgres=postgresql://interlock@[planted/interlock",
+        "--postgres-admin=postgres:planted",
         "--knowledge=https://bot:planted@github.com/acme/docs",
         "--loki=https://reader:planted@logs.test",
         "--model-url=https://models.test/v1?key=planted",

@@ -5,6 +5,7 @@ import os
 import pty
 import subprocess
 from base64 import b64decode
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -53,11 +54,16 @@ def choices(kube_cluster):
 
 
 @pytest.fixture
-def run_script(choices, kube_cluster, kube_namespace, tmp_path):
+def team():
+    return TEAM
+
+
+@pytest.fixture
+def run_script(team, choices, kube_cluster, kube_namespace, tmp_path):
     if HELM is None:
         missing("no helm: run make test-deps")
-    (tmp_path / "my values.yaml").write_text(render_team_values(TEAM, choices))
-    (tmp_path / "install.sh").write_text(render_install_script(TEAM, choices, Path("my values.yaml")))
+    (tmp_path / "my values.yaml").write_text(render_team_values(team, choices))
+    (tmp_path / "install.sh").write_text(render_install_script(team, choices, Path("my values.yaml")))
     subprocess.run(["bash", "-ec", CERTIFICATES], cwd=tmp_path, check=True, capture_output=True)
     environment = {
         "PATH": f"{Path(HELM).parent}:{os.environ['PATH']}",
@@ -67,12 +73,12 @@ def run_script(choices, kube_cluster, kube_namespace, tmp_path):
         "INSTALL_CHART": str(CHART),
     }
 
-    def run_with_answers(answers=(), **variables):
+    def run_with_answers(answers=(), helm_arguments=(), **variables):
         keyboard, terminal = pty.openpty()
         os.write(keyboard, "".join(f"{answer}\n" for answer in answers).encode())
         try:
             return subprocess.run(
-                ["bash", "install.sh", "--dry-run=client"],
+                ["bash", "install.sh", "--dry-run=client", *helm_arguments],
                 stdin=terminal if answers else subprocess.DEVNULL,
                 capture_output=True,
                 text=True,
@@ -120,3 +126,35 @@ def test_a_missing_secret_stops_the_script_before_any_change(run_script, kube_cl
     assert result.returncode == 2
     assert "set OIDC_CLIENT_SECRET" in result.stderr
     assert not kube_cluster.list("v1", "Secret", kube_namespace, fieldSelector="metadata.name=interlock-tls")
+
+
+@pytest.mark.parametrize("team", [replace(TEAM, postgres_admin="dbadmin")])
+def test_the_administrators_password_is_lent_and_the_owners_is_generated_once(
+    run_script, team, choices, kube_cluster, kube_namespace, tmp_path
+):
+    def read_secrets():
+        secrets = kube_cluster.list("v1", "Secret", kube_namespace)
+        return {secret["metadata"]["name"]: secret["data"] for secret in secrets}
+
+    variables = {
+        secret.variable: "x" for secret in list_team_secrets(team, choices) if not secret.is_generated
+    }
+    assert "set POSTGRES_ADMIN_PASSWORD" in run_script(**variables).stderr
+
+    first_run = run_script(POSTGRES_ADMIN_PASSWORD=PASSWORD, **variables)
+    assert first_run.returncode == 0, first_run.stderr
+    assert "secret/postgres-admin serverside-applied" in first_run.stdout
+    stored_secrets = read_secrets()
+    assert "postgres-admin" not in stored_secrets
+    assert PASSWORD.encode() not in map(b64decode, stored_secrets["team"].values())
+    assert len(b64decode(stored_secrets["team"]["postgres-password"])) == 48
+
+    pods = rendered((tmp_path / "my values.yaml").read_text()).pods()
+    assert [name for name, pod in pods.items() if "postgres-admin" in json.dumps(pod)] == ["migrate"]
+    [migration] = pods["migrate"]["containers"]
+    assert "--admin=dbadmin" in migration["args"]
+    assert migration["env"][0]["valueFrom"]["secretKeyRef"]["optional"]
+
+    failed_run = run_script(POSTGRES_ADMIN_PASSWORD=PASSWORD, helm_arguments=["--no-such-flag"])
+    assert failed_run.returncode == 1
+    assert read_secrets() == stored_secrets
