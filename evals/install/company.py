@@ -79,7 +79,7 @@ class Company:
     def make_database(self) -> None:
         """Create the database as the page says."""
         password = self.lab.variables["POSTGRES_PASSWORD"]
-        self.sql(page.block("For a team", "sql").replace("POSTGRES_PASSWORD", password), "postgres")
+        self.sql(page.block(TEAM, "sql").replace("POSTGRES_PASSWORD", password), "postgres")
 
     def run_database(self, *, running: bool) -> None:
         """Start PostgreSQL or shut it down, and wait for that."""

@@ -18,7 +18,6 @@ from evals.lab.gitops import GitOps, open_gitops
 
 GIT_ORIGIN = "https://git.example.com"
 TENANT = "payments"
-LOKI_URL = "http://loki-gateway.monitoring.svc"
 
 
 @contextmanager

@@ -30,15 +30,16 @@ from evals.install.lab import (
     free_port,
     open_lab,
 )
-from evals.install.sources import GIT_ORIGIN, LOKI_URL, TENANT, open_repository, open_stores
+from evals.install.sources import GIT_ORIGIN, TENANT, open_repository, open_stores
 from evals.lab.cluster import KIT
 from evals.lab.gitops import READER, WRITER, GitOps
 from evals.places import ROOT
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 
 _SECTION = "For a team"
+_DATABASE_ADMIN = "dbadmin"
 _LAB_OPTIONS = (
-    f"--ca ca.crt --forge gitea --loki {LOKI_URL} --tenant {TENANT} "
+    f"--ca ca.crt --forge gitea --tenant {TENANT} "
     "--model openai:gpt-5 --model-url https://models.example.com/v1"
 )
 _WRITE_TOKEN = DiscoveredForge(GIT_ORIGIN, "gitea", ()).token_variable.replace("_TOKEN", "_WRITE_TOKEN")
@@ -74,17 +75,24 @@ def _prepare_laptop(lab: Lab) -> None:
     }
 
 
+def _create_database_admin(company: Company) -> None:
+    """Give the user what a managed server comes with: an administrator who is no superuser, and no database."""
+    password = company.lab.variables.pop("POSTGRES_PASSWORD")
+    company.lab.variables["POSTGRES_ADMIN_PASSWORD"] = password
+    company.sql(f"CREATE ROLE {_DATABASE_ADMIN} LOGIN CREATEDB CREATEROLE PASSWORD '{password}'", "postgres")
+
+
 def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
     lab = company.lab
     init_command, install_command = page.commands(_SECTION)
     init_command = init_command.replace("ops/runbooks", gitops.repository)
+    init_command = init_command.replace("--postgres-admin postgres", f"--postgres-admin {_DATABASE_ADMIN}")
+    _create_database_admin(company)
     instructions = _run_and_show(lab, f"{init_command} {_LAB_OPTIONS}")
     yield at_most("steps", int(re.findall(r"(?m)^ ?(\d+)\. ", instructions)[-1]), 12, "steps")
     yield fact(
         "init names both redirects", all(f"{url}/login/callback" in instructions for url in (CHAT, APPROVALS))
     )
-    [statements] = re.findall(r"(?s)CREATE ROLE \"interlock\".*?GRANT OPTION;", instructions)
-    company.sql(statements.replace("POSTGRES_PASSWORD", lab.variables["POSTGRES_PASSWORD"]), "postgres")
     [encoded_manifest] = re.findall(r"manifest_json=(\S+)", instructions)
     manifest = json.loads(unquote(encoded_manifest))
     lab.variables |= {_READ_TOKEN: gitops.token(READER), _WRITE_TOKEN: gitops.token(WRITER)}
@@ -105,14 +113,15 @@ def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
         yield _check_pull_request(company, gitops, approver)
         yield fact("audit verify holds", _run_and_show(lab, page.block("Check")).startswith("ok"))
         yield team.check_health_page(company)
-    yield from team.separation(company, _WRITE_TOKEN)
+    yield from team.separation(company, _WRITE_TOKEN, "POSTGRES_ADMIN_PASSWORD")
 
 
 def _run_script(lab: Lab, command: str) -> Iterator[Figure]:
     """Run it with a mistyped password, then correctly, and then without any secret."""
-    output = _run_and_show(lab, f"! POSTGRES_PASSWORD=mistyped {command} 2>&1")
+    output = _run_and_show(lab, f"! POSTGRES_ADMIN_PASSWORD=mistyped {command} 2>&1")
     yield fact("a mistyped password is named", "password authentication failed" in output)
     _run_and_show(lab, command)
+    yield fact("the administrator's Secret is gone", "postgres-admin" not in lab.kubectl("get", "secrets"))
     events = lab.kubectl("get", "events", "--field-selector=reason=Pulled")
     yield fact("the node pulls the built image", f'Successfully pulled image "{IMAGES[1]}"' in events)
     pod_id = lab.get("pod/interlock-chat-0").get_text("metadata", "uid")

@@ -175,11 +175,16 @@ def separation(company: Company, *secret_variables: str) -> Iterator[Figure]:
     held = lab.kubectl(
         "exec", "interlock-chat-0", "--", "sh", "-c", "env; find /etc/interlock -type f -exec cat {} +"
     )
-    others = [lab.variables["POSTGRES_PASSWORD"], lab.variables["APPROVALS_CLIENT_SECRET"]] + [
-        lab.kubectl(
-            "get", "secret/interlock-keys", "-o", f'go-template={{{{index .data "{key}" | base64decode}}}}'
-        )
-        for key in ("approvals-key", "approvals-session-key", "approvals-database-password")
+    foreign_keys = [
+        ("team", "postgres-password"),
+        ("team", "approvals-client-secret"),
+        ("interlock-keys", "approvals-key"),
+        ("interlock-keys", "approvals-session-key"),
+        ("interlock-keys", "approvals-database-password"),
+    ]
+    others = [
+        lab.kubectl("get", f"secret/{name}", "-o", f'go-template={{{{index .data "{key}" | base64decode}}}}')
+        for name, key in foreign_keys
     ]
     others += [lab.variables[variable] for variable in secret_variables]
     yield fact(
