@@ -39,6 +39,26 @@ def print_demo_answer(source: RuntimeOptions, question: str, *, full: bool, show
             request_and_print_offer(runtime, runtime.continue_last()[-1].number, 0, is_stored=False)
 
 
+def triage_demo_alerts(runtime: Runtime) -> None:
+    """Deliver the recording's alerts as a webhook would, and triage them. The demo has no language model."""
+    from interlock.agent.incidents.client import IncidentClient
+    from interlock.surfaces.alerts.background import create_incident_worker
+
+    if runtime.replay is None or runtime.replay.alert is None:
+        return
+    try:
+        alert = runtime.recorded_alert()
+    except BadInput as error:
+        click.echo(f"warning: the recording's alert is not triaged: {error.message}", err=True)
+        return
+    click.echo("triaging the recording's alert for the Incidents page", err=True)
+    client = IncidentClient(runtime)
+    intake = client.receive_alerts(alert.members or (alert,), runtime.principal)
+    worker = create_incident_worker(runtime, client)
+    for _ in intake.incidents:
+        worker.run_next_due_job()
+
+
 @contextmanager
 def open_demo_runtime(source: RuntimeOptions, flags: dict[str, JsonValue]) -> Iterator[Runtime]:
     """Open a recording with changes enabled, in a temporary state folder.

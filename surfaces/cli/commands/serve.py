@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.core.errors import StoreFailed
-from interlock.surfaces.cli.demo import open_demo_runtime
+from interlock.surfaces.cli.demo import open_demo_runtime, triage_demo_alerts
 from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options
 
 if TYPE_CHECKING:
@@ -89,6 +89,8 @@ def serve(
             config = build_service_uvicorn_config(create_app(runtime, settings), settings)
             _log_configuration_warnings(runtime)
             load_question_code(runtime)
+            if demo:
+                triage_demo_alerts(runtime)
             gc.freeze()  # otherwise each full collection scans the loaded modules
 
             def announce_chat_address(address: str) -> None:

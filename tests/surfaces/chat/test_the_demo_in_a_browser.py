@@ -103,3 +103,7 @@ def test_the_sidebar_appears_with_the_first_answer_and_opens_by_keyboard_on_a_ph
     phone.press("Escape")
     phone.until(f"!{is_list_visible}")
     assert phone.focused() == "Your conversations"
+
+
+def test_a_served_replay_does_not_triage_its_alert_unasked(visit):
+    assert "No alert has come in" in visit("/incidents").text()

@@ -47,6 +47,7 @@ _TONE_BY_SEVERITY = {"critical": "bad", "error": "bad", "high": "bad", "page": "
 _MAX_MARKED_ALERTS = 4
 _MAX_SUMMARY_LENGTH = 200
 _NO_ALERTS_MESSAGE = "No alert has come in. Alertmanager, Grafana and PagerDuty bring them by webhook:"
+_ALERT_DEMO_COMMAND = "interlock serve --demo --replay demo --open"
 _CREATE_TOKEN_COMMAND = "interlock token create svc:alertmanager --scope alerts --days 365 > interlock.token"  # noqa: S105 - not a credential
 
 
@@ -74,7 +75,7 @@ class IncidentPages:
             sections = (
                 self._render_filtered_incidents(incidents, list_filter)
                 if incidents
-                else _render_alert_setup_help()
+                else _render_alert_setup_help(is_recording=self._context.runtime.replay is not None)
             )
             return self._build_page_response(caller, "Incidents", *sections)
 
@@ -252,14 +253,21 @@ def _render_severity_pill(incident: Incident) -> Html:
     return render_tag("span", incident.severity or "no severity", class_=f"pill {tone}".strip())
 
 
-def _render_alert_setup_help() -> tuple[Html, ...]:
+def _render_alert_setup_help(*, is_recording: bool) -> tuple[Html, ...]:
     """Render the setup instructions that are shown when no alert has arrived yet."""
     steps = render_tag(
         "p",
         "Put the token into a receiver that posts to /api/v1/alerts; docs/guides/alerts.md has one to copy.",
     )
-    return (
+    setup_help = (
         render_tag("p", _NO_ALERTS_MESSAGE),
         render_tag("pre", _CREATE_TOKEN_COMMAND, tabindex="0"),
         steps,
+    )
+    if not is_recording:
+        return setup_help
+    return (
+        render_tag("p", "To see a triaged alert, serve a recording that has one:"),
+        render_tag("pre", _ALERT_DEMO_COMMAND, tabindex="0"),
+        *setup_help,
     )
