@@ -87,7 +87,7 @@ def keep_earlier_suspect(
 
 
 def _lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
-    difference = comparison.find_strongest_difference()
+    difference = comparison.report.find_strongest_difference()
     if difference is None:
         return reply
     now = comparison.reader.now

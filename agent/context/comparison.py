@@ -11,7 +11,7 @@ from interlock.agent.context.reader import Reader
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import JsonView
 from interlock.core.text.wording import shorten_with_ellipsis
-from interlock.tools.compare.model import ComparisonReport, Difference, Observation
+from interlock.tools.compare.model import ComparisonReport, Observation
 from interlock.tools.dependencies.activity import Activity
 from interlock.tools.dependencies.tool import DependencyReport, render_activity
 
@@ -83,18 +83,6 @@ class SubjectComparison:
             for observation in self.list_observations("differences", "replicas")
             if observation.is_significant
         ]
-
-    def find_strongest_difference(self) -> Difference | None:
-        """Return the strongest significant difference of the workload that the report lists first."""
-        workloads = [
-            observation.workload
-            for observation in self.list_observations("differences", "replicas")
-            if observation.is_significant
-        ]
-        for difference in self.report.differences:
-            if difference.is_significant and difference.workload in workloads[:1]:
-                return difference
-        return None
 
     def list_changed_workload_names(self) -> list[str]:
         """Return the workloads of the namespace that were changed close to a significant onset."""

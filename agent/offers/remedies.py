@@ -13,15 +13,14 @@ from pydantic import JsonValue
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.offers import PULL_REQUEST, Command, Offer, describe_change_request
-from interlock.agent.follow_up.symptom import describe_symptom_kind
 from interlock.agent.offers.owners import GitOwnershipChecker
+from interlock.agent.offers.reasons import format_diagnosis_reason, format_suggestion_reason
 from interlock.approvals.actions.pull_request import build_pull_request_args
 from interlock.approvals.registry import find_action
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import capitalize_sentence
-from interlock.tools.changes.fields import describe_field_change
 from interlock.tools.changes.model import Change
 from interlock.tools.diagnose.causes.rollouts import contains_whole_value
 from interlock.tools.diagnose.problem import Problem, RemedyKind, parse_problems
@@ -140,7 +139,7 @@ def _select_fix_candidates(reply: CheckedReply, evidence: EvidenceList, cluster:
     return [
         next(
             (candidate for candidate in diagnosis_candidates if candidate.command == command),
-            _Candidate(command, cluster, reply.suggestion_reason),
+            _Candidate(command, cluster, format_suggestion_reason(reply, evidence, command.target, cluster)),
         )
         for command in reply.suggested_actions
     ]
@@ -173,7 +172,7 @@ def _iter_diagnosis_fix_candidates(
                         yield _Candidate(
                             command,
                             target_cluster,
-                            _format_change_reason(problem, command.target),
+                            format_diagnosis_reason(problem, command.target),
                             problem,
                             diagnosis_id,
                             has_smaller_alternative,
@@ -187,21 +186,6 @@ def _build_revert_command_if_advised(problem: Problem) -> Command | None:
         for remedy in problem.remedies
     )
     return build_field_revert_command(change) if change and is_advised else None
-
-
-def _format_change_reason(problem: Problem, target: ObjectRef) -> str:
-    """Format the reason for a change to `target`.
-
-    The text contains no log line and names no other namespace, because readers of the namespace and of the
-    repository see it.
-    """
-    is_same_namespace = problem.subject.namespace == target.namespace
-    reason = f"The diagnosis finds {describe_symptom_kind(problem.symptom)} in {problem.subject.name if is_same_namespace else 'a workload of another namespace'}."
-    change = problem.cause.change if problem.cause and problem.is_caused_by("rollout") else None
-    if change and change.fields and change.subject == target:
-        revision = f"Revision {change.revision}" if change.revision else "A rollout"
-        reason += f" {revision} of {target.name} {describe_field_change(change.fields[0])}."
-    return reason
 
 
 def _select_evidence_quotes(candidate: _Candidate, evidence: EvidenceList) -> list[tuple[str, str]]:

@@ -40,6 +40,20 @@ def describe_difference(difference: Difference, now: datetime) -> str:
     return f"The {lines} of {name} have changed {since}: {detail}."
 
 
+def describe_difference_kind(difference: Difference) -> str:
+    """Name a difference in fixed words, for people who may not read the logs or metrics behind it."""
+    shift = difference.shift
+    if shift and shift.after > shift.before:
+        participle = _PARTICIPLE_PATTERN.match(shift.value)
+        if participle and is_outcome_field(difference.feature):
+            return f"more {participle[0]} requests"
+        if difference.kind != "share" and is_duration_field(difference.feature):
+            return "slower responses"
+    if difference.kind == "metric":
+        return "a changed metric"
+    return "changed log lines"
+
+
 def list_derived_values(difference: Difference) -> list[str]:
     """Return the values in the sentence that the typed difference holds, but the report's text may lack."""
     values = [difference.topic, difference.text, difference.example]

@@ -106,3 +106,15 @@ class ComparisonReport(ToolData):
     observations: list[Observation] = Field(default_factory=list)
     differences: list[Difference] = Field(default_factory=list)
     log_volume: LogVolume | None = None
+
+    def find_strongest_difference(self) -> Difference | None:
+        """Return the strongest significant difference of the workload that the report lists first."""
+        workloads = [
+            observation.workload
+            for observation in self.observations
+            if observation.section in ("differences", "replicas") and observation.is_significant
+        ]
+        for difference in self.differences:
+            if difference.is_significant and difference.workload in workloads[:1]:
+                return difference
+        return None

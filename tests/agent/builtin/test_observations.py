@@ -41,6 +41,7 @@ def test_the_difference_comes_first_and_follow_ups_keep_the_suspect(open_convers
         answer = ask_question(question, continued=True)
         assert "The main suspect is a change at 00:55 UTC, the acquirer rollout" in answer["brief"]
         assert [offer["label"] for offer in answer["offers"]] == ["Roll acquirer back to revision 1"]
+        assert "shows more declined requests in arcades-api." in answer["offers"][0]["reason"]
         assert "unverified" not in answer["answer"]
     assert ask_question("just deployed arcades-api, a bit worried")["brief"].startswith("94 %")
 

@@ -1,0 +1,51 @@
+"""A fix that a language model suggests tells approvers the measured symptom, in fixed words."""
+
+import re
+
+import pytest
+
+from evals.scripted import Says, ScriptedModel
+from interlock.agent.answers.offers import parse_answer_offers
+from tests.agent.fixes.conftest import DEMO, ask, opened, settings_in
+
+QUESTION = "why are all payments in wisteria declined?"
+ROLLBACK = "kubectl -n wisteria rollout undo deployment/acquirer"
+MODEL_NOTICE = "A language model suggested this fix in its answer."
+
+
+@pytest.mark.system
+@pytest.mark.parametrize(
+    ("command", "cites_comparison", "symptom"),
+    [
+        (ROLLBACK, True, "The comparison shows more declined requests in arcades-api. "),
+        (
+            "kubectl -n platform rollout restart deployment/redis",
+            True,
+            "The comparison shows more declined requests in a workload of another namespace. ",
+        ),
+        (ROLLBACK, False, ""),
+    ],
+)
+def test_the_reason_names_the_symptom_of_a_cited_comparison(
+    cache, tmp_path, command, cites_comparison, symptom
+):
+    def write_reply(messages, tools):
+        if not tools:
+            return Says("1 holds\n2 holds")
+        if not any(message.type == "tool" for message in messages):
+            return Says(calls=(("compare", {"namespace": "wisteria"}),))
+        tool_result = next(message.text for message in reversed(messages) if message.type == "tool")
+        evidence_id = re.search(r"\bE\d+", tool_result)[0]
+        cause = (
+            f"Payments in arcades-api end with declined_issuer [{evidence_id}]."
+            if cites_comparison
+            else "Try this."
+        )
+        return Says(f"{cause}\n\n```sh\n{command}\n```")
+
+    recording = DEMO.with_name("issuer_declines")
+    with opened(
+        tmp_path, cache, settings_in(tmp_path), recording, lambda: ScriptedModel(script=write_reply)
+    ) as runtime:
+        [offer] = parse_answer_offers(ask(runtime, QUESTION).answer)
+    assert offer.reason == symptom + MODEL_NOTICE
