@@ -34,7 +34,7 @@ def create_database(owner_url: URL, admin: Role, *, wait_seconds: float = 0) -> 
     admin_url = owner_url.set(username=admin.name, password=admin.password)
     server_url = admin_url.set(database=_MAINTENANCE_DATABASE)
     created_objects = []
-    with closing(connect_to_database(server_url, wait_seconds=wait_seconds)) as server:
+    with closing(_connect_as_admin(server_url, wait_seconds)) as server:
         _validate_admin_rights(server, admin)
         has_database = _has_own_database(server, database, owner)
         if _has_role(server, owner):
@@ -68,6 +68,20 @@ def validate_owner_url(owner_url: URL, admin_name: str) -> None:
             f"the administrator {admin_name} must not be the database's owner",
             hint="name a new role in the database's URL",
         )
+
+
+def _connect_as_admin(server_url: URL, wait_seconds: float) -> Store:
+    """Wait for a server that is starting, but not for one that refuses the password."""
+    try:
+        return connect_to_database(server_url)
+    except StoreFailed as error:
+        # libpq gives no SQLSTATE for a failed connection. A server in another language is waited for.
+        if "password authentication failed" in str(error.__cause__):
+            raise BadInput(
+                f"the database server refuses the password of {server_url.username}",
+                hint="check the administrator's name and password, and try again",
+            ) from error
+    return connect_to_database(server_url, wait_seconds=wait_seconds)
 
 
 def _validate_admin_rights(server: Store, admin: Role) -> None:

@@ -119,7 +119,7 @@ def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
 def _run_script(lab: Lab, command: str) -> Iterator[Figure]:
     """Run it with a mistyped password, then correctly, and then without any secret."""
     output = _run_and_show(lab, f"! POSTGRES_ADMIN_PASSWORD=mistyped {command} 2>&1")
-    yield fact("a mistyped password is named", "password authentication failed" in output)
+    yield fact("a mistyped password is named", f"refuses the password of {_DATABASE_ADMIN}" in output)
     _run_and_show(lab, command)
     yield fact("the administrator's Secret is gone", "postgres-admin" not in lab.kubectl("get", "secrets"))
     events = lab.kubectl("get", "events", "--field-selector=reason=Pulled")

@@ -142,8 +142,8 @@ def test_a_login_without_the_rights_is_told_which_it_needs(server, owner_url):
 
 
 def test_a_mistyped_password_names_the_administrator(owner_url):
-    with pytest.raises(StoreFailed, match='password authentication failed for user "dbadmin"'):
-        create_database(owner_url, Role("dbadmin", "mistyped"))
+    with pytest.raises(BadInput, match="refuses the password of dbadmin"):
+        create_database(owner_url, Role("dbadmin", "mistyped"), wait_seconds=3600)
 
 
 def test_an_owner_without_a_password_is_refused(owner_url):
