@@ -25,6 +25,7 @@ from interlock.core.policy.settings import PolicySettings
 from interlock.core.process import sandbox_problem
 from interlock.core.process.remedies import suggest_sandbox_remedy
 from interlock.core.process.run import find_landlock_problem
+from interlock.core.store.settings import StoreSettings
 from interlock.tools.knowledge.settings import KnowledgeSettings
 from interlock.tools.terraform.settings import TerraformSettings
 
@@ -87,8 +88,7 @@ def _check_settings(runtime: SourceServices) -> Iterator[Health]:
 
 def _check_store_and_audit_log(runtime: SourceServices) -> Iterator[Health]:
     if runtime.store_problem:
-        hint = "answers work, but nothing is stored; check the state directory and store.url"
-        yield Health("store", "fail", runtime.store_problem, hint)
+        yield Health("store", "fail", runtime.store_problem, _suggest_store_remedy(runtime.settings))
         return
     yield Health("store", "ok", str(runtime.store.engine.url.render_as_string(hide_password=True)))
     verification, problems = verify_audit_log(
@@ -102,6 +102,15 @@ def _check_store_and_audit_log(runtime: SourceServices) -> Iterator[Health]:
     yield Health("record", "ok", f"{verification.records} records, the chain is intact, {seal_status}")
     for problem in problems:
         yield Health("record", "warn", problem, "see audit.checkpoints in the settings")
+
+
+def _suggest_store_remedy(settings: Settings) -> str:
+    if settings.get_section(StoreSettings).url.startswith("postgres"):
+        return (
+            "answers work, but nothing is stored; check that the server runs and accepts store.url. "
+            "For a slow server, add connect_timeout=SECONDS to that URL"
+        )
+    return "answers work, but nothing is stored; check the state directory and store.url"
 
 
 def _check_all_models(runtime: SourceServices, *, send_probe: bool) -> Iterator[Health]:
@@ -138,6 +147,9 @@ def _check_approvals_setup(runtime: SourceServices) -> Iterator[Health]:
         yield Health(
             "changes", "ok", "off: nothing can be requested", "set approvals.enabled to take requests"
         )
+        return
+    if runtime.store_problem:
+        yield Health("changes", "fail", "all are refused until the database works", "see the check `store`")
         return
     if halt_reason := approvals.change_client.read_halt_reason():
         yield Health(

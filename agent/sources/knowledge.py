@@ -138,9 +138,8 @@ class KnowledgeBaseSource(Source):
                 f"{index_state.source.path}: {index_state.files} files, {index_state.chunks} sections"
             )
             if index_state.problem:
-                yield Health(
-                    "index", "warn", f"{size_summary}: {index_state.problem}", "run `interlock index build`"
-                )
+                hint = "a running service with the local model completes it; otherwise run `interlock index build`"
+                yield Health("index", "warn", f"{size_summary}: {index_state.problem}", hint)
             else:
                 yield Health(
                     "index",

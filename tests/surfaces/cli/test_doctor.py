@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import socket
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -61,6 +62,21 @@ def test_where_nothing_can_run_apart_it_says_what_is_lost(
     assert said["state"] == "warn"
     assert "bubblewrap is not installed: history of code" in said["detail"]
     assert said["hint"].startswith("install the packages bubblewrap")
+
+
+def test_a_database_server_that_is_away_is_one_cause_with_its_remedy(interlock, tmp_path):
+    with socket.socket() as closed_port:
+        closed_port.bind(("127.0.0.1", 0))
+        url = f"postgresql://interlock@127.0.0.1:{closed_port.getsockname()[1]}/interlock"
+        settings = {"store": {"url": url}, "approvals": {"enabled": True, "solo": True}}
+        (tmp_path / "interlock.yaml").write_text(yaml.safe_dump(settings))
+        result = interlock("doctor", "--replay", "demo", "--json")
+    failures = {
+        row["name"]: row for row in map(json.loads, result.out.splitlines()) if row["state"] == "fail"
+    }
+    assert list(failures) == ["store", "changes"]
+    assert "connect_timeout=SECONDS" in failures["store"]["hint"]
+    assert failures["changes"]["hint"] == "see the check `store`"
 
 
 def changes_of(interlock: Callable[..., Any], tmp_path: Path, text: str, *more: str) -> dict[str, str]:
