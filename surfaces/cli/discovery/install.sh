@@ -98,6 +98,14 @@ explain_failure() {
   exit 1
 } >&2
 
+# New pods index their runbooks with all the CPU that they get. On a small cluster, a check can time out meanwhile.
+run_doctor() {
+  if run_kubectl exec interlock-chat-0 -- interlock doctor; then return; fi
+  echo "Interlock is installed, but a check failed. New pods are busy at first, so the doctor runs again in a minute." >&2
+  sleep 60
+  run_kubectl exec interlock-chat-0 -- interlock doctor
+}
+
 check_prerequisites
 image=$(helm template interlock "$chart" -f "$values_file" --show-only templates/migrate.yaml | sed -n 's/^ *image: //p' | tr -d '"')
 read_admin_password
@@ -120,5 +128,4 @@ secret_version=$(run_kubectl get secret team -o 'jsonpath={.metadata.resourceVer
 echo "Installing. Helm waits until the pods are ready."
 helm upgrade --install interlock "$chart" --kube-context "$context" -n "$namespace" -f "$values_file" \
   --set-string "podAnnotations.secret-version=$secret_version" --wait --timeout 10m "$@" || explain_failure
-if $is_dry_run; then exit; fi
-run_kubectl exec interlock-chat-0 -- interlock doctor
+if ! $is_dry_run; then run_doctor; fi
