@@ -19,6 +19,7 @@ from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_optio
 
 if TYPE_CHECKING:
     from interlock.core.settings import Settings
+    from interlock.surfaces.mcp.local.handshake import ClientStreams
     from interlock.surfaces.mcp.local.session import LocalSession
 
 CLIENTS = ("vscode", "cursor", "claude", "codex", "gemini", "zed")
@@ -63,9 +64,10 @@ def mcp(
     """Serve MCP on standard input and output as the local user. Nothing else is printed there."""
     if context.invoked_subcommand:
         return
+    from interlock.core.settings import Settings
     from interlock.core.settings_files import is_inside_clone
     from interlock.surfaces.mcp.local.catalog import derive_replies
-    from interlock.surfaces.mcp.local.handshake import ClientStreams, answer_handshake, refuse_requests
+    from interlock.surfaces.mcp.local.handshake import ClientStreams, answer_handshake
 
     if sys.stdin.isatty():
         click.echo("waiting for MCP on standard input; see interlock mcp install --help", err=True)
@@ -73,7 +75,14 @@ def mcp(
     signal.signal(signal.SIGINT, lambda *_: os._exit(_INTERRUPTED_EXIT_CODE))
     _remove_unset_variables()
     trusts_folder = not (require_trust or is_inside_clone())
-    settings = _load_settings(source, trusts_folder=trusts_folder)
+    try:
+        settings = _load_settings(source, trusts_folder=trusts_folder)
+    except InterlockError as error:
+        if not sys.stdin.isatty():
+            streams = ClientStreams.from_standard_streams()
+            default_replies = derive_replies(Settings({}), toolsets, is_replay=True) or {}
+            _report_error_to_client(streams, answer_handshake(streams, default_replies), error)
+        raise
     replies = None
     if not sys.stdin.isatty():  # a person should see a mistake in the settings without sending a message
         replies = derive_replies(settings, toolsets, is_replay=bool(source.replay))
@@ -87,17 +96,19 @@ def mcp(
         server = session.build_server()
     except InterlockError as error:
         if replies:
-            parts = (
-                error.message,
-                error.hint,
-                "check with `interlock config check`, and restart this server",
-            )
-            reason = "Interlock cannot start: " + "; ".join(filter(None, parts))
-            click.echo(reason, err=True)
-            refuse_requests(streams, pending_lines, reason)
+            _report_error_to_client(streams, pending_lines, error)
         raise
     with closing(session):
         serve_stdio(server, streams, pending_lines)
+
+
+def _report_error_to_client(streams: ClientStreams, pending_lines: list[str], error: InterlockError) -> None:
+    from interlock.surfaces.mcp.local.handshake import refuse_requests
+
+    parts = (error.message, error.hint, "check with `interlock config check`, and restart this server")
+    reason = "Interlock cannot start: " + "; ".join(filter(None, parts))
+    click.echo(reason, err=True)
+    refuse_requests(streams, pending_lines, reason)
 
 
 def _remove_unset_variables() -> None:

@@ -62,8 +62,19 @@ def test_an_unusual_message_is_left_to_the_real_server(line: str) -> None:
 
 
 @pytest.mark.system
-def test_invalid_settings_are_named_in_the_reply_to_a_call(tmp_path: Path) -> None:
-    (tmp_path / "interlock.yaml").write_text("cloud: {sources: {prod: {kind: aws}}}")
+@pytest.mark.parametrize(
+    ("settings_text", "problem"),
+    [
+        ("cloud: {sources: {prod: {kind: aws}}}", "name its region"),
+        ("metrix: {}", "metrix"),
+        ("store: {password: {from_env: NOT_PASSED_ON}}", "NOT_PASSED_ON"),
+        ("store: {", "interlock.yaml"),
+    ],
+)
+def test_invalid_settings_are_named_in_the_reply_to_a_call(
+    tmp_path: Path, settings_text: str, problem: str
+) -> None:
+    (tmp_path / "interlock.yaml").write_text(settings_text)
     messages = [modern("tools/list"), modern("tools/call", {"name": "diagnose"})]
     process = subprocess.run(
         [Path(sys.executable).with_name("interlock"), "mcp", "--config", "interlock.yaml"],
@@ -74,8 +85,8 @@ def test_invalid_settings_are_named_in_the_reply_to_a_call(tmp_path: Path) -> No
         text=True,
         check=False,
     )
-    assert "name its region" in json.loads(process.stdout.splitlines()[1])["error"]["message"]
-    assert "name its region" in process.stderr
+    assert problem in json.loads(process.stdout.splitlines()[1])["error"]["message"]
+    assert problem in process.stderr
     assert process.returncode == 2
 
 
