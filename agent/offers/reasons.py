@@ -12,7 +12,8 @@ from interlock.agent.follow_up.symptom import describe_symptom_kind
 from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.changes.fields import describe_field_change
 from interlock.tools.compare.headline import describe_difference_kind
-from interlock.tools.compare.model import ComparisonReport
+from interlock.tools.compare.model import ComparisonReport, Difference
+from interlock.tools.diagnose.causes.rollouts import contains_whole_value
 from interlock.tools.diagnose.problem import Problem
 
 
@@ -32,18 +33,29 @@ def format_suggestion_reason(
 ) -> str:
     """Format the reason for a change that no diagnosis advises.
 
-    It starts with the strongest difference of the newest comparison that the answer cites.
+    It starts with the strongest difference of the newest cited comparison that concerns `target`.
     """
     cited_ids = {evidence_id for claim in reply.claims for evidence_id in claim.evidence}
     for display_id, entry in reversed(evidence.list_with_display_ids()):
         is_same_cluster = (entry.args.get("cluster") or cluster) == cluster
         if entry.tool != "compare" or display_id not in cited_ids or not is_same_cluster:
             continue
-        if difference := entry.parse_data(ComparisonReport).find_strongest_difference():
+        if difference := _find_related_difference(entry.parse_data(ComparisonReport), target, reply.brief):
             symptom = describe_difference_kind(difference)
             workload_name = _name_workload(difference.workload, target)
             return f"The comparison shows {symptom} in {workload_name}. {reply.suggestion_reason}"
     return reply.suggestion_reason
+
+
+def _find_related_difference(report: ComparisonReport, target: ObjectRef, brief: str) -> Difference | None:
+    """Return the strongest difference if it is the target's, or if both were compared and the brief names it."""
+    difference = report.find_strongest_difference()
+    if difference is None or difference.workload == target:
+        return difference
+    is_target_compared = any(observation.workload == target for observation in report.observations)
+    if is_target_compared and contains_whole_value(brief, difference.workload.name):
+        return difference
+    return None
 
 
 def _name_workload(workload: ObjectRef, target: ObjectRef) -> str:

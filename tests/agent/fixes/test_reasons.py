@@ -10,24 +10,28 @@ from tests.agent.fixes.conftest import DEMO, ask, opened, settings_in
 
 QUESTION = "why are all payments in wisteria declined?"
 ROLLBACK = "kubectl -n wisteria rollout undo deployment/acquirer"
+CAUSE = "Payments in arcades-api end with declined_issuer [EVIDENCE]."
 MODEL_NOTICE = "A language model suggested this fix in its answer."
 
 
 @pytest.mark.system
 @pytest.mark.parametrize(
-    ("command", "cites_comparison", "symptom"),
+    ("command", "cause", "symptom"),
     [
-        (ROLLBACK, True, "The comparison shows more declined requests in arcades-api. "),
+        (ROLLBACK, CAUSE, "The comparison shows more declined requests in arcades-api. "),
         (
             "kubectl -n platform rollout restart deployment/redis",
-            True,
+            CAUSE,
             "The comparison shows more declined requests in a workload of another namespace. ",
         ),
-        (ROLLBACK, False, ""),
+        (ROLLBACK, "Try this.", ""),
+        (ROLLBACK, "The acquirer was compared [EVIDENCE].", ""),
+        ("kubectl -n platform rollout restart deployment/prometheus", CAUSE, ""),
     ],
+    ids=["same namespace", "other namespace", "not cited", "not in the brief", "target not compared"],
 )
-def test_the_reason_names_the_symptom_of_a_cited_comparison(
-    cache, tmp_path, command, cites_comparison, symptom
+def test_the_reason_names_only_a_symptom_that_the_answer_ties_to_the_fix(
+    cache, tmp_path, command, cause, symptom
 ):
     def write_reply(messages, tools):
         if not tools:
@@ -36,12 +40,8 @@ def test_the_reason_names_the_symptom_of_a_cited_comparison(
             return Says(calls=(("compare", {"namespace": "wisteria"}),))
         tool_result = next(message.text for message in reversed(messages) if message.type == "tool")
         evidence_id = re.search(r"\bE\d+", tool_result)[0]
-        cause = (
-            f"Payments in arcades-api end with declined_issuer [{evidence_id}]."
-            if cites_comparison
-            else "Try this."
-        )
-        return Says(f"{cause}\n\n```sh\n{command}\n```")
+        cited_cause = cause.replace("EVIDENCE", evidence_id)
+        return Says(f"{cited_cause}\n\n```sh\n{command}\n```")
 
     recording = DEMO.with_name("issuer_declines")
     with opened(
