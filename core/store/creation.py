@@ -120,7 +120,8 @@ def _validate_existing_role(owner_url: URL) -> None:
     except StoreFailed as error:
         raise BadInput(
             f"the role {owner_url.username} exists, and its password is not replaced; {error.message}",
-            hint="give its password (POSTGRES_PASSWORD for the install script), or name a new role in the URL",
+            hint="give its password (OWN_POSTGRES_PASSWORD for the install script). If the role is Interlock's and "
+            "the password is lost, first set one with ALTER ROLE. If it is not, name a new role in the URL",
         ) from error
 
 

@@ -25,7 +25,7 @@ postgres:                       # without it: SQLite on the pod's volume
   secret: ""
   passwordKey: postgres-password   # of the owner, who needs CREATEROLE; only the migration and a restore get it
   # An administrator as whom the migration creates the owner and the database. Delete the Secret after the installation.
-  admin: {user: "", secret: postgres-admin, passwordKey: password}
+  admin: {user: "", secret: interlock-postgres-admin, passwordKey: password}
   serviceAccountAnnotations: {} # the owner's workload identity, for a url with &login=aws or &login=entra instead of a password
 
 oidc:                           # without it: one token, admin-token of the keys

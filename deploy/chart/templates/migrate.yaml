@@ -36,7 +36,7 @@ spec:
           env:
             {{- if $admin.user }}
             - name: POSTGRES_ADMIN_PASSWORD
-              valueFrom: {secretKeyRef: {name: {{ quote $admin.secret }}, key: {{ quote $admin.passwordKey }}, optional: true}}
+              valueFrom: {secretKeyRef: {name: {{ quote $admin.secret }}, key: {{ $admin.passwordKey | default "password" | quote }}, optional: true}}
             {{- end }}
             {{- include "interlock.ownerEnv" . | nindent 12 }}
             {{- range $side := list "chat" "approvals" }}

@@ -53,9 +53,9 @@ read_admin_password() {
 # Only the migration reads this Secret. It is deleted when the script ends, also after a failure or Ctrl-C.
 lend_admin_password() {
   [ -n "$postgres_admin" ] || return 0
-  trap 'run_kubectl delete secret postgres-admin --ignore-not-found' EXIT
+  trap 'run_kubectl delete secret interlock-postgres-admin --ignore-not-found' EXIT
   [ -n "${POSTGRES_ADMIN_PASSWORD:-}" ] || return 0
-  apply_object secret generic postgres-admin --from-file=password=<(printf %s "$POSTGRES_ADMIN_PASSWORD")
+  apply_object secret generic interlock-postgres-admin --from-file=password=<(printf %s "$POSTGRES_ADMIN_PASSWORD")
 }
 
 # Entra ID, Okta and Cognito assign client IDs. The answer is written in quotes, so the question comes only once.
@@ -75,6 +75,19 @@ find_builder() {
     if "$program" info > /dev/null 2>&1; then echo "$program"; return; fi
   done
   stop_with "building the image needs a working Docker, Podman or Buildah"
+}
+
+# Of the arguments for Helm, only values can change the image.
+render_image_name() {
+  local value_options=(-f "$values_file")
+  while [ $# -gt 0 ]; do
+    case $1 in
+      --values=* | --set*=* | -f?*) value_options+=("$1") ;;
+      -f | --values | --set*) value_options+=("$1" "${2:-}"); [ $# = 1 ] || shift ;;
+    esac
+    shift
+  done
+  helm template interlock "$chart" "${value_options[@]}" --show-only templates/migrate.yaml | sed -n 's/^ *image: //p' | tr -d '"'
 }
 
 # A tag that is in use is not pushed again, because the nodes would then run different code under one name.
@@ -107,7 +120,7 @@ run_doctor() {
 }
 
 check_prerequisites
-image=$(helm template interlock "$chart" -f "$values_file" --show-only templates/migrate.yaml | sed -n 's/^ *image: //p' | tr -d '"')
+image=$(render_image_name "$@")
 read_admin_password
 read_secrets
 save_client_id interlock OIDC_CLIENT_ID

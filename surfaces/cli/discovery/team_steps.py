@@ -44,7 +44,11 @@ class TeamSecret:
 
     @property
     def variable(self) -> str:
-        return self.key.upper().replace("-", "_")
+        """The variable that may give the value. Shells often hold an administrator's POSTGRES_PASSWORD, which
+        must not replace the generated password of the owner.
+        """
+        name = self.key.upper().replace("-", "_")
+        return f"OWN_{name}" if self.is_generated else name
 
 
 @dataclass(frozen=True)

@@ -73,12 +73,13 @@ def run_script(team, choices, kube_cluster, kube_namespace, tmp_path):
         "INSTALL_CHART": str(CHART),
     }
 
-    def run_with_answers(answers=(), helm_arguments=(), **variables):
+    def run_with_answers(answers=(), helm_arguments=(), is_dry_run=True, **variables):
+        dry_run_arguments = ["--dry-run=client"] if is_dry_run else []
         keyboard, terminal = pty.openpty()
         os.write(keyboard, "".join(f"{answer}\n" for answer in answers).encode())
         try:
             return subprocess.run(
-                ["bash", "install.sh", "--dry-run=client", *helm_arguments],
+                ["bash", "install.sh", *dry_run_arguments, *helm_arguments],
                 stdin=terminal if answers else subprocess.DEVNULL,
                 capture_output=True,
                 text=True,
@@ -141,11 +142,11 @@ def test_the_administrators_password_is_lent_and_the_owners_is_generated_once(
     }
     assert "set POSTGRES_ADMIN_PASSWORD" in run_script(**variables).stderr
 
-    first_run = run_script(POSTGRES_ADMIN_PASSWORD=PASSWORD, **variables)
+    first_run = run_script(POSTGRES_ADMIN_PASSWORD=PASSWORD, POSTGRES_PASSWORD=PASSWORD, **variables)
     assert first_run.returncode == 0, first_run.stderr
-    assert "secret/postgres-admin serverside-applied" in first_run.stdout
+    assert "secret/interlock-postgres-admin serverside-applied" in first_run.stdout
     stored_secrets = read_secrets()
-    assert "postgres-admin" not in stored_secrets
+    assert "interlock-postgres-admin" not in stored_secrets
     assert PASSWORD.encode() not in map(b64decode, stored_secrets["team"].values())
     assert len(b64decode(stored_secrets["team"]["postgres-password"])) == 48
 
@@ -158,3 +159,19 @@ def test_the_administrators_password_is_lent_and_the_owners_is_generated_once(
     failed_run = run_script(POSTGRES_ADMIN_PASSWORD=PASSWORD, helm_arguments=["--no-such-flag"])
     assert failed_run.returncode == 1
     assert read_secrets() == stored_secrets
+
+
+@pytest.mark.parametrize("team", [replace(TEAM, builds_image=True)])
+@pytest.mark.parametrize(
+    "helm_arguments", [["--set", "image=other:2"], ["--debug", "--set-string=image=other:2"]]
+)
+def test_the_image_that_helm_will_install_is_built(run_script, team, choices, helm_arguments, tmp_path):
+    builder = tmp_path / "builder"
+    builder.write_text('#!/bin/sh\necho "$@"\nexit 7\n')
+    builder.chmod(0o755)
+    variables = {secret.variable: "x" for secret in list_team_secrets(team, choices)}
+    result = run_script(
+        helm_arguments=helm_arguments, is_dry_run=False, INSTALL_BUILDER=str(builder), **variables
+    )
+    assert result.returncode == 7, result.stderr
+    assert "-t other:2 ." in result.stdout
