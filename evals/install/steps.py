@@ -84,8 +84,10 @@ def _create_database_admin(company: Company) -> None:
 
 def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
     lab = company.lab
-    init_command, install_command = page.commands(_SECTION)
-    init_command = init_command.replace("ops/runbooks", gitops.repository)
+    [init_command] = page.commands(_SECTION)
+    init_command = init_command.replace(
+        "https://github.com/acme/runbooks", f"{GIT_ORIGIN}/{gitops.repository}"
+    )
     init_command = init_command.replace("--postgres-admin postgres", f"--postgres-admin {_DATABASE_ADMIN}")
     _create_database_admin(company)
     instructions = _run_and_show(lab, f"{init_command} {_LAB_OPTIONS}")
@@ -93,6 +95,7 @@ def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
     yield fact(
         "init names both redirects", all(f"{url}/login/callback" in instructions for url in (CHAT, APPROVALS))
     )
+    [install_command] = re.findall(r"then run: (.+)", instructions)
     [encoded_manifest] = re.findall(r"manifest_json=(\S+)", instructions)
     manifest = json.loads(unquote(encoded_manifest))
     lab.variables |= {_READ_TOKEN: gitops.token(READER), _WRITE_TOKEN: gitops.token(WRITER)}
