@@ -22,6 +22,8 @@ spec:
               chmod 700 "$PGDATA"
               exec postgres -h 0.0.0.0 -k /tmp -c jit=off -c ssl=on -c ssl_cert_file=/tls/tls.crt -c ssl_key_file=/tls/tls.key
           env: [{name: PGDATA, value: /data/pg}, {name: PGHOST, value: /tmp}]
+          # Without a request, busy neighbours starve it, and a connection takes longer than Interlock's 5 seconds.
+          resources: {requests: {cpu: 500m, memory: 128Mi}}
           readinessProbe: {exec: {command: [pg_isready]}, periodSeconds: 3, timeoutSeconds: 5}
           lifecycle: {preStop: {exec: {command: [pg_ctl, stop, --mode=fast]}}}
           volumeMounts: [{name: data, mountPath: /data}, {name: tls, mountPath: /tls}]
