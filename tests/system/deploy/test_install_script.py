@@ -3,6 +3,7 @@
 import json
 import os
 import pty
+import shutil
 import subprocess
 from base64 import b64decode
 from dataclasses import replace
@@ -175,3 +176,24 @@ def test_the_image_that_helm_will_install_is_built(run_script, team, choices, he
     )
     assert result.returncode == 7, result.stderr
     assert "-t other:2 ." in result.stdout
+
+
+@pytest.mark.parametrize(("failures", "doctor_runs", "exit_code"), [(0, 1, 0), (1, 2, 0), (2, 2, 1)])
+def test_the_doctor_gets_a_second_run_and_no_third(
+    run_script, choices, tmp_path, failures, doctor_runs, exit_code
+):
+    # This cluster has no node, so stand-ins answer for what needs a pod.
+    failing_doctor = f"echo doctor >> runs; [ $(wc -l < runs) -gt {failures} ]; exit"
+    stand_ins = {
+        "kubectl": f'case "$*" in *doctor) {failing_doctor} ;; esac; exec {shutil.which("kubectl")} "$@"',
+        "helm": f'[ "$1" = upgrade ] || exec {HELM} "$@"',
+        "sleep": "",
+    }
+    (tmp_path / "bin").mkdir()
+    for name, commands in stand_ins.items():
+        (tmp_path / "bin" / name).write_text(f"#!/bin/sh\n{commands}\n")
+        (tmp_path / "bin" / name).chmod(0o755)
+    variables = {secret.variable: "x" for secret in list_team_secrets(TEAM, choices)}
+    result = run_script(is_dry_run=False, PATH=f"{tmp_path}/bin:{os.environ['PATH']}", **variables)
+    assert result.returncode == exit_code, result.stderr
+    assert (tmp_path / "runs").read_text().count("doctor") == doctor_runs
