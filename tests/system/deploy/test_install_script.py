@@ -161,6 +161,9 @@ def test_the_administrators_password_is_lent_and_the_owners_is_generated_once(
     assert failed_run.returncode == 1
     assert read_secrets() == stored_secrets
 
+    run_script(POSTGRES_ADMIN_PASSWORD=PASSWORD, OWN_POSTGRES_PASSWORD="restored")
+    assert b64decode(read_secrets()["team"]["postgres-password"]) == b"restored"
+
 
 @pytest.mark.parametrize("team", [replace(TEAM, builds_image=True)])
 @pytest.mark.parametrize(
