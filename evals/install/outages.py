@@ -35,6 +35,7 @@ from evals.install.lab import (
     open_lab,
     until,
 )
+from evals.install.restore import check_restore, read_history_columns, read_row_digests
 from evals.lab import cluster
 from evals.lab.programs import run
 from interlock.core.clusters.objects import JsonView
@@ -49,7 +50,6 @@ QUESTIONS = (
 )
 _NEXT_IMAGE = "registry.example.com/interlock:next"
 _REVOKED, _NEEDS_DECISION = 1, 5
-_KEPT = ("turn", "evidence", "audit", "change", "change_event", "person", "token")
 
 
 @dataclass(frozen=True)
@@ -72,13 +72,14 @@ class Asked:
 )
 def main(cache: Path | None, released: Path | None) -> int:
     """Kill a replica, upgrade and stop PostgreSQL under load, then restore. Needs root, buildah and debootstrap."""
+    secrets_command = "\n".join(command for command in page.commands(TEAM) if not command.startswith("helm"))
     with open_lab(cache) as lab, open_company(lab) as company:
         company.make_database()
         figures = [
             *take_over(company, released),
             *under_load(company),
             *roll_back(company),
-            *restore(company),
+            *check_restore(company, "asker-0", secrets_command),
         ]
     report(figures)
     return int(not all(figure.holds for figure in figures))
@@ -91,11 +92,14 @@ def take_over(company: Company, released: Path | None) -> Iterator[Figure]:
         company.install()
         return
     _fill(company, released)
-    schema, columns = company.sql("SELECT * FROM alembic_version"), _columns(company)
-    before = _rows(company, columns)
+    schema, columns = company.sql("SELECT * FROM alembic_version"), read_history_columns(company)
+    before = read_row_digests(company, columns)
     company.install()
     verdict = company.lab.shell(page.commands("Check")[0]).strip()
-    lost, [upgraded] = before - _rows(company, columns), company.sql("SELECT * FROM alembic_version")
+    lost, [upgraded] = (
+        before - read_row_digests(company, columns),
+        company.sql("SELECT * FROM alembic_version"),
+    )
     detail = f"{len(before)} released rows, schema {schema[0]} to {upgraded}; {verdict} {' '.join(sorted(lost)[:5])}"
     yield at_most("released rows lost or changed", len(lost), 0, "rows", detail.strip())
 
@@ -127,31 +131,6 @@ def roll_back(company: Company) -> Iterator[Figure]:
         for pod in company.lab.get("pods").get_children("items")
     }
     yield fact("helm rollback", images == {IMAGES[1]})
-
-
-def restore(company: Company) -> Iterator[Figure]:
-    """Back up, lose namespace, database and roles, and restore, all by the page."""
-    lab, client, columns = company.lab, company.client(), _columns(company)
-    client.sign_in(CHAT, "asker-0")
-    conversation = "before-the-backup"
-    client.post(f"{CHAT}/api/v1/ask", {"question": QUESTIONS[0], "conversation": conversation})
-    before = _rows(company, columns)
-    lab.shell(page.block("Back up"))
-    cluster.report("deleting the namespace and the database")
-    lab.shell(f"helm uninstall interlock -n {NAMESPACE}; kubectl delete namespace {NAMESPACE}")
-    company.sql(
-        "DROP DATABASE interlock; DROP ROLE interlock_chat, interlock_approvals, interlock;", "postgres"
-    )
-    company.make_database()
-    lab.shell("\n".join(command for command in page.commands(TEAM) if not command.startswith("helm")))
-    lab.shell(page.block("Restore"))
-    company.wait_for_ingress()
-    verdict = lab.shell(page.commands("Check")[0]).strip()
-    lost = len(before - _rows(company, columns))
-    yield at_most("rows lost in the restore", lost, 0, "rows", f"{len(before)} rows restored; {verdict}")
-    follow_up = client.post(f"{CHAT}/api/v1/ask", {"question": QUESTIONS[1], "conversation": conversation})
-    turns = company.sql(f"SELECT count(*) FROM turn WHERE conversation = '{conversation}'")
-    yield fact("session and conversation go on", (follow_up.status, turns) == (200, ["2"]))
 
 
 def _outages(company: Company) -> None:
@@ -253,20 +232,3 @@ def _fill(company: Company, released: Path) -> None:
     change = JsonView(json.loads(interlock("request", "rollout-restart", *target, *on_demo, "--json")))
     # An open proposal would not stay as it is: the new approvals service has another policy, and ends it.
     interlock("revoke", change.get_text("id"), *on_demo)
-
-
-def _columns(company: Company) -> dict[str, str]:
-    query = "SELECT table_name, string_agg(quote_ident(column_name), ',') FROM information_schema.columns"
-    rows = company.sql(f"{query} WHERE table_schema = 'public' GROUP BY table_name")
-    return {table: columns for table, columns in (row.split("|") for row in rows) if table in _KEPT}
-
-
-def _rows(company: Company, columns: dict[str, str]) -> set[str]:
-    """Return a digest of each row of the tables that hold history."""
-    return set(
-        company.sql(
-            "".join(
-                f"SELECT '{table}', md5(ROW({names})::text) FROM {table};" for table, names in columns.items()
-            )
-        )
-    )

@@ -16,10 +16,21 @@ def block(heading: str, language: str = "bash") -> str:
     Raises:
         LabError: when the page has none.
     """
-    _, _, below = "\n".join(page.read_text(encoding="utf-8") for page in PAGES).partition(f"\n## {heading}\n")
-    match = re.search(rf"^```{language}\n(.*?)^```", below.partition("\n## ")[0], re.DOTALL | re.MULTILINE)
+    match = re.search(rf"^```{language}\n(.*?)^```", _read_section(heading), re.DOTALL | re.MULTILINE)
     if match is None:
         raise LabError(f"the manual has no {language} block under '{heading}'")
+    return match[1]
+
+
+def find_inline_command(heading: str, program: str) -> str:
+    """Return the first command in the text under a heading that names the program.
+
+    Raises:
+        LabError: when the page has none.
+    """
+    match = re.search(rf"`([^`\n]*{re.escape(program)}[^`\n]*)`", _read_section(heading))
+    if match is None:
+        raise LabError(f"the manual does not name {program} under '{heading}'")
     return match[1]
 
 
@@ -33,3 +44,9 @@ def read_helm_values(path: str) -> str:
 def commands(heading: str) -> list[str]:
     """Return the commands under a heading, with continued lines joined."""
     return block(heading).replace("\\\n", "").splitlines()
+
+
+def _read_section(heading: str) -> str:
+    manual = "\n".join(page.read_text(encoding="utf-8") for page in PAGES)
+    text_below = manual.partition(f"\n## {heading}\n")[2]
+    return text_below.partition("\n## ")[0]

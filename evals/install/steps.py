@@ -1,4 +1,4 @@
-"""The proof `install-steps`: follows "For a team" of the install page in a fresh clone, and uses every source.
+"""The proof `install-steps`: follows "For a team" of the install page in a fresh clone, uses every source, and restores a backup.
 
 `open_company` makes the DNS names, the certificate and the OIDC clients. Slack, Loki and the model are stand-ins.
 """
@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import re
+import secrets
 import shlex
 import uuid
 from collections.abc import Iterator
@@ -30,6 +31,7 @@ from evals.install.lab import (
     free_port,
     open_lab,
 )
+from evals.install.restore import check_restore
 from evals.install.sources import GIT_ORIGIN, TENANT, open_repository, open_stores
 from evals.lab.cluster import KIT
 from evals.lab.gitops import READER, WRITER, GitOps
@@ -116,7 +118,8 @@ def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
         yield _check_pull_request(company, gitops, approver)
         yield fact("audit verify holds", _run_and_show(lab, page.block("Check")).startswith("ok"))
         yield team.check_health_page(company)
-    yield from team.separation(company, _WRITE_TOKEN, "POSTGRES_ADMIN_PASSWORD")
+        yield from team.separation(company, _WRITE_TOKEN, "POSTGRES_ADMIN_PASSWORD")
+        yield from _check_restore(company, f"{install_command} -f slack.yaml")
 
 
 def _run_script(lab: Lab, command: str) -> Iterator[Figure]:
@@ -132,6 +135,16 @@ def _run_script(lab: Lab, command: str) -> Iterator[Figure]:
     yield fact(
         "a rerun restarts nothing", lab.get("pod/interlock-chat-0").get_text("metadata", "uid") == pod_id
     )
+
+
+def _check_restore(company: Company, install_command: str) -> Iterator[Figure]:
+    """Restore with the script's Secrets. Afterwards the script must still upgrade without any secret."""
+    lab = company.lab
+    lab.variables["POSTGRES_PASSWORD"] = secrets.token_hex()
+    secrets_command = page.find_inline_command("Restore", "install-interlock.sh")
+    yield from check_restore(company, team.REQUESTER, secrets_command, "-f slack.yaml")
+    output = _run_and_show(lab, f"unset {' '.join(lab.variables)}; INSTALL_BUILDER=false {install_command}")
+    yield fact("the script upgrades after a restore", "STATUS: deployed" in output)
 
 
 def _check_sources(company: Company) -> Iterator[Figure]:
