@@ -140,5 +140,5 @@ lend_admin_password
 secret_version=$(run_kubectl get secret team -o 'jsonpath={.metadata.resourceVersion}')
 echo "Installing. Helm waits until the pods are ready."
 helm upgrade --install interlock "$chart" --kube-context "$context" -n "$namespace" -f "$values_file" \
-  --set-string "podAnnotations.secret-version=$secret_version" --wait --timeout 10m "$@" || explain_failure
+  --set-string "podAnnotations.secret-version=$secret_version" --wait --timeout 15m "$@" || explain_failure
 if ! $is_dry_run; then run_doctor; fi

@@ -3,6 +3,7 @@
 import json
 import os
 import pty
+import re
 import shutil
 import subprocess
 from base64 import b64decode
@@ -200,3 +201,10 @@ def test_the_doctor_gets_a_second_run_and_no_third(
     result = run_script(is_dry_run=False, PATH=f"{tmp_path}/bin:{os.environ['PATH']}", **variables)
     assert result.returncode == exit_code, result.stderr
     assert (tmp_path / "runs").read_text().count("doctor") == doctor_runs
+
+
+def test_helm_waits_longer_than_a_pod_may_finish_its_questions(choices):
+    script = render_install_script(TEAM, choices, Path("values.yaml"))
+    [timeout_minutes] = re.findall(r"--timeout (\d+)m", script)
+    chat_pod = rendered(render_team_values(TEAM, choices)).pods()["chat"]
+    assert int(timeout_minutes) * 60 > chat_pod["terminationGracePeriodSeconds"]
