@@ -98,7 +98,8 @@ def slack(company: Company, email: str, manifest: object = None) -> Iterator[tup
         relay = {
             "name": "slack-relay",
             "image": "registry.example.com/library/redis:7.0",
-            "command": ["nc", "-ll", "-p", port, "-e", "nc", NODE_IP, port],
+            # As the first process, nc would ignore SIGTERM and keep its pod for the whole grace period.
+            "command": ["sh", "-c", f"trap 'exit 0' TERM; nc -ll -p {port} -e nc {NODE_IP} {port} & wait"],
             "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}},
         }
         yield (
