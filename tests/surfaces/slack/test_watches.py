@@ -144,7 +144,10 @@ def test_the_watch_of_somebody_who_left_ends(watching: Any) -> None:
         chat.ask("every hour: which deployments are in shop?")
     chat.slack.users["UANA"]["deleted"] = True
     with watching() as chat:
-        assert not any("web" in shown(each) for each in chat.after(hours=1))
+        [notice] = chat.after(hours=1)
+        # One watch id in 256 begins with "web", the name of the deployment.
+        text_without_id = re.sub(r"\bw[0-9a-f]{7}\b", "ID", shown(notice))
+        assert text_without_id.startswith("Watch ID has ended") and "web" not in text_without_id
         assert WatchStore(chat.runtime.store, SystemClock()).list_watches_by_owner(None) == []
 
 
