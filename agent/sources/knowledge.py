@@ -138,7 +138,9 @@ class KnowledgeBaseSource(Source):
                 f"{index_state.source.path}: {index_state.files} files, {index_state.chunks} sections"
             )
             if index_state.problem:
-                hint = "a running service with the local model completes it; otherwise run `interlock index build`"
+                hint = (
+                    "run `interlock index build`; a service with the local embedding model does this itself"
+                )
                 yield Health("index", "warn", f"{size_summary}: {index_state.problem}", hint)
             else:
                 yield Health(
