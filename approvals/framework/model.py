@@ -15,6 +15,7 @@ from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.errors import Stale
 from interlock.approvals.framework.repositories import PullRequest
 from interlock.approvals.framework.writes import Verb
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.object_diff import Diff, FieldChange
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.drafts.preview import AddressChange, ChangePreview
@@ -105,9 +106,13 @@ class Assessment:
     reasons: tuple[str, ...] = ()
     min_quorum: int = 1
     step_count: int = 1
+    findings: tuple[ChangeFinding, ...] = ()
+    """Worst first, and not redacted. A harm among them makes the change high risk."""
 
     def raise_risk(self, risk: Risk) -> Risk:
         """Return the highest of `risk`, the assessed risk and the risks of the implied actions."""
+        if any(finding.is_harm for finding in self.findings):
+            return "high"
         return find_highest_risk(risk, self.risk, *(implied.risk for implied in self.implied_actions))
 
 

@@ -167,6 +167,22 @@ class KubeObject(JsonView):
         return str(ObjectRef(self.kind, self.namespace, self.name))
 
 
+def build_ref(kube_object: KubeObject) -> ObjectRef:
+    return ObjectRef(kube_object.kind, kube_object.namespace, kube_object.name)
+
+
+def get_owning_workload_name(kube_object: KubeObject) -> str:
+    """Return the name of an object's controller, or '' if it has none.
+
+    For a ReplicaSet owner, the hash suffix is removed to give the name of its Deployment.
+    """
+    owner = kube_object.controller
+    if owner is None:
+        return ""
+    kind, name = owner
+    return name.rpartition("-")[0] if kind == "ReplicaSet" and "-" in name else name
+
+
 def flatten_document(
     document: Mapping[str, JsonValue], *, skipped_paths: frozenset[str] = frozenset()
 ) -> Iterator[str]:

@@ -13,12 +13,12 @@ from typing import get_args
 import click
 
 from interlock.agent.runtime import Runtime
+from interlock.core.assessment.model import ChangeRule
 from interlock.core.errors import BadInput, NeedsDecision
 from interlock.index.git import repository_of
 from interlock.index.git.base_files import ReviewBase, find_clone_root
 from interlock.surfaces.cli.options import RuntimeOptions, open_cli_runtime
 from interlock.tools.address_names import AddressNames
-from interlock.tools.drafts.findings import ChangeRule
 from interlock.tools.drafts.iac_review import IacReview
 from interlock.tools.drafts.review.base_settings import LocalChange, open_base_settings
 from interlock.tools.drafts.review.report import ChangeReview, IacReviewArgs

@@ -6,13 +6,12 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_status import has_pod_ended
 from interlock.core.evidence.gaps import report_gap
 from interlock.tools.compare.replicas import MAX_PODS, ReplicaGroup
 from interlock.tools.compare.samples import MIN_TOPIC_LINES, Sample, Stream
 from interlock.tools.dependencies.graph import DependencyGraph
-from interlock.tools.dependencies.inventory import build_ref
 from interlock.tools.dependencies.neighbourhood import compile_name_pattern
 
 MAX_LOCAL_WORKLOADS, MAX_REMOTE_WORKLOADS = 12, 6

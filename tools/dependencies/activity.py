@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import Literal
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
 from interlock.core.clusters.prefetch import prefetch_lists
 from interlock.core.errors import InterlockError
@@ -17,7 +17,7 @@ from interlock.core.strict_model import StrictModel
 from interlock.tools.changes.finders import ChangeReader, find_changes_in_window, prefetch_change_lists
 from interlock.tools.changes.model import Change, ChangeKind
 from interlock.tools.dependencies.graph import DependencyGraph
-from interlock.tools.dependencies.inventory import WORKLOAD_RESOURCES, build_ref
+from interlock.tools.dependencies.inventory import WORKLOAD_RESOURCES
 from interlock.tools.dependencies.neighbourhood import SAME_NAMESPACE_CLOSENESS, Neighbour, Neighbourhood
 
 _MAX_NAMESPACES = 6

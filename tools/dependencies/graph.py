@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Literal
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
 from interlock.core.clusters.prefetch import prefetch_lists
 from interlock.core.errors import BadInput, NotFound
@@ -23,7 +23,6 @@ from interlock.tools.dependencies.inventory import (
     MAX_CLUSTER_OBJECTS,
     WORKLOAD_RESOURCES,
     Inventory,
-    build_ref,
     is_cron_job_run,
 )
 from interlock.tools.kubernetes.names import suggest_similar_object_names

@@ -5,13 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, get_owning_workload_name
 from interlock.core.clusters.read_tracking import search_cluster_objects
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, NotServed, UnknownName
 from interlock.core.evidence.gaps import Gap, capture_gaps, report_error_gap, report_gap
-from interlock.tools.kubernetes.attributes import get_owning_workload_name
 from interlock.tools.kubernetes.names import find_missing_namespace_error
 
 WORKLOAD_RESOURCES = ("deployments", "statefulsets", "daemonsets", "cronjobs", "jobs")
@@ -122,7 +121,3 @@ class Inventory:
 
 def is_cron_job_run(workload: KubeObject) -> bool:
     return workload.controller is not None and workload.controller[0] == "CronJob"
-
-
-def build_ref(kube_object: KubeObject) -> ObjectRef:
-    return ObjectRef(kube_object.kind, kube_object.namespace, kube_object.name)

@@ -14,7 +14,7 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from interlock.core.clock import format_short_age, format_time
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import JsonView, KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import TERMINAL_PHASES, compute_pod_status
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.tools.kubernetes.columns import (
@@ -63,18 +63,6 @@ def extract_image_tags(image_names: list[str]) -> list[str]:
     """
     last_segments = [name.rpartition("/")[2] for name in image_names if "@" not in name]
     return [last_segment.partition(":")[2] or "latest" for last_segment in last_segments]
-
-
-def get_owning_workload_name(kube_object: KubeObject) -> str:
-    """Return the name of an object's controller, or '' if it has none.
-
-    For a ReplicaSet owner, the hash suffix is removed to give the name of its Deployment.
-    """
-    owner = kube_object.controller
-    if owner is None:
-        return ""
-    kind, name = owner
-    return name.rpartition("-")[0] if kind == "ReplicaSet" and "-" in name else name
 
 
 def _extract_pod_attributes(pod: KubeObject) -> Attributes:

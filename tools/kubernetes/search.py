@@ -24,7 +24,7 @@ from typing import Annotated
 from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.clusters.prefetch import prefetch_lists
@@ -32,7 +32,6 @@ from interlock.core.clusters.reader import ClusterReads, UnreadableLog
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed
 from interlock.core.evidence.gaps import GapReason, report_error_gap, report_gap
 from interlock.core.evidence.model import QueryLocator
-from interlock.tools.kubernetes.attributes import get_owning_workload_name
 from interlock.tools.kubernetes.eventlines import list_events
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
 from interlock.tools.kubernetes.podlogs import (

@@ -13,14 +13,10 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from interlock.core.clusters.discovery import ResourceType
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import TERMINAL_PHASES
 from interlock.core.clusters.tables import TableRow
-from interlock.tools.kubernetes.attributes import (
-    Attributes,
-    extract_metadata_attributes,
-    get_owning_workload_name,
-)
+from interlock.tools.kubernetes.attributes import Attributes, extract_metadata_attributes
 
 _METADATA_ATTRIBUTES = frozenset({"name", "namespace", "owner", "created", "age", "minutes"})
 _POD_ROW_ATTRIBUTES = frozenset({"status", "ready", "finished", "containers ready", "restarts", "node"})

@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import NotServed
-from interlock.tools.kubernetes.attributes import get_owning_workload_name
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
 from interlock.tools.kubernetes.owned_objects import list_owned_objects
 

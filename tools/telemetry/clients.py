@@ -9,11 +9,10 @@ from contextlib import suppress
 
 from pydantic import BaseModel, ConfigDict
 
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.text.wording import format_name_list
-from interlock.tools.kubernetes.attributes import get_owning_workload_name
 from interlock.tools.telemetry.digest import group_by
 
 _MAX_SHARES, _MAX_SINGLE_LOOKUPS = 5, 6

@@ -5,19 +5,21 @@ from __future__ import annotations
 from collections.abc import Sequence
 from posixpath import basename
 
+from interlock.core.assessment.objects import assess_cluster_change
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
+from interlock.core.formats.placeholders import is_known
 from interlock.core.settings_files import SETTINGS_FILE_NAMES
 from interlock.core.text.wording import format_count
 from interlock.index.git.base_files import ReviewBase
 from interlock.tools.address_names import AddressNames
 from interlock.tools.drafts.editing.repository import open_draft_repository
-from interlock.tools.drafts.findings import ChangeChecks, ChangeFinding
+from interlock.tools.drafts.findings import ChangeChecks
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.units import UnitComparison
-from interlock.tools.drafts.review.checks import CHECKS
+from interlock.tools.drafts.review.checks import LIVE_CHECKS
 from interlock.tools.drafts.review.placement import list_cluster_changes
 from interlock.tools.drafts.review.ranges import resolve_pull_request, resolve_range
 from interlock.tools.drafts.review.report import ChangeReview, ChangeVerdict, IacReviewArgs
@@ -30,7 +32,7 @@ from interlock.tools.terraform.terraform_plan import TerraformPlan, build_worksp
 from interlock.tools.terraform.workspaces import Workspaces
 from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
-from interlock.tools.values.basis.unknowns import format_placeholders, is_known, restore_personal_markers
+from interlock.tools.values.basis.unknowns import format_placeholders, restore_personal_markers
 
 
 def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeReview]:
@@ -84,16 +86,9 @@ def check_units(units: Sequence[UnitComparison], context: Context, cluster: str 
     changes = list_cluster_changes(units, context, cluster)
     for change in changes:
         findings += [
-            ChangeFinding(
-                rule=harm.rule,
-                level=harm.level,
-                subject=str(harm.subject),
-                text=restore_personal_markers(harm.text),
-                environment=change.find_environment(harm.subject),
-                cluster=change.live.name,
-            )
-            for check in CHECKS
-            for harm in check(change)
+            finding.model_copy(update={"text": restore_personal_markers(finding.text)})
+            for finding in assess_cluster_change(change, LIVE_CHECKS).findings
+            if finding.is_harm
         ]
     gaps = [gap for change in changes for gap in change.live.iter_gaps()]
     known_findings = []

@@ -6,11 +6,14 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.assessment.cluster import WORKLOAD_KINDS, ClusterChange
+from interlock.core.assessment.live_objects import Objects
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.errors import InterlockError, UnknownName
-from interlock.tools.dependencies.inventory import Inventory, build_ref
+from interlock.core.formats.placeholders import is_known
+from interlock.tools.dependencies.inventory import Inventory
 from interlock.tools.drafts.preview.units import UnitComparison
-from interlock.tools.drafts.review.cluster import WORKLOAD_KINDS, ClusterChange, LiveCluster, Objects
+from interlock.tools.drafts.review.cluster import LiveCluster
 from interlock.tools.tool import Context
 from interlock.tools.values.basis.environments import (
     find_environment_word,
@@ -18,7 +21,6 @@ from interlock.tools.values.basis.environments import (
     matches_environment,
 )
 from interlock.tools.values.basis.model import Evaluation
-from interlock.tools.values.basis.unknowns import is_known
 
 _CLUSTER_KINDS = (
     "Namespace", "PersistentVolume", "StorageClass", "PriorityClass", "IngressClass", "RuntimeClass", "ClusterRole",

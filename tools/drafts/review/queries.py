@@ -6,9 +6,11 @@ import re
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
 
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError, NotServed
-from interlock.tools.drafts.findings import ChangeChecks, ChangeFinding
+from interlock.core.formats.placeholders import is_known
+from interlock.tools.drafts.findings import ChangeChecks
 from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES, ChangedFile
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.review.query_documents import DeclaredQuery, iter_declared_queries
@@ -20,7 +22,6 @@ from interlock.tools.grafana.time_range import TimeRange
 from interlock.tools.metrics.promql.query import parse_promql
 from interlock.tools.metrics.sources import MetricSources
 from interlock.tools.tool import Context
-from interlock.tools.values.basis.unknowns import is_known
 
 MAX_QUERIES = 40
 _MAX_SELECTORS = 8

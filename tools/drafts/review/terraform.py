@@ -8,8 +8,9 @@ from collections.abc import Iterator, Mapping
 
 from pydantic import JsonValue
 
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.objects import JsonView
-from interlock.tools.drafts.findings import ChangeFinding
+from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource_changes, strip_instance_keys
@@ -17,7 +18,7 @@ from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
 from interlock.tools.terraform.review.rules.stateful import classify_data_stored_by_type
 from interlock.tools.terraform.review.rules.table import RULES
 from interlock.tools.values.basis.model import Evaluation
-from interlock.tools.values.basis.unknowns import is_known, restore_personal_markers
+from interlock.tools.values.basis.unknowns import restore_personal_markers
 
 _ADDRESS_PATTERN = re.compile(r"(?:module\.[\w-]+\.)*(\w+_\w+|module)\.([\w-]+)")
 _STEP_PATTERN = re.compile(r"([^.\[]*)(\[[^\]]*\])?\.?(.*)", re.DOTALL)

@@ -7,20 +7,20 @@ from dataclasses import replace
 from datetime import timedelta
 from decimal import Decimal
 
-from interlock.core.clusters.objects import ObjectRef
+from interlock.core.assessment.live_objects import POD_METRICS, LiveObjects
+from interlock.core.clusters.objects import ObjectRef, get_owning_workload_name
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_error_gap
-from interlock.tools.drafts.review.cluster import POD_METRICS, LiveCluster
-from interlock.tools.kubernetes.attributes import get_owning_workload_name
+from interlock.tools.drafts.review.cluster import LiveCluster
 from interlock.tools.metrics.measurers import can_measure_metrics, resolve_measurer
 from interlock.tools.metrics.questions.catalogue import QUESTIONS
 from interlock.tools.metrics.questions.subject import Subject
 
 
-def read_highest_use(live: LiveCluster, workload: ObjectRef, container: str, resource: str) -> Decimal | None:
+def read_highest_use(live: LiveObjects, workload: ObjectRef, container: str, resource: str) -> Decimal | None:
     """Return bytes or cores, or None with a gap if nothing was measured."""
-    if not live.reader:
+    if not isinstance(live, LiveCluster) or not live.reader:
         return None
     amounts = [
         *_iter_current_use(live, workload, container, resource),

@@ -10,8 +10,8 @@ from typing import Literal
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.placeholders import is_known
 from interlock.tools.knowledge.drift.manifests import Manifest
-from interlock.tools.values.basis.unknowns import is_known
 
 Files = Mapping[str, bytes]
 """The content of each file, by its path from the root of the repository."""

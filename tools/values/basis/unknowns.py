@@ -11,10 +11,10 @@ import re
 
 from pydantic import JsonValue
 
+from interlock.core.formats.placeholders import PLACEHOLDER_PATTERN, is_known
 from interlock.core.redaction.markers import MARKER_PATTERN
 from interlock.tools.terraform.code.blocks import parse_hcl_file
 
-_PLACEHOLDER_PATTERN = re.compile(r"UNKNOWN__(\w{1,200}?)__", re.IGNORECASE)
 _PERSONAL_PLACEHOLDER_PATTERN = re.compile(r"UNKNOWN__redacted_(email|iban)_([0-9]+)__")
 _HIDDEN_ARGUMENT_PATTERN = re.compile(rb"(?m)^([^=\n]+=[ \t]*)(.*?(UNKNOWN__\w+?__).*?)(,?)$")
 _MARKER_PATTERN = re.compile(MARKER_PATTERN + rb"|ENC\[AES256_GCM,[^\]\n]*\]")
@@ -25,10 +25,6 @@ def build_placeholder(reason: str) -> str:
 
 
 COMPUTED = build_placeholder("computed")
-
-
-def is_known(value: JsonValue) -> bool:
-    return not _PLACEHOLDER_PATTERN.search(str(value))
 
 
 def has_placeholder(content: bytes) -> bool:
@@ -88,7 +84,7 @@ def restore_personal_markers(text: str) -> str:
 
 def format_placeholders(text: str) -> str:
     """Show each placeholder as `(unknown NAME)`."""
-    return _PLACEHOLDER_PATTERN.sub(
+    return PLACEHOLDER_PATTERN.sub(
         lambda match: f"(unknown {re.sub('^redacted_.*', 'redacted', match[1])})",
         restore_personal_markers(text),
     )

@@ -14,6 +14,7 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.placeholders import is_known
 from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
 from interlock.core.text.path_patterns import translate_glob
 from interlock.tools.edits.deliveries import expand_dotted_key, join_repository_path, parse_helm_parameter
@@ -21,7 +22,7 @@ from interlock.tools.edits.rendering import collect_kustomization_files, find_ku
 from interlock.tools.knowledge.drift.manifests import Manifest
 from interlock.tools.values.basis.layers import Layer, iter_leaves, read_yaml_layer
 from interlock.tools.values.basis.model import Files, Target
-from interlock.tools.values.basis.unknowns import build_placeholder, is_known
+from interlock.tools.values.basis.unknowns import build_placeholder
 from interlock.tools.values.kubernetes.deployment import DeployingObject, build_overlay
 from interlock.tools.values.kubernetes.helm import HelmRelease, find_chart_folder, list_folder_files
 

@@ -10,12 +10,13 @@ from dataclasses import dataclass, field, replace
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.placeholders import is_known
 from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.edits.deliveries import join_repository_path
 from interlock.tools.terraform.code.tree import list_module_code_files
 from interlock.tools.values.basis.layers import iter_leaves
 from interlock.tools.values.basis.model import Assignment, Evaluation, Files, Setting
-from interlock.tools.values.basis.unknowns import COMPUTED, build_placeholder, is_known
+from interlock.tools.values.basis.unknowns import COMPUTED, build_placeholder
 from interlock.tools.values.terraform.console import compute_values
 from interlock.tools.values.terraform.module_code import Argument, ModuleCode, read_module_code
 from interlock.tools.values.terraform.syntax import (

@@ -1,17 +1,12 @@
-"""The checks of rendered Kubernetes objects. Each yields only the harms that the change introduces."""
+"""The checks that a review adds to the assessment. They need the live cluster's calls, load and nodes."""
 
-from interlock.tools.drafts.review.checks import calls, capacity, objects, references, resources, selectors
+from interlock.tools.drafts.review.checks import calls, capacity, resources
 
-CHECKS = (
-    references.check_references,
-    selectors.check_selectors,
+LIVE_CHECKS = (
     calls.check_calls,
     resources.check_use,
     resources.check_quotas,
     resources.check_limit_ranges,
     capacity.check_scheduling,
     capacity.check_scaling,
-    objects.check_declarations,
-    objects.check_fixed_fields,
-    objects.check_storage,
 )

@@ -6,6 +6,13 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from interlock.core.assessment.cluster import (
+    POD_OWNER_KINDS,
+    ClusterChange,
+    ClusterState,
+    Harm,
+    get_pod_labels,
+)
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.errors import InterlockError
 from interlock.tools.dependencies.addresses import (
@@ -16,13 +23,6 @@ from interlock.tools.dependencies.addresses import (
 from interlock.tools.dependencies.graph import DependencyGraph
 from interlock.tools.dependencies.inventory import Inventory
 from interlock.tools.drafts.review.checks.network_policies import find_blocking_policy, iter_dns_blocks
-from interlock.tools.drafts.review.cluster import (
-    POD_OWNER_KINDS,
-    ClusterChange,
-    ClusterState,
-    Harm,
-    get_pod_labels,
-)
 
 
 @dataclass(frozen=True)

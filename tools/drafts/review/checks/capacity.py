@@ -5,12 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import JsonView, KubeObject
-from interlock.core.clusters.pod_template import get_pod_spec
-from interlock.core.clusters.quantities import parse_quantity
-from interlock.core.clusters.selectors import matches_label_selector
-from interlock.tools.drafts.review.checks.resources import format_amount, get_amount, sum_pod_amount
-from interlock.tools.drafts.review.cluster import (
+from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
     ClusterChange,
     ClusterState,
@@ -19,6 +14,11 @@ from interlock.tools.drafts.review.cluster import (
     get_scale_target,
     list_containers,
 )
+from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.clusters.quantities import parse_quantity
+from interlock.core.clusters.selectors import matches_label_selector
+from interlock.tools.drafts.review.checks.resources import format_amount, get_amount, sum_pod_amount
 
 _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 _SCALING_KINDS = ("HorizontalPodAutoscaler", "Deployment", "StatefulSet")

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
-from interlock.core.clusters.selectors import matches_label_selector
-from interlock.tools.drafts.review.cluster import (
+from interlock.core.assessment.cluster import (
     ClusterState,
     Harm,
     get_pod_labels,
     list_containers,
     map_container_ports,
 )
+from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.selectors import matches_label_selector
 
 
 def find_blocking_policy(

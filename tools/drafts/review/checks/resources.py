@@ -5,16 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from decimal import Decimal
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
-from interlock.core.clusters.pod_template import get_pod_spec
-from interlock.core.clusters.quantities import parse_quantity
-from interlock.tools.drafts.review.cluster import (
+from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
     ClusterChange,
     ClusterState,
     Harm,
+    get_claim_size,
     list_containers,
 )
+from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.clusters.quantities import parse_quantity
 from interlock.tools.drafts.review.usage import read_highest_use
 
 _ZERO = Decimal(0)
@@ -139,10 +140,6 @@ def _sum_demand(state: ClusterState, namespace: str, name: str) -> Decimal:
             amount = sum_pod_amount(state, workload, name)
         total += amount * state.count_replicas(workload)
     return total
-
-
-def get_claim_size(claim: JsonView) -> Decimal:
-    return parse_quantity(claim.get_value("spec", "resources", "requests", "storage")) or _ZERO
 
 
 def check_limit_ranges(change: ClusterChange) -> Iterator[Harm]:

@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
-from interlock.core.clusters.pod_template import get_pod_spec
-from interlock.core.clusters.quantities import parse_quantity
-from interlock.core.clusters.selectors import matches_label_selector
-from interlock.tools.drafts.review.checks.resources import get_claim_size
-from interlock.tools.drafts.review.cluster import (
+from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
     ClusterChange,
     Harm,
+    get_claim_size,
     get_pod_labels,
     list_containers,
     map_container_ports,
 )
+from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.clusters.quantities import parse_quantity
+from interlock.core.clusters.selectors import matches_label_selector
 
 _FIXED_FIELDS = {
     "Deployment": ("spec.selector",),

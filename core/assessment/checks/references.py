@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from interlock.core.assessment.cluster import ClusterChange, ClusterState, Harm, get_scale_target
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec, list_pod_spec_references
-from interlock.tools.drafts.review.cluster import ClusterChange, ClusterState, Harm, get_scale_target
-from interlock.tools.values.basis.unknowns import is_known
+from interlock.core.formats.placeholders import is_known
 
 _SECRET_NAME_PATHS = {
     "ExternalSecret": ("spec", "target", "name"),

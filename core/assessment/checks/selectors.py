@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
-from interlock.core.clusters.selectors import format_label_selector, matches_label_selector
-from interlock.tools.drafts.review.cluster import (
+from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
     ClusterChange,
     ClusterState,
@@ -15,8 +13,9 @@ from interlock.tools.drafts.review.cluster import (
     list_containers,
     map_container_ports,
 )
-from interlock.tools.kubernetes.attributes import get_owning_workload_name
-from interlock.tools.values.basis.unknowns import is_known
+from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef, get_owning_workload_name
+from interlock.core.clusters.selectors import format_label_selector, matches_label_selector
+from interlock.core.formats.placeholders import is_known
 
 _SELECTING_KINDS = ("Service", "PodDisruptionBudget", "NetworkPolicy")
 

@@ -1,0 +1,1 @@
+"""The checks of Kubernetes objects. Each yields only what the change introduces."""
