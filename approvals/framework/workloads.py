@@ -19,7 +19,7 @@ from interlock.approvals.framework.model import EffectStatus, ObjectArgs, Target
 from interlock.approvals.framework.presets import EditPreset
 from interlock.approvals.framework.rollouts import (
     build_unreplaced_pod_warnings,
-    check_rollout_status,
+    check_rollout_after_write,
     get_first_replaced_ordinal,
     get_rollout_timeout_timestamp,
     has_on_delete_strategy,
@@ -93,7 +93,7 @@ class TemplateAction(WorkloadAction[W]):
 
     def check_rollout_complete(self, workload: KubeObject, intent: WriteIntent) -> EffectStatus:
         """Report whether the rollout that this change started is complete."""
-        return check_rollout_status(workload, str(intent.marks["stuck_before"]))
+        return check_rollout_after_write(workload, intent)
 
     @override
     def list_pods_to_monitor(
@@ -239,6 +239,8 @@ def compute_rollout_blast_radius(context: ActionContext, observed: ObservedState
     notes = (
         f"at most {max_unavailable} pod{'s' if max_unavailable != 1 else ''} unavailable at a time, by its update strategy",
     )
+    if not max_unavailable:
+        notes = ("a ready pod ends only after its replacement is ready, by its update strategy",)
     replaced_pods = [pod for pod in pods if _parse_pod_ordinal(pod) >= get_first_replaced_ordinal(workload)]
     remaining_ready = max(0, ready_count - min(max_unavailable, len(replaced_pods)))
     return build_blast_radius(context, workload, replaced_pods, replicas_left=remaining_ready, notes=notes)
@@ -276,13 +278,23 @@ def _compute_max_unavailable_pods(workload: KubeObject, replicas: int) -> int:
     if workload.get_text("spec", "strategy", "type") == "Recreate":
         return replicas
     strategy_key = "strategy" if workload.kind == "Deployment" else "updateStrategy"
-    max_unavailable = workload.get_text("spec", strategy_key, "rollingUpdate", "maxUnavailable") or "1"
-    # Kubernetes rounds down for a Deployment and up for the other kinds. Report the larger number for all.
-    return (
-        -(-replicas * int(max_unavailable[:-1]) // 100)
-        if max_unavailable.endswith("%")
-        else int(max_unavailable)
+    rolling_update = workload.get_child("spec", strategy_key, "rollingUpdate")
+
+    def resolve_pod_count(field_name: str, default: str, *, rounds_up: bool) -> int:
+        amount = rolling_update.get_text(field_name) or default
+        if not amount.endswith("%"):
+            return int(amount)
+        return (replicas * int(amount[:-1]) + (99 if rounds_up else 0)) // 100
+
+    # The defaults and the rounding are those of ResolveFenceposts (Deployment), UnavailableCount (DaemonSet) and
+    # getStatefulSetMaxUnavailable in Kubernetes' controllers.
+    is_deployment = workload.kind == "Deployment"
+    max_surge = resolve_pod_count("maxSurge", "25%" if is_deployment else "0", rounds_up=True)
+    max_unavailable = resolve_pod_count(
+        "maxUnavailable", "25%" if is_deployment else "1", rounds_up=workload.kind == "DaemonSet"
     )
+    # Without a surge, a rollout could never start unless one pod may go.
+    return min(max_unavailable if max_surge else max(max_unavailable, 1), replicas)
 
 
 def _is_owned_by_workload(candidate: KubeObject, workload: KubeObject) -> bool:
