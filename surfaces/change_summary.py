@@ -1,30 +1,53 @@
-"""Words a change as a request from a colleague: who asks, for what, why, and the difference.
+"""Words a change for the people who decide: what it does, who asks for it, and why.
 
-The action and the difference come from the sealed card. Names and the reason are users' text, which a surface
-must escape.
+The findings and the differences come from the sealed card. Names, notes and the reason are users' text, which a
+surface must escape.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
+from interlock.agent.answers.offers import list_request_steps
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.changes import Change
-from interlock.core.clusters.object_diff import TextChange
-from interlock.core.drafts.preview import UnitEffect
+from interlock.core.assessment.model import ChangeFinding
+from interlock.core.clusters.objects import JsonView
 from interlock.core.identity.display_names import DisplayNames
+from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis
-from interlock.tools.changes.fields import build_named_field_change, shorten_old_and_new_values
+from interlock.surfaces.change_differences import Difference, parse_diff_line
+from interlock.surfaces.change_listing import format_difference_lines, list_effect_differences
 
-_NOT_SET, _ARROW = "(nothing)", " -> "
-_MAX_LISTED_LINES, _MAX_LINE_LENGTH = 8, 300
+if TYPE_CHECKING:
+    from interlock.agent.team.notes.model import Note
+
+MAX_MESSAGE_LENGTH = 8_500
+MAX_SHOWN_NOTES = 3
+_MAX_LEAD_LENGTH = 1_000
+_MAX_LINE_LENGTH = 300
+_MAX_FINDINGS = 6
+_MAX_WARNINGS = 4
+_ACTIONS_THAT_SET_VALUES = frozenset(
+    (
+        *("annotate", "label", "hpa-limits", "patch-object", "pull-request", "pull-request-undo"),
+        *("restore-version", "rollout-undo", "scale", "set-image", "set-resources"),
+    )
+)
+"""A headline quotes the first difference of these. The phrase of any other action says more than its diff."""
+_MAX_DIFFERENCES_BY_ACTION = {"cronjob-run": 8, "delete-job": 8}
+"""The requester chooses none of the many fields of these Jobs."""
 _PHRASE_BY_ACTION: Mapping[str, str] = {
     "argocd-sync": "sync {}",
     "cordon": "cordon {}",
     "uncordon": "uncordon {}",
     "drain": "drain {}",
-    "cronjob-run": "run {} now",
+    "create-object": "create {kind} {}",
+    "delete-object": "delete {kind} {}",
+    "patch-object": "edit {kind} {}",
+    "cronjob-run": "run the CronJob {} now",
     "cronjob-suspend": "suspend {}",
     "cronjob-resume": "resume {}",
     "delete-job": "delete the Job {}",
@@ -43,28 +66,14 @@ _PHRASE_BY_ACTION: Mapping[str, str] = {
     "rollout-resume": "resume the rollout of {}",
     "rollout-restart": "restart {}",
     "rollout-undo": "roll back {}",
+    "run-task": "run the task {}",
     "scale": "scale {}",
     "set-image": "set the image of {}",
     "set-resources": "set the resources of {}",
+    "silence": "silence alerts",
+    "silence-expire": "end a silence",
 }
 """Other actions are worded by the title on their card."""
-
-
-@dataclass(frozen=True)
-class Difference:
-    """A line of the card's diff. `name` is the usual name of the field, such as `memory limit`.
-
-    A line that is no change of one field has only `line`.
-    """
-
-    line: str
-    path: str = ""
-    name: str = ""
-    old: str = ""
-    new: str = ""
-
-    def __str__(self) -> str:
-        return f"{self.name} {self.old} → {self.new}" if self.path else self.line
 
 
 @dataclass(frozen=True)
@@ -72,31 +81,36 @@ class RequestSummary:
     """The parts of a request that an approver reads first. `differences` is empty until there is a preview."""
 
     requester: str
-    requester_with_id: str
     action: str
     """A verb phrase, such as `roll back feature-store`."""
     target: str
     reason: str
     differences: tuple[Difference, ...]
-    is_task: bool = False
-    """The differences of a task are its parameters, and then the digest of its Job."""
+    detail: str = ""
+    """The values that complete the action, such as `replicas 3 → 1`."""
+    findings: tuple[ChangeFinding, ...] = ()
 
     @property
     def sentence(self) -> str:
         return f"{self.requester} asks to {self.action}"
 
     @property
+    def request_line(self) -> str:
+        return f"{self.sentence}: {self.detail}" if self.detail else self.sentence
+
+    @property
+    def lead(self) -> str:
+        """The worst finding, or '' if there is none."""
+        return format_finding(self.findings[0]) if self.findings else ""
+
+    @property
     def headline(self) -> str:
-        """The sentence and the first difference. It counts the other differences, so that none is hidden."""
-        if not self.differences or not self.differences[0].path:
-            return self.sentence
-        if self.is_task:
-            parameters = [
-                f"{field.name} {field.new}" if field.path else field.line for field in self.differences[:-1]
-            ]
-            return f"{self.sentence}: {format_name_list(parameters)}" if parameters else self.sentence
-        other_count = len(self.differences) - 1
-        return f"{self.sentence}: {self.differences[0]}" + (f" and {other_count} more" if other_count else "")
+        """The change in one line. It starts with the worst finding, and counts the other harms."""
+        if not self.findings:
+            return self.request_line
+        harm_count = sum(finding.is_harm for finding in self.findings[1:])
+        other_harms = f" {format_count(harm_count, 'more warning')}." if harm_count else ""
+        return f"{self.lead}{other_harms} {self.sentence}"
 
 
 def summarize_request(change: Change, names: DisplayNames) -> RequestSummary:
@@ -105,90 +119,124 @@ def summarize_request(change: Change, names: DisplayNames) -> RequestSummary:
     requester_id = change.requesters[0] if change.requesters else ""
     if requester_id not in requesters:
         requester_id = next(iter(requesters), "Somebody")
+    differences = _list_differences(change.card) if change.card else ()
     return RequestSummary(
         requester=names.format_name(requester_id),
-        requester_with_id=names.format_name_with_id(requester_id),
         action=describe_requested_action(change),
         target=change.card.target if change.card else change.target,
         reason=change.reason,
-        differences=_list_differences(change.card) if change.card else (),
-        is_task=change.action == "run-task",
+        differences=differences,
+        detail=_describe_values(change.action, differences),
+        findings=merge_equal_findings(change.card.findings) if change.card else (),
     )
+
+
+def merge_equal_findings(findings: Sequence[ChangeFinding]) -> tuple[ChangeFinding, ...]:
+    """Keep the first of the findings that read the same, with the environments of all of them."""
+    findings_by_sentence: dict[str, list[ChangeFinding]] = {}
+    for finding in findings:
+        findings_by_sentence.setdefault(finding.format_sentence(), []).append(finding)
+    merged_findings = []
+    for equal_findings in findings_by_sentence.values():
+        environments = dict.fromkeys(finding.environment for finding in equal_findings if finding.environment)
+        merged_findings.append(equal_findings[0].model_copy(update={"environment": ", ".join(environments)}))
+    return tuple(merged_findings)
+
+
+def format_finding(finding: ChangeFinding) -> str:
+    """Word a finding with the environments in which it occurs."""
+    sentence = finding.format_sentence()
+    return f"{sentence} (in {finding.environment})" if finding.environment else sentence
 
 
 def _list_differences(card: Card) -> tuple[Difference, ...]:
     if card.preview is None:
         return tuple(map(parse_diff_line, card.diff))
-    environments_by_line: dict[str, list[str]] = {}
-    for effect in card.preview.effects:
-        for line in _shorten_pod_keys(effect).iter_lines():
-            environments_by_line.setdefault(line, []).append(effect.environment)
-    lines = [f"{', '.join(dict.fromkeys(names))}: {line}" for line, names in environments_by_line.items()]
-    lines += [f"{file.operation} {file.path}" for file in card.preview.files]
-    return tuple(Difference(" ".join(line.split())) for line in lines)
+    files = (Difference(f"{file.operation} {file.path}") for file in card.preview.files)
+    return (*list_effect_differences(card.preview), *files)
 
 
-def _shorten_pod_keys(effect: UnitEffect) -> UnitEffect:
-    """Drop the path to the pod template, which fills a line on a phone. The page has the whole keys."""
-    differences = tuple(
-        difference.model_copy(update={"key": difference.key.removeprefix("spec.template.spec.")})
-        for difference in effect.differences
-    )
-    return effect.model_copy(update={"differences": differences})
+def _describe_values(action: str, differences: Sequence[Difference]) -> str:
+    if action == "run-task":
+        # The last difference is the digest of the task's Job.
+        parameters = [
+            f"{field.name} {field.brief_values[1]}" if field.path else field.line
+            for field in differences[:-1]
+        ]
+        return format_name_list(parameters)
+    if action == "silence":
+        return _describe_silence(differences)
+    if action not in _ACTIONS_THAT_SET_VALUES or not differences or not differences[0].path:
+        return ""
+    other_count = len(differences) - 1
+    return f"{differences[0]} and {other_count} more" if other_count else str(differences[0])
 
 
-def format_request_lines(change: Change, names: DisplayNames) -> list[str]:
-    """Word a request for a chat message: the headline, the reason, the differences and the warnings.
+def _describe_silence(differences: Sequence[Difference]) -> str:
+    value_by_path = {difference.path: difference.brief_values[1] for difference in differences}
+    matchers = []
+    for entry in (path.removesuffix(".value") for path in value_by_path if path.endswith("].value")):
+        verb = "matches" if value_by_path.get(f"{entry}.isRegex") == "true" else "is"
+        if value_by_path.get(f"{entry}.isEqual") == "false":
+            verb = f"never {verb}"
+        matchers.append(f"{value_by_path.get(f'{entry}.name')} {verb} {value_by_path[f'{entry}.value']}")
+    return format_name_list(matchers)
 
-    Each text becomes one line, so that a reason cannot pass for a difference. Omitted lines are counted.
+
+def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[Note] = ()) -> list[str]:
+    """Word a request for a chat message: what code found, the differences, and only then what people say.
+
+    Each text becomes one line, so that a reason cannot pass for a difference. The lines have at most
+    `MAX_MESSAGE_LENGTH` characters together, and omitted ones are counted.
     """
-    summary, card = summarize_request(change, names), change.card
-    lines = [summary.headline]
+    summary = summarize_request(change, names)
+    card = change.card
+    opening_lines = [_fit_line(summary.lead, _MAX_LEAD_LENGTH)] if summary.lead else []
+    other_findings = [
+        f"Warning: {format_finding(finding)}" if finding.is_harm else format_finding(finding)
+        for finding in summary.findings[1:]
+    ]
+    opening_lines += _list_first_lines(other_findings, limit=_MAX_FINDINGS, noun="finding")
+    opening_lines.append(_fit_line(summary.sentence if summary.lead else summary.request_line))
+    closing_lines = _list_first_lines(
+        [format_team_note(note, names) for note in notes], limit=MAX_SHOWN_NOTES, noun="team note"
+    )
     if summary.reason:
-        lines.append(f"Why: {summary.reason}")
-    if card:
-        if card.break_glass:
-            lines.append("BREAK GLASS")
-        if card.solo:
-            lines.append("ONE PERSON ALONE MAY DECIDE (approvals.solo)")
-        effects = [*map(str, summary.differences)] or [*card.args, *card.radius]
-        effect_lines = _list_first_lines("•", effects)
-        if card.steps:
-            effect_lines = _list_step_lines(card.steps, summary.differences)
-        warning_lines = _list_first_lines("Warning:", card.warnings)
-        # A draft has many effects, and a long message is cut at its end.
-        lines += [*warning_lines, *effect_lines] if card.preview else [*effect_lines, *warning_lines]
-    return [shorten_with_ellipsis(" ".join(line.split()), _MAX_LINE_LENGTH) for line in lines]
+        reason = shorten_with_ellipsis(" ".join(summary.reason.split()), _MAX_LINE_LENGTH)
+        closing_lines.append(f"Reason given, which nobody checked: “{reason}”")
+    if card is None:
+        return [*opening_lines, *closing_lines]
+    if card.break_glass:
+        opening_lines.append("BREAK GLASS")
+    if card.solo:
+        opening_lines.append("ONE PERSON ALONE MAY DECIDE (approvals.solo)")
+    warnings = [f"Warning: {warning}" for warning in card.other_warnings]
+    opening_lines += _list_first_lines(warnings, limit=_MAX_WARNINGS, noun="warning")
+    room = MAX_MESSAGE_LENGTH - sum(len(line) + 1 for line in (*opening_lines, *closing_lines))
+    difference_lines = format_difference_lines(
+        card, max_length=room, max_count=_MAX_DIFFERENCES_BY_ACTION.get(change.action)
+    )
+    return [*opening_lines, *(" ".join(line.split()) for line in difference_lines), *closing_lines]
+
+
+def format_team_note(note: Note, names: DisplayNames) -> str:
+    return f"{names.format_name(note.principal)} noted on {note.at[:10]} about {note.subject}: “{note.text}”"
 
 
 def format_request_conditions(change: Change, names: DisplayNames) -> list[str]:
-    """Return the small print of a request: the requesters with their stable ids, the risk and the quorum."""
+    """Return the small print of a request: the target, the requesters with their stable ids, risk and quorum."""
     if not (card := change.card):
         return []
     requesters = ", ".join(map(names.format_name_with_id, card.requesters))
     lines = [
-        f"Requested by {requesters}{' (automation)' if card.automated else ''}",
+        f"Target: {card.target}",
         f"Risk {card.risk}; needs {card.quorum}; expires {change.expires_at:%Y-%m-%d %H:%M} UTC",
+        f"Requested by {requesters}{' (automation)' if card.automated else ''}",
     ]
-    if card.radius and card.diff:
+    if card.radius:
         lines.append(f"Touches: {summarize_impact(card.radius)}")
     if card.owner:
         lines.append(f"Managed by {card.owner}")
-    return lines
-
-
-def _list_step_lines(steps: Sequence[str], differences: Sequence[Difference]) -> list[str]:
-    """List every step with its first differences, so that a long step cannot hide a later one."""
-    effects_by_step: dict[str, list[str]] = {step: [] for step in steps}
-    effects = effects_by_step[steps[0]]
-    for difference in differences:
-        if difference.line in effects_by_step:
-            effects = effects_by_step[difference.line]
-        else:
-            effects.append(str(difference))
-    lines = []
-    for step, effects in effects_by_step.items():
-        lines += [step, *_list_first_lines("•", effects, limit=_MAX_LISTED_LINES // len(steps))]
     return lines
 
 
@@ -198,11 +246,15 @@ def summarize_impact(radius: Sequence[str]) -> str:
     return f"{summary}; and {len(radius) - 3} more" if radius[3:] else summary
 
 
-def _list_first_lines(prefix: str, texts: Sequence[str], limit: int = _MAX_LISTED_LINES) -> list[str]:
-    lines = [f"{prefix} {text}" for text in texts[:limit]]
+def _list_first_lines(texts: Sequence[str], *, limit: int, noun: str) -> list[str]:
+    lines = [_fit_line(text) for text in texts[:limit]]
     if omitted_texts := texts[limit:]:
-        lines.append(f"{prefix} and {len(omitted_texts)} more, which the full preview shows")
+        lines.append(f"And {format_count(len(omitted_texts), f'more {noun}')}, which the page shows.")
     return lines
+
+
+def _fit_line(text: str, max_length: int = _MAX_LINE_LENGTH) -> str:
+    return shorten_middle(" ".join(text.split()), max_length)
 
 
 def describe_requested_action(change: Change) -> str:
@@ -215,36 +267,29 @@ def describe_requested_action(change: Change) -> str:
             if preview.environments
             else draft_phrase
         )
+    if change.action == "steps":
+        return _describe_steps(change) or "run several steps"
     name = str(change.args.get("name") or "")
     if not name or not any(f"{prefix}{name} in " in target for prefix in "/ "):
-        name = target
-    if change.action == "run-task":
-        return f"run the task {target.removeprefix('tasks ')}"
-    if change.action == "steps":
-        return f"run several steps on {target.removeprefix('steps ')}"
-    if phrase := _PHRASE_BY_ACTION.get(change.action):
-        return phrase.format(name)
+        name = target.removeprefix("tasks ")
+    if change.action in _PHRASE_BY_ACTION:
+        return _format_phrase(change.action, JsonView(change.args), name)
     title = change.card.title if change.card else change.action
     return f"{title[:1].lower()}{title[1:]}: {name}"
 
 
-def parse_diff_line(line: str) -> Difference:
-    """Split `path: OLD -> NEW`, in which the values are JSON. The card has only this form, and it is sealed.
-
-    A line with a second arrow stays whole, so that no value can be mistaken for the arrow.
-    """
-    path, colon, values = line.partition(": ")
-    if not colon or line.count(_ARROW) != 1 or _ARROW not in values:
-        return Difference(line)
-    old, new = (_decode_value(value) for value in values.split(_ARROW))
-    field = build_named_field_change(TextChange(path, old, new))
-    old_text, new_text = shorten_old_and_new_values(field)
-    return Difference(line, path, field.name, old_text, new_text)
+def _describe_steps(change: Change) -> str:
+    phrases = []
+    for action, raw_args in list_request_steps(change.action, change.args):
+        args = JsonView(raw_args)
+        phrases.append(_format_phrase(action, args, args.get_text("name") or args.get_text("task")))
+    if len(phrases) > 3:
+        phrases[2:] = [f"run {len(phrases) - 2} more steps"]
+    return ", then ".join(phrases)
 
 
-def _decode_value(text: str) -> str | None:
-    if text == _NOT_SET:
-        return None
-    # Escape sequences stay as they are, because they stand for characters that could not be seen.
-    is_plain_string = len(text) > 2 and text[0] == text[-1] == '"' and text.count('"') == 2
-    return text[1:-1] if is_plain_string else text
+def _format_phrase(action: str, args: JsonView, name: str) -> str:
+    if action not in _PHRASE_BY_ACTION:
+        return f"{action} {name}"
+    kind = args.get_text("kind").partition(".")[0]
+    return _PHRASE_BY_ACTION[action].format(name, kind=kind)

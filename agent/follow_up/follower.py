@@ -215,7 +215,7 @@ class ChangeFollower:
             report = RecoveryReport(change, progress, measured, sample_evidence)
             store_recovery_report(self._runtime, requester, report)
         if progress.stage == "held":
-            propose_note_about_fix(self._runtime, requester, change, recovery_text, evidence)
+            propose_note_about_fix(self._runtime, requester, change, symptom, recovery_text, evidence)
         return StepResult(
             progress,
             None

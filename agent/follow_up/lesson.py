@@ -4,39 +4,50 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.offers import describe_change_request
-from interlock.agent.follow_up.report import LESSON, ReportServices, build_turn_key
+from interlock.agent.follow_up.report import LESSON, build_turn_key
 from interlock.agent.question.note_request import NoteRequest
 from interlock.agent.team.notes.model import MAX_SUBJECT_LENGTH, MAX_TEXT_LENGTH
 from interlock.agent.team.notes.proposal import build_note_proposal
 from interlock.agent.visibility.call_records import add_call_records, build_namespace_call, read_call_records
 from interlock.agent.visibility.data_origins import OriginTracker
+from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
+from interlock.core.clock import SystemClock
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.errors import BadInput, Forbidden
 from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import shorten_with_ellipsis
 
 if TYPE_CHECKING:
+    from interlock.agent.team.feedback import FeedbackServices
     from interlock.approvals.state.changes import Change
     from interlock.core.evidence.model import Evidence
     from interlock.core.identity import Principal
 
 _MAX_TURNS = 200
+_QUIET_PERIOD = timedelta(days=30)
 
 
 def propose_note_about_fix(
-    runtime: ReportServices,
+    runtime: FeedbackServices,
     requester: Principal,
     change: Change,
+    symptom: SymptomToEnd,
     recovery_text: str,
     evidence: Sequence[Evidence],
 ) -> None:
-    """Add the proposal once. `evidence` is that of the last check, whose result `recovery_text` describes."""
+    """Add the proposal once for each fault.
+
+    `evidence` is that of the last check, whose result `recovery_text` describes.
+    """
     key = build_turn_key(change.id, LESSON)
     if change.automated or not change.conversation or runtime.conversations.find_turn_by_delivery_key(key):
+        return
+    if _was_fault_asked_about(runtime, change, symptom):
         return
     fix = describe_change_request(change.action, change.args)
     text = f"This fix held ({change.id}): {fix}. Afterwards, {recovery_text}. Reason: {change.reason}"
@@ -65,3 +76,23 @@ def propose_note_about_fix(
         )
         turn = Turn(change.conversation, f"{change.id} held.", stored_answer, origins.to_json(), key=key)
         runtime.conversations.add_turn(turn, requester, shared=True)
+
+
+def _was_fault_asked_about(runtime: FeedbackServices, change: Change, symptom: SymptomToEnd) -> bool:
+    follow_ups = FollowUpStore(runtime.store, SystemClock())
+    symptom_by_change = follow_ups.list_symptoms(change.cluster, since=change.requested_at - _QUIET_PERIOD)
+    return any(
+        runtime.conversations.find_turn_by_delivery_key(build_turn_key(change_id, LESSON))
+        for change_id, other_symptom in symptom_by_change.items()
+        if _is_same_fault(symptom, other_symptom)
+    )
+
+
+def _is_same_fault(symptom: SymptomToEnd, other_symptom: SymptomToEnd) -> bool:
+    if symptom.measured and other_symptom.measured:
+        # A model words the title and chooses the bound anew for each offer.
+        wording_fields = {"title", "at_most", "at_least"}
+        probe = symptom.measured.probe.model_dump(exclude=wording_fields)
+        if probe == other_symptom.measured.probe.model_dump(exclude=wording_fields):
+            return True
+    return symptom.kind == other_symptom.kind and not set(symptom.subjects).isdisjoint(other_symptom.subjects)

@@ -12,6 +12,7 @@ from __future__ import annotations
 import json
 from collections import Counter
 from collections.abc import Iterator
+from dataclasses import replace
 from difflib import SequenceMatcher
 from os.path import commonprefix
 
@@ -76,7 +77,8 @@ def build_readable_diff(diff: Diff) -> Diff:
     for change in diff.changes:
         visible_change = visible_changes.get(change.path)
         line_changes = list(_iter_line_changes(visible_change)) if visible_change else []
-        changes += line_changes or [change]
+        first_change, *other_changes = line_changes or [change]
+        changes += [replace(first_change, shapes=change.shapes), *other_changes]
     size = len(json.dumps([[change.before, change.after] for change in changes], ensure_ascii=False))
     if len(changes) > MAX_DIFF_LINES or size > MAX_EDIT_CHARACTERS:
         raise BadInput(

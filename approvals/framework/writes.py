@@ -208,7 +208,10 @@ def predict_object_after_write(write: Write, before: Object) -> Mapping[str, Jso
 def compute_write_diff(write: Write, before: Object, after: Object | None) -> Diff:
     """Return the diff that a write causes, in the form in which it is shown and signed."""
     match write:
-        case Delete() | Evict():
+        case Delete():
+            # A pod's content is a copy of its controller's template, which stays.
+            return build_deletion_diff(before, shows_content=write.kind != "pods")
+        case Evict():
             return build_deletion_diff(before)
         case Create(has_exact_name=True):
             return diff_objects(None, after)

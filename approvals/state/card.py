@@ -7,7 +7,7 @@ contain the reason that the model or the requester gave for the request.
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass
 from functools import cache
 
@@ -16,10 +16,12 @@ from pydantic import JsonValue, TypeAdapter
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.model import ArgsT, Preview
-from interlock.approvals.state.masked_diff import mask_secrets_in_diff
+from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
+from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.approvals.state.proposal import Proposal, format_stored_time
+from interlock.core.assessment.model import ChangeFinding, sort_findings
 from interlock.core.clock import parse_time
-from interlock.core.clusters.object_diff import Diff, escape_invisible_chars
+from interlock.core.clusters.object_diff import escape_invisible_chars
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.policy.changes import ApprovalRequirements
 from interlock.core.redaction import Redactor
@@ -28,7 +30,6 @@ from interlock.core.text.wording import format_count
 
 DIGEST_DISPLAY_LENGTH = 12
 """Number of digest characters that every surface shows, so that people can compare two digests by eye."""
-_MAX_DIFF_LINES = 200
 
 
 @dataclass(frozen=True)
@@ -57,6 +58,14 @@ class Card:
     """The file diffs of a draft and their effects. `diff` then has the digests of the files."""
     steps: tuple[str, ...] = ()
     """The lines of `diff` that start a step."""
+    findings: tuple[ChangeFinding, ...] = ()
+    """What the change does, worst first. `warnings` repeats the harms and the final effects."""
+
+    @property
+    def other_warnings(self) -> tuple[str, ...]:
+        """The warnings that repeat no finding."""
+        sentences = set(list_warning_sentences(self.findings))
+        return tuple(warning for warning in self.warnings if warning not in sentences)
 
     @property
     def short_digest(self) -> str:
@@ -68,10 +77,12 @@ class Card:
         document: dict[str, JsonValue] = {
             key: list(field_value) if isinstance(field_value, tuple) else field_value
             for key, field_value in asdict(self).items()
-            if key != "preview"
+            if key not in ("preview", "findings")
         }
         if not self.steps:
             del document["steps"]
+        if self.findings:
+            document["findings"] = [finding.model_dump(mode="json") for finding in self.findings]
         if self.preview:
             document["preview"] = self.preview.model_dump(mode="json")
         return document
@@ -131,27 +142,25 @@ def build_approval_card(
         return redactor.clean_text(escape_invisible_chars(text))
 
     headings = dict.fromkeys(change.heading for change in preview.diff.changes if change.heading)
-    arguments = args.model_dump(mode="json", exclude=set(action.previewed_args))
+    findings = redact_findings(preview.assessment.findings, redactor)
+    warnings = (*list_warning_sentences(findings), *map(redact_text, preview.warnings))
     return Card(
         title=action.title,
         target=redact_text(str(preview.target)),
         risk=proposal.risk,
-        args=tuple(
-            redact_text(f"{name}: {_format_argument_value(value)}")
-            for name, value in arguments.items()
-            if value not in (None, "", [])
-        ),
+        args=tuple(map(redact_text, _list_argument_lines(action, args))),
         diff=render_diff_lines(preview.diff, redactor),
         radius=tuple(map(redact_text, _describe_blast_radius(preview.radius))),
         owner=redact_text(_describe_target_manager(preview)),
-        warnings=tuple(map(redact_text, preview.warnings)),
+        warnings=tuple(dict.fromkeys(warnings)),
+        findings=findings,
         source=preview.source,
         requesters=proposal.requesters,
         automated=proposal.automated,
         break_glass=proposal.break_glass,
         solo=proposal.solo,
         quorum=format_quorum_rule(requirements, solo=proposal.solo),
-        undone_by=action.undo_description,
+        undone_by=_describe_undo(action, preview),
         expires_at=format_stored_time(proposal.expires_at),
         digest=proposal.digest,
         preview=preview.repository_change,
@@ -164,16 +173,47 @@ def build_approval_card(
     )
 
 
-def render_diff_lines(diff: Diff, redactor: Redactor) -> tuple[str, ...]:
-    """Return the redacted lines of a diff, as many as a card shows."""
-    diff_lines = redactor.clean(mask_secrets_in_diff(diff, redactor).render_text()).text.splitlines()
-    omitted_count = len(diff_lines) - _MAX_DIFF_LINES
-    if omitted_count > 0:
-        diff_lines = [
-            *diff_lines[:_MAX_DIFF_LINES],
-            f"({omitted_count} more lines: the proposal's digest covers them)",
-        ]
-    return tuple(diff_lines)
+def redact_findings(findings: Iterable[ChangeFinding], redactor: Redactor) -> tuple[ChangeFinding, ...]:
+    """Return the findings, worst first, with every text redacted and on one line."""
+
+    def redact_finding(finding: ChangeFinding) -> ChangeFinding:
+        texts = {
+            name: " ".join(redactor.clean_text(escape_invisible_chars(getattr(finding, name))).splitlines())
+            for name in ("subject", "text", "environment", "cluster", "key")
+        }
+        return finding.model_copy(update=texts)
+
+    return sort_findings(map(redact_finding, findings))
+
+
+def list_warning_sentences(findings: Iterable[ChangeFinding]) -> tuple[str, ...]:
+    """Word the harms and the final effects, for clients that read only `warnings`."""
+    sentences = (finding.format_sentence() for finding in findings if finding.is_harm or finding.is_final)
+    return tuple(dict.fromkeys(sentences))
+
+
+def _describe_undo(action: Action[ArgsT], preview: Preview) -> str:
+    if not any(finding.is_final for finding in preview.assessment.findings):
+        return action.undo_description
+    if preview.repository_change:
+        return "closing the pull request; once it is merged and applied, this cannot be undone"
+    return "nothing: this cannot be undone, or only in part"
+
+
+def _list_argument_lines(action: Action[ArgsT], args: ArgsT) -> list[str]:
+    lines = _format_arguments(args.model_dump(mode="json", exclude=set(action.previewed_args)))
+    for step in parse_steps(args) if isinstance(args, SequenceArgs) else ():
+        step_arguments = step.args.model_dump(mode="json", exclude={"cluster", "namespace", "name"})
+        lines += [f"step {step.number}, {line}" for line in _format_arguments(step_arguments)]
+    return lines
+
+
+def _format_arguments(arguments: Mapping[str, JsonValue]) -> list[str]:
+    return [
+        f"{name}: {_format_argument_value(value)}"
+        for name, value in arguments.items()
+        if value not in (None, "", [])
+    ]
 
 
 def parse_stored_card(document: Mapping[str, JsonValue]) -> Card:

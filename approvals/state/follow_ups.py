@@ -8,6 +8,7 @@ the change's own namespace.
 from __future__ import annotations
 
 import json
+from contextlib import suppress
 from datetime import datetime, timedelta
 from typing import Literal
 
@@ -157,6 +158,21 @@ class FollowUpStore:
             return Progress.model_validate_json(json.dumps(row.progress)), symptom
         except ValidationError:
             return Progress(), None
+
+    def list_symptoms(self, cluster: str, *, since: datetime) -> dict[str, SymptomToEnd]:
+        """Return the readable symptoms of a cluster's changes since a time, by the change's id."""
+        query = (
+            select(follow_up.c.change, follow_up.c.symptom)
+            .join(change, change.c.id == follow_up.c.change)
+            .where(change.c.cluster == cluster, change.c.requested_at >= format_stored_time(since))
+        )
+        with self._store.read() as connection:
+            rows = connection.execute(query).all()
+        symptom_by_change = {}
+        for row in rows:
+            with suppress(ValidationError):
+                symptom_by_change[row.change] = SymptomToEnd.model_validate(row.symptom)
+        return symptom_by_change
 
     def save(self, connection: Connection, change_id: str, progress: Progress, *, ended: bool) -> None:
         """Store the progress of a follow-up and whether the follow-up has ended."""

@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from interlock.approvals.framework.model import Preview, Risk, Target
-from interlock.approvals.state.masked_diff import mask_secrets_in_diff
+from interlock.approvals.state.card import list_warning_sentences, redact_findings
+from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.core.redaction import Redactor
 
 
@@ -21,6 +22,6 @@ class Prediction:
     @classmethod
     def from_preview(cls, preview: Preview, risk: Risk, redactor: Redactor) -> Prediction:
         """Redact a preview."""
-        diff_text = redactor.clean(mask_secrets_in_diff(preview.diff, redactor).render_text()).text
-        warnings = tuple(map(redactor.clean_text, preview.warnings))
-        return cls(preview.target, risk, tuple(diff_text.splitlines()), warnings)
+        sentences = list_warning_sentences(redact_findings(preview.assessment.findings, redactor))
+        warnings = dict.fromkeys((*sentences, *map(redactor.clean_text, preview.warnings)))
+        return cls(preview.target, risk, render_diff_lines(preview.diff, redactor), tuple(warnings))

@@ -8,13 +8,20 @@ proposal annotation do not affect it. The values are untrusted text, so they lea
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import groupby
 
 from pydantic import JsonValue
 
+from interlock.core.clusters.shape_changes import (
+    NOTHING,
+    ShapeChange,
+    index_elements_by_name,
+    iter_shape_changes,
+)
 from interlock.core.formats.canonical_json import Digest, compute_json_digest, encode_canonical_json
 from interlock.core.text.invisible_chars import count_invisible_chars
 from interlock.core.text.untrusted import Untrusted
@@ -54,17 +61,28 @@ class FieldChange:
     """The two objects that were compared. The fields around a value may show that the value is a secret."""
     heading: str = ""
     """The line above this field and its neighbours, in a diff of several steps."""
+    shapes: tuple[ShapeChange, ...] = field(default=(), compare=False)
+    """What becomes of the blocks around this field, where the values alone leave that open."""
+    deleted_object: Object | None = field(default=None, repr=False, compare=False)
+    """The object whose content the card shows with its deletion. The preconditions cover it."""
 
     @property
     def dotted_path(self) -> str:
         """The path in readable form, such as `spec.replicas`."""
-        return "".join(
-            part if part.startswith("[") else f".{_quote_path_segment(part)}" for part in self.path
-        ).removeprefix(".")
+        return _format_path(self.path)
 
     def to_json(self) -> JsonValue:
         """Return the change in the form from which the digest is computed."""
-        return {"path": list(self.path), "before": self.before, "after": self.after}
+        document: dict[str, JsonValue] = {"path": list(self.path), "before": self.before, "after": self.after}
+        if signed_shapes := [shape for shape in self.shapes if shape.is_signed]:
+            document["shapes"] = [[*shape.path, shape.after] for shape in signed_shapes]
+        return document
+
+    def format_lines(self) -> list[str]:
+        """Return the unredacted lines of the shapes, and then the line of the field."""
+        lines = [f"{_format_path(shape.path)}: {shape.before} -> {shape.after}" for shape in self.shapes]
+        values = f"{_format_diff_value(self.before)} -> {_format_diff_value(self.after)}"
+        return [*lines, f"{self.dotted_path}: {values}"]
 
 
 @dataclass(frozen=True)
@@ -108,10 +126,7 @@ class Diff:
         for heading, changes in groupby(self.changes, key=lambda change: change.heading):
             if heading:
                 lines.append(heading)
-            lines += [
-                f"{change.dotted_path}: {_format_diff_value(change.before)} -> {_format_diff_value(change.after)}"
-                for change in changes
-            ]
+            lines += [line for change in changes for line in change.format_lines()]
         # Escape invisible characters before redaction. The redactor would drop them silently, but the change
         # still writes them.
         return Untrusted("\n".join(map(escape_invisible_chars, lines)))
@@ -140,7 +155,17 @@ def diff_objects(before: Object | None, after: Object | None) -> Diff:
     """
     objects = normalize_object(before or {}), normalize_object(after or {})
     changes = (replace(change, objects=objects) for change in _iter_field_changes((), *objects))
-    return Diff(tuple(sorted(changes, key=lambda change: change.path)))
+    sorted_changes = sorted(changes, key=lambda change: change.path)
+    if sorted_changes:
+        _attach_shapes(sorted_changes, iter_shape_changes((), *objects))
+    return Diff(tuple(sorted_changes))
+
+
+def _attach_shapes(changes: list[FieldChange], shapes: Iterable[ShapeChange]) -> None:
+    """Give each shape to the first change within its block, or else to the nearest change."""
+    for shape in sorted(shapes, key=lambda shape: shape.path):
+        index = min(bisect_left(changes, shape.path, key=lambda change: change.path), len(changes) - 1)
+        changes[index] = replace(changes[index], shapes=(*changes[index].shapes, shape))
 
 
 def diff_flattened_fields(before: Mapping[str, str], after: Mapping[str, str]) -> list[TextChange]:
@@ -156,7 +181,7 @@ def diff_flattened_fields(before: Mapping[str, str], after: Mapping[str, str]) -
     ]
 
 
-def build_deletion_diff(kube_object: Object) -> Diff:
+def build_deletion_diff(kube_object: Object, *, shows_content: bool = False) -> Diff:
     """Build the diff for deleting one object.
 
     The approver approves the object's identity, not each of its fields.
@@ -168,7 +193,8 @@ def build_deletion_diff(kube_object: Object) -> Diff:
         str(kube_object.get("kind") or "object"),
         f"{meta.get('namespace', '')}/{meta.get('name', '')}",
     )
-    return Diff((FieldChange((kind, f"[{qualified_name}]"), identity, None),))
+    deleted_object = kube_object if shows_content else None
+    return Diff((FieldChange((kind, f"[{qualified_name}]"), identity, None, deleted_object=deleted_object),))
 
 
 def _normalize_metadata(metadata: Object) -> dict[str, JsonValue]:
@@ -221,7 +247,7 @@ def _iter_changes_under_key(
 def _iter_list_changes(
     path: tuple[str, ...], before: list[JsonValue], after: list[JsonValue]
 ) -> Iterator[FieldChange]:
-    before_by_name, after_by_name = _index_elements_by_name(before), _index_elements_by_name(after)
+    before_by_name, after_by_name = index_elements_by_name(before), index_elements_by_name(after)
     if before_by_name is None or after_by_name is None:
         for index in range(max(len(before), len(after))):
             old, new = (side[index] if index < len(side) else None for side in (before, after))
@@ -237,14 +263,9 @@ def _iter_list_changes(
         yield FieldChange((*path, "[]"), order_before, order_after)
 
 
-def _index_elements_by_name(elements: list[JsonValue]) -> dict[str, JsonValue] | None:
-    by_name: dict[str, JsonValue] = {}
-    for element in elements:
-        name = element.get("name") if isinstance(element, dict) else None
-        if not isinstance(name, str) or name in by_name:
-            return None
-        by_name[name] = element
-    return by_name
+def _format_path(path: Sequence[str]) -> str:
+    segments = (part if part.startswith("[") else f".{_quote_path_segment(part)}" for part in path)
+    return "".join(segments).removeprefix(".")
 
 
 def _quote_path_segment(part: str) -> str:
@@ -259,4 +280,4 @@ def escape_invisible_chars(line: str) -> str:
 
 
 def _format_diff_value(value: JsonValue) -> str:
-    return "(nothing)" if value is None else json.dumps(value, ensure_ascii=False, sort_keys=True)
+    return NOTHING if value is None else json.dumps(value, ensure_ascii=False, sort_keys=True)

@@ -9,10 +9,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 import click
 
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.surfaces.change_json import (
@@ -67,10 +69,25 @@ def resolve_current_user(runtime: Runtime) -> ResolvedPrincipal:
 
 
 def load_change_document(runtime: Runtime, id: str) -> dict[str, JsonValue]:
-    """Return a change as the user of this terminal may see it, with the link to its page."""
+    """Return a change as the user of this terminal may see it, with its link, team notes and people's names."""
+    from interlock.agent.team.notes.about_change import list_notes_about_change
+    from interlock.core.identity.display_names import load_display_names
+
     change_client = require_change_client(runtime)
-    change = change_client.get(resolve_current_user(runtime).principal, id)
-    return build_change_document(change, change_client.build_approval_page_url(change))
+    principal = resolve_current_user(runtime).principal
+    change = change_client.get(principal, id)
+    document = build_change_document(change, change_client.build_approval_page_url(change))
+    if notes := list_notes_about_change(runtime, [principal], change):
+        document["team_notes"] = [note.to_json() for note in notes]
+    names = load_display_names(runtime.store, runtime.people)
+    person_ids = (
+        *change.requesters,
+        *(decision.principal for decision in change.decisions),
+        *(note.principal for note in notes),
+    )
+    if named_ids := [person_id for person_id in person_ids if names.format_name(person_id) != person_id]:
+        document["names"] = {person_id: names.format_name_with_id(person_id) for person_id in named_ids}
+    return document
 
 
 def get_change_exit_code(change: ChangeDocument) -> int:
@@ -93,15 +110,21 @@ def format_change_details(change: ChangeDocument) -> Iterable[str]:
     if change["note"]:
         yield escape_invisible_chars(f"note: {change['note']}")
     yield ""
-    yield from escape_invisible_chars(change.get("text") or _format_change_request(change)).split("\n")
+    yield from escape_invisible_chars(_format_card(change) or _format_change_request(change)).split("\n")
+    for note in change.get("team_notes", ()):
+        heading = (
+            f"{_format_person(change, note['author'])} noted on {note['at'][:10]} about {note['subject']}:"
+        )
+        yield ""
+        yield escape_invisible_chars(heading, multiline=False)
+        yield escape_invisible_chars(f"  > {note['text']}", multiline=False)
     if change["reason"]:
         yield ""
-        yield escape_invisible_chars(
-            f"In the words of {_get_first_requester(change)} (not checked by anybody):", multiline=False
-        )
+        yield "Reason given with the request (not checked by anybody):"
         yield from (f"  > {line}" for line in escape_invisible_chars(str(change["reason"])).split("\n"))
     for decision in change["decisions"]:
-        decision_line = f"{decision['verdict']} by {decision['principal']} over {decision['channel']}: {decision['reason']}"
+        person = _format_person(change, decision["principal"])
+        decision_line = f"{decision['verdict']} by {person} over {decision['channel']}: {decision['reason']}"
         yield escape_invisible_chars(decision_line, multiline=False)
     yield from _format_change_outcome(change.get("outcome"))
     if follow_up := change.get("follow_up"):
@@ -116,10 +139,12 @@ def format_change_details(change: ChangeDocument) -> Iterable[str]:
 
 
 def format_change_summary_line(change: ChangeDocument) -> str:
-    """Format a change as one line."""
+    """Format a change as one line, in which its worst finding comes before the action."""
     requesters = ",".join(change["requesters"])
+    findings = (change.get("card") or {}).get("findings")
+    lead = f"{ChangeFinding.model_validate(findings[0]).format_sentence()} " if findings else ""
     return escape_invisible_chars(
-        f"{change['id']}  {change['state']:<15} {change['action']} {change['target']} (requested by {requesters})",
+        f"{change['id']}  {change['state']:<15} {lead}{change['action']} {change['target']} (requested by {requesters})",
         multiline=False,
     )
 
@@ -186,8 +211,25 @@ def _format_argument_value(value: JsonValue) -> str:
     return value if isinstance(value, str) else json.dumps(value)
 
 
-def _get_first_requester(change: ChangeDocument) -> str:
-    return str((change["requesters"] or ["the requester"])[0])
+def _format_card(change: ChangeDocument) -> str:
+    """Return the findings, worst first, and then the rest of the card. Return '' if there is no card."""
+    from interlock.approvals.state.card import parse_stored_card
+    from interlock.surfaces.change_summary import format_finding, merge_equal_findings
+
+    if not change.get("card"):
+        return ""
+    try:
+        card = parse_stored_card(change["card"])
+    except ValueError:  # a service of a later version may send more fields
+        return str(change.get("text", ""))
+    sentences = "".join(f"{format_finding(finding)}\n" for finding in merge_equal_findings(card.findings))
+    requesters = tuple(_format_person(change, requester) for requester in card.requesters)
+    card_text = replace(card, warnings=card.other_warnings, requesters=requesters).render_text()
+    return f"{sentences}\n{card_text}" if sentences else card_text
+
+
+def _format_person(change: ChangeDocument, person_id: str) -> str:
+    return str(change.get("names", {}).get(person_id, person_id))
 
 
 def _format_change_outcome(outcome: Mapping[str, Any] | None) -> Iterable[str]:

@@ -56,7 +56,7 @@ def request_and_print_offer(
     """
     from interlock.agent.offers.requests import request_offered_change
     from interlock.core.identity.display_names import load_display_names
-    from interlock.surfaces.change_summary import summarize_request
+    from interlock.surfaces.change_summary import format_finding, summarize_request
     from interlock.surfaces.cli.changes import load_change_document, resolve_current_user
     from interlock.surfaces.cli.terminal_text import print_wrapped
 
@@ -67,6 +67,8 @@ def request_and_print_offer(
     summary = summarize_request(change, load_display_names(runtime.store, runtime.people))
     lead = "Requested" if is_new else "Already requested"
     print_wrapped(f"{lead}: {summary.action} ({change.id}, {change.state})", bold=True)
+    for finding in summary.findings:
+        print_wrapped(format_finding(finding), colour="yellow" if finding.is_harm else None)
     for difference in summary.differences:
         print_wrapped(f"  {difference}")
     if change.note:

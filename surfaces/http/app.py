@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any, Protocol
 
 from fastapi import FastAPI
@@ -19,6 +20,7 @@ from interlock.agent.composition.cluster_watches import ClusterWatches
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.worker import IncidentWorker
 from interlock.agent.runtime import Runtime
+from interlock.agent.team.notes.about_change import list_notes_about_change
 from interlock.core.audit import configuration
 from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreFailed
@@ -218,7 +220,8 @@ def _add_page_routes(
     app: FastAPI, chat: ChatContext, backends: ChangeBackends, incidents: IncidentClient
 ) -> None:
     auth, site = chat.auth, chat.site
-    app.include_router(ChangePages(backends, auth, site).build_router())
+    list_notes = partial(list_notes_about_change, chat.runtime)
+    app.include_router(ChangePages(backends, auth, site, list_notes).build_router())
     app.include_router(ChatPages(chat, incidents).build_router())
     app.include_router(IncidentPages(chat, incidents).build_router())
     app.include_router(OfferRoutes(chat, incidents).build_router())

@@ -12,6 +12,7 @@ from functools import cached_property
 from itertools import islice
 
 from interlock.agent.runtime import Runtime
+from interlock.agent.team.notes.about_change import list_notes_about_change
 from interlock.agent.visibility.audience import can_all_read_namespace
 from interlock.approvals.client import ChangeClient
 from interlock.approvals.state.changes import Change
@@ -54,15 +55,17 @@ class SlackApprovers:
 
         Members of the channel in which the change was requested come first.
         """
-        content = build_change_message(
-            self._client.get_redacted_change(change.id),
-            self._client.build_approval_page_url(change),
-            intro=APPROVAL_REQUEST_MESSAGE,
-            names=load_display_names(self._runtime.store, self._runtime.people),
-        )
+        redacted_change = self._client.get_redacted_change(change.id)
+        link = self._client.build_approval_page_url(change)
+        names = load_display_names(self._runtime.store, self._runtime.people)
         with suppress(BadInput):  # Slack refuses the token; `interlock doctor` reports that
             for user in islice(self._iter_approver_user_ids(change), self._settings.approvers_asked):
                 with suppress(BadInput):  # this user cannot receive a direct message
+                    approver = self._people.resolve_person(user).principal
+                    notes = list_notes_about_change(self._runtime, [approver], redacted_change)
+                    content = build_change_message(
+                        redacted_change, link, intro=APPROVAL_REQUEST_MESSAGE, names=names, notes=notes
+                    )
                     self._poster.post_content_once(
                         Thread(self._poster.open_direct_channel(user)),
                         content,

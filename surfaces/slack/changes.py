@@ -1,6 +1,6 @@
 """Posts a change in the thread that requested it, and updates the message as the change progresses.
 
-An open change reads as a request: who asks, for what, why, and the difference. The page has the whole card.
+An open change shows what it does, its differences, and then the reason given. The page has the whole card.
 
 Threat: a change is applied because someone pressed a button in a chat, where a name is not backed by a login.
 
@@ -18,6 +18,8 @@ from pydantic import JsonValue
 from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.follow_up.report import list_follow_up_turns
 from interlock.agent.runtime import Runtime
+from interlock.agent.team.notes.about_change import list_notes_about_change
+from interlock.agent.team.notes.model import Note
 from interlock.agent.visibility.audience import can_all_see_answer
 from interlock.agent.visibility.changes import can_all_see_change
 from interlock.approvals.client import ChangeClient
@@ -29,7 +31,7 @@ from interlock.core.identity.display_names import DisplayNames, load_display_nam
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.events import Event, ProposalEvent
 from interlock.core.store.threads import ThreadStore
-from interlock.core.text.wording import shorten_with_ellipsis
+from interlock.core.text.excerpts import shorten_middle
 from interlock.surfaces.change_summary import (
     format_request_conditions,
     format_request_lines,
@@ -38,7 +40,6 @@ from interlock.surfaces.change_summary import (
 from interlock.surfaces.slack.answerer import build_answer_message
 from interlock.surfaces.slack.api import MAX_CALL_DURATION
 from interlock.surfaces.slack.blocks import (
-    MAX_DETAIL_CHARACTERS,
     Button,
     add_heading,
     build_footnote_block,
@@ -52,6 +53,7 @@ from interlock.surfaces.slack.poster import SlackPoster
 
 OPEN_PAGE_ACTION = "open"
 HIDDEN_DETAILS_NOTICE = "What exactly it would do is on the page: not everybody in this channel may see it."
+_MAX_NOTIFICATION_LENGTH = 1_000
 _HEADLINE_BY_STAGE: Mapping[Stage | None, str] = {
     "opened": "Waits for a merge",
     "merged": "Merged",
@@ -105,6 +107,7 @@ class SlackChangeNotifier:
             self._client.build_approval_page_url(change),
             hidden=not is_visible,
             names=load_display_names(self._runtime.store, self._runtime.people),
+            notes=list_notes_about_change(self._runtime, readers or (), change) if is_visible else (),
         )
         key = f"change:{change.id}"
         try:
@@ -129,7 +132,13 @@ class SlackChangeNotifier:
 
 
 def build_change_message(
-    change: Change, link: str, *, hidden: bool = False, intro: str = "", names: DisplayNames | None = None
+    change: Change,
+    link: str,
+    *,
+    hidden: bool = False,
+    intro: str = "",
+    names: DisplayNames | None = None,
+    notes: Sequence[Note] = (),
 ) -> Mapping[str, JsonValue]:
     """Build the message for a change: its state, decisions and follow-up, and a button for its page.
 
@@ -156,12 +165,10 @@ def build_change_message(
         lines.append(f"People decide with: interlock show {change.id}")
     if not change.card or not change.is_open or hidden:
         return build_text_message("\n".join(filter(None, [intro, *lines])), buttons)
-    request_text = shorten_with_ellipsis(
-        "\n".join(format_request_lines(change, names)), MAX_DETAIL_CHARACTERS
-    )
+    request_text = "\n".join(format_request_lines(change, names, notes))
     footnote = build_footnote_block("\n".join([*format_request_conditions(change, names), *lines]))
     content = insert_before_buttons(build_text_message(request_text, buttons), [footnote])
-    headline = summarize_request(change, names).headline
+    headline = shorten_middle(summarize_request(change, names).headline, _MAX_NOTIFICATION_LENGTH)
     content["text"] = escape_slack_markup(f"{intro or f'{change.id} is {change.state}:'} {headline}")
     return add_heading(content, intro) if intro else content
 

@@ -88,9 +88,9 @@ class NoteReader:
         with self._runtime.store.read() as connection:
             rows = connection.execute(_NOTES_QUERY, {"ids": note_ids, "now": SystemClock().now().isoformat()})
             note_by_id = {row.id: Note(*row) for row in rows}
-        return filter(self._can_see, filter(None, map(note_by_id.get, note_ids)))
+        return filter(self.can_see, filter(None, map(note_by_id.get, note_ids)))
 
-    def _can_see(self, note: Note) -> bool:
+    def can_see(self, note: Note) -> bool:
         if note.principal in self._own_ids:
             return True
         if note.basis not in self._visibility_by_basis:

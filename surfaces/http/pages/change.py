@@ -16,8 +16,9 @@ from pydantic import JsonValue
 from interlock.approvals.framework.action import CODE_NOT_CHECKED_NOTE
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.changes import NOT_WORKING_NOTE, Change, Outcome
+from interlock.surfaces.change_differences import Difference
 from interlock.surfaces.change_json import format_request_command
-from interlock.surfaces.change_summary import Difference, RequestSummary, summarize_request
+from interlock.surfaces.change_summary import RequestSummary, format_finding, summarize_request
 from interlock.surfaces.http.pages.change_preview import render_change_preview
 from interlock.surfaces.http.pages.change_progress import is_in_progress, render_change_progress
 from interlock.surfaces.http.pages.forms import (
@@ -70,8 +71,8 @@ def render_change_page(
 ) -> str:
     """Render the page of a change.
 
-    The page shows who asks for what, the diff, the reason, the impact, and then the other details. The decision form comes last and stays
-    visible.
+    The page shows what the change does, the diff, the team's notes, the reason, the impact, and then the other
+    details. The decision form comes last and stays visible.
     """
     summary = summarize_request(change, view.site.names)
     is_moving = change.state in _TRANSIENT_STATES
@@ -90,12 +91,9 @@ def render_change_page(
         ]
     )
     return render_page(
-        summary.sentence,
+        summary.lead or summary.sentence,
         render_tag(
-            "p",
-            "" if summary.requester_with_id == summary.requester else f"{summary.requester_with_id} · ",
-            summary.target,
-            class_="requester",
+            "p", f"{summary.sentence} · " if summary.lead else None, summary.target, class_="requester"
         ),
         _render_problem_alert(view),
         render_rehearsed_approval(change.card) if view.is_rehearsed and change.card else None,
@@ -106,7 +104,8 @@ def render_change_page(
         _render_approval_card(change.card, summary)
         if change.card
         else _render_request_without_preview(change, view),
-        _render_requester_reason(change, summary),
+        _render_team_notes(view),
+        _render_requester_reason(change),
         render_section("Status", standing) if awaits_decision else None,
         _render_card_details(change.card, view) if change.card else None,
         _render_decisions_table(change, view),
@@ -186,7 +185,11 @@ def _render_approval_card(card: Card, summary: RequestSummary) -> Html:
             for text, applies in badges
             if applies
         ),
-        *(render_tag("p", text, class_="note warning") for text in card.warnings),
+        *(
+            render_tag("p", format_finding(finding), class_="note warning" if finding.is_harm else "note")
+            for finding in summary.findings[1:]
+        ),
+        *(render_tag("p", text, class_="note warning") for text in card.other_warnings),
         render_tag("h2", "What changes", id="card"),
         _render_differences(card, summary),
         class_="card",
@@ -208,28 +211,29 @@ def _render_card_details(card: Card, view: ChangePageView) -> Html:
         if card.owner == CODE_NOT_CHECKED_NOTE
         else card.owner
     )
-    impact = render_definition_list(("Risk", card.risk), ("Managed by", manager)) + render_bullet_list(
-        card.radius
+    conditions = render_definition_list(
+        ("Risk", card.risk), ("Needs", card.quorum), ("Undone by", card.undone_by), ("Managed by", manager)
     )
     request_details = render_definition_list(
         ("Action", card.title),
         ("Arguments", render_bullet_list(card.args)),
         ("Preview", card.source),
-        ("Undone by", card.undone_by),
         ("Requested by", ", ".join(map(view.site.names.format_name_with_id, card.requesters))),
-        ("Needs", card.quorum),
         ("Expires", view.render_local_time(card.expires_at)),
         ("Proposal", render_tag("code", card.short_digest)),
     )
-    return render_section("What it touches", impact) + render_section("The whole request", request_details)
+    folded_details = render_tag("details", render_tag("summary", "The whole request"), request_details)
+    return render_section("What it touches", conditions + render_bullet_list(card.radius)) + folded_details
 
 
 def _render_difference(difference: Difference) -> Html:
     """Render a changed field by its usual name, above the exact line that the approval covers."""
     exact_line = render_tag("span", _render_diff_line(difference.line), class_="exact")
-    if not difference.path or difference.name == difference.path.partition(".")[2]:
+    has_usual_name = difference.name not in (difference.path, difference.path.partition(".")[2])
+    if not difference.path or not (has_usual_name or difference.is_abridged):
         return render_tag("li", exact_line)
-    values = (render_tag("del", difference.old), " → ", render_tag("ins", difference.new))
+    old_value, new_value = difference.brief_values
+    values = (render_tag("del", old_value), " → ", render_tag("ins", new_value))
     return render_tag(
         "li", render_tag("span", render_tag("b", difference.name), " ", *values, class_="summary"), exact_line
     )
@@ -270,14 +274,28 @@ def _render_request_without_preview(change: Change, view: ChangePageView) -> Htm
     )
 
 
-def _render_requester_reason(change: Change, summary: RequestSummary) -> Html:
+def _render_team_notes(view: ChangePageView) -> Html:
+    quotations = [
+        render_tag("blockquote", note.text)
+        + render_tag(
+            "p",
+            f"{view.site.names.format_name(note.principal)} noted this on {note.at[:10]} about {note.subject}.",
+            class_="hint",
+        )
+        for note in view.notes
+    ]
+    return render_section("Team notes", *quotations) if quotations else EMPTY_HTML
+
+
+def _render_requester_reason(change: Change) -> Html:
     if not change.reason:
         return EMPTY_HTML
+    # The request does not say whether the requester, a model or an offer wrote the reason.
     disclaimer = (
-        f"In the words of {summary.requester}, over {change.surface}. Nobody checked this: judge by the diff."
+        f"This came with the request, over {change.surface}. Nobody checked it: judge by what changes."
     )
     return render_section(
-        "Why", render_tag("blockquote", change.reason), render_tag("p", disclaimer, class_="hint")
+        "Reason given", render_tag("blockquote", change.reason), render_tag("p", disclaimer, class_="hint")
     )
 
 
@@ -285,15 +303,10 @@ def _render_decisions_table(change: Change, view: ChangePageView) -> Html:
     rows = [
         render_tag(
             "tr",
-            *(
-                render_tag("td", text)
-                for text in (
-                    view.site.names.format_name_with_id(decision.principal),
-                    decision.verdict,
-                    decision.reason,
-                    decision.channel,
-                )
-            ),
+            render_tag("td", view.site.names.format_name_with_id(decision.principal)),
+            render_tag("td", decision.verdict),
+            render_tag("td", decision.reason, class_="reason"),
+            render_tag("td", decision.channel),
             render_tag("td", view.render_local_time(decision.at)),
         )
         for decision in change.decisions
@@ -305,7 +318,9 @@ def _render_decisions_table(change: Change, view: ChangePageView) -> Html:
         "thead",
         render_tag("tr", *(render_tag("th", column_title, scope="col") for column_title in column_titles)),
     )
-    return render_section("Decisions", render_tag("table", table_head, render_tag("tbody", *rows)))
+    return render_section(
+        "Decisions", render_tag("table", table_head, render_tag("tbody", *rows), class_="decisions")
+    )
 
 
 def _render_execution_outcome(outcome: Outcome) -> Html:

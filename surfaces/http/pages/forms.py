@@ -11,10 +11,10 @@ from dataclasses import dataclass
 from datetime import datetime
 from urllib.parse import quote
 
+from interlock.agent.team.notes.model import Note
 from interlock.approvals.state.card import DIGEST_DISPLAY_LENGTH
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
-from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.change_summary import summarize_impact
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import render_section
@@ -43,6 +43,8 @@ class ChangePageView:
     problem: str = ""
     hint: str | None = None
     entered_reason: str = ""
+    notes: tuple[Note, ...] = ()
+    """The team's notes about the target that the viewer may read."""
     can_rehearse: bool = False
     """Whether the change is from a recording, in a service where nobody can sign in to decide."""
     is_rehearsed: bool = False
@@ -64,25 +66,24 @@ def render_decision_section(change: Change, view: ChangePageView) -> Html:
     return render_tag(
         "section",
         render_tag("h2", "Decide", class_="skip", id="decide"),
-        _render_risk_and_purpose(change),
+        _render_risk_and_effect(change),
         *_iter_decision_elements(change, view),
         class_="decide",
         aria_labelledby="decide",
     )
 
 
-def _render_risk_and_purpose(change: Change) -> Html:
+def _render_risk_and_effect(change: Change) -> Html:
     """Render what must be in sight whenever the Approve button is. The page repeats it in full."""
-    if change.card is None:
+    card = change.card
+    if card is None:
         return EMPTY_HTML
-    impact = summarize_impact(change.card.radius)
+    effect = card.findings[0].format_sentence() if card.findings else summarize_impact(card.radius)
     return render_tag(
         "p",
-        render_tag("b", f"Risk {change.card.risk}"),
-        f": {impact}. " if impact else ". ",
-        "The requester says: ",
-        render_tag("q", shorten_with_ellipsis(change.reason, 90)),
-        class_="hint",
+        render_tag("b", f"Risk {card.risk}"),
+        f": {effect}" if effect else None,
+        class_="hint" if card.findings else "hint impact",
     )
 
 
@@ -114,6 +115,7 @@ def _iter_decision_elements(change: Change, view: ChangePageView) -> Iterator[Ht
             id="reason",
             name="reason",
             rows="1",
+            placeholder="Your reason, for the audit log",
             maxlength="2000",
             required=True,
         ),

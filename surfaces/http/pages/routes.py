@@ -8,7 +8,7 @@ what to do next. A posted form ends in a redirect to the change, so reloading th
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, TypeVar
 from urllib.parse import quote
 
@@ -40,7 +40,9 @@ from interlock.surfaces.http.pages.responses import (
 from interlock.surfaces.http.pages.style import TIMES_SCRIPT_HEADERS
 
 if TYPE_CHECKING:
+    from interlock.agent.team.notes.model import Note
     from interlock.approvals.state.changes import Change
+    from interlock.core.identity import Principal
 
 T = TypeVar("T")
 MAX_LISTED_CHANGES, MAX_SEARCHED_CHANGES = 100, 500
@@ -55,9 +57,16 @@ _CREDENTIAL_ONLY_TEXT = (
 
 
 class ChangePages:
-    """The HTML routes for changes."""
+    """The HTML routes for changes. A service that cannot tell who may read a team note has no `list_notes`."""
 
-    def __init__(self, backends: ChangeBackends, auth: AuthSetup, site: Site) -> None:
+    def __init__(
+        self,
+        backends: ChangeBackends,
+        auth: AuthSetup,
+        site: Site,
+        list_notes: Callable[[Sequence[Principal], Change], Sequence[Note]] | None = None,
+    ) -> None:
+        self._list_notes = list_notes
         self._backends = backends
         self._auth = auth
         self._site = site
@@ -209,6 +218,7 @@ class ChangePages:
             problem=problem.message if problem else "",
             hint=problem.hint if problem else None,
             entered_reason=entered_reason,
+            notes=tuple(self._list_notes([caller.principal], change)) if self._list_notes else (),
             can_rehearse=can_rehearse,
             is_rehearsed=can_rehearse and "rehearse" in request.query_params,
         )

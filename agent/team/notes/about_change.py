@@ -1,0 +1,65 @@
+"""Finds the saved notes that name the objects of a change, for the people who decide on it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from itertools import islice
+from typing import TYPE_CHECKING
+
+from interlock.agent.answers.notes import SEARCH_TOOL
+from interlock.agent.answers.offers import list_request_steps, unwrap_pull_request_action
+from interlock.agent.team.notes.reader import NoteReader
+from interlock.core.errors import StoreFailed
+
+if TYPE_CHECKING:
+    from interlock.agent.team.feedback import FeedbackServices
+    from interlock.agent.team.notes.model import Note
+    from interlock.approvals.state.changes import Change
+    from interlock.core.identity import Principal
+
+_MAX_CANDIDATES = 100
+_NAME_PATTERN = re.compile(r"[\w-]+(?:\.[\w-]+)*")
+
+
+def list_notes_about_change(
+    runtime: FeedbackServices, readers: Sequence[Principal], change: Change
+) -> list[Note]:
+    """Return the notes that every reader may see, while the change awaits a decision.
+
+    Notes whose subject is one of the objects come first. There are none if the database fails.
+    """
+    names = _list_object_names(change)
+    if not readers or not names or change.state != "PROPOSED":
+        return []
+    first_reader = NoteReader(runtime, readers[0])
+    try:
+        if not first_reader.can_use_tool(SEARCH_TOOL) or not first_reader.ranking.has_notes():
+            return []
+        candidates = islice(first_reader.iter_notes(" ".join(sorted(names))), _MAX_CANDIDATES)
+        notes = [note for note in candidates if _mentions_name(f"{note.subject} {note.text}", names)]
+        for principal in readers[1:] if notes else ():
+            reader = NoteReader(runtime, principal)
+            notes = [note for note in notes if reader.can_use_tool(SEARCH_TOOL) and reader.can_see(note)]
+        if notes:
+            runtime.audit.note("note.listed", {"principal": readers[0].id, "count": len(notes)})
+    except StoreFailed:
+        return []
+    return sorted(notes, key=lambda note: not _mentions_name(note.subject, names))
+
+
+def _list_object_names(change: Change) -> set[str]:
+    steps = list_request_steps(change.action, change.args)
+    names = {unwrap_pull_request_action(action, args)[1].get_text("name") for action, args in steps}
+    if change.card and change.card.preview:
+        names |= {
+            difference.subject.replace("/", " ").rpartition(" ")[2]
+            for effect in change.card.preview.effects
+            for difference in effect.differences
+            if difference.subject[:1].isupper() or "." in difference.subject
+        }
+    return {name.lower() for name in names if name}
+
+
+def _mentions_name(text: str, names: set[str]) -> bool:
+    return not names.isdisjoint(_NAME_PATTERN.findall(text.lower()))

@@ -1,0 +1,138 @@
+"""Words the lines of a card's diff for people. Two values that differ never read the same."""
+
+from __future__ import annotations
+
+import json
+import re
+from dataclasses import dataclass
+
+from interlock.core.clusters.object_diff import NOT_SET, TextChange
+from interlock.core.clusters.shape_changes import NOTHING
+from interlock.core.text.excerpts import shorten_equal_parts, shorten_middle
+from interlock.core.text.linear_regex import compile_linear
+from interlock.tools.changes.fields import build_named_field_change
+
+_ARROW = " -> "
+_MAX_BRIEF_VALUE_LENGTH = 80
+_CONTAINER_PATH_PATTERN = compile_linear(r"^spec\.template\.spec\.containers\[([^\]]*)\]\.(.+)$")
+_RESOURCE_PATH_PATTERN = compile_linear(r"^resources\.(limit|request)s\.(.+)$")
+_VARIABLE_PATH_PATTERN = compile_linear(r"^env\[([^\]]*)\]\.value$")
+_OBJECT_PATH_PATTERN = compile_linear(r"^([A-Z]\w*)\[/?([^\]]*)\]$")
+_UNCLEAR_SPACE_PATTERN = re.compile(r" {2,}|[^\S ]")
+
+
+@dataclass(frozen=True)
+class Difference:
+    """A line of the card's diff. `name` is the usual name of the field, such as `memory limit`.
+
+    `old` and `new` leave out long parts that they share. A line that is no change of one field has only `line`.
+    """
+
+    line: str
+    path: str = ""
+    name: str = ""
+    old: str = ""
+    new: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.name} {' → '.join(self.brief_values)}" if self.path else self.line
+
+    @property
+    def is_abridged(self) -> bool:
+        """Whether the values show the place of the difference more clearly than the whole line does."""
+        return self.old not in self.line and self.old != NOT_SET
+
+    @property
+    def brief_values(self) -> tuple[str, str]:
+        """The values for a headline. Of two images of one repository, they are only the tags."""
+        old, new = self.old, self.new
+        if self.name == "image" and ":" in old and old.rpartition(":")[0] == new.rpartition(":")[0]:
+            old, new = old.rpartition(":")[2], new.rpartition(":")[2]
+        return shorten_middle(old, _MAX_BRIEF_VALUE_LENGTH), shorten_middle(new, _MAX_BRIEF_VALUE_LENGTH)
+
+    def format_exactly(self, max_length: int) -> str:
+        """Word the change so that no other field has the same name. `max_length` applies to each value."""
+        if not self.path:
+            return shorten_middle(reveal_spaces(self.line), 2 * max_length)
+        if self.new == NOT_SET and (object_match := _OBJECT_PATH_PATTERN.search(self.path)):
+            return f"removes the {object_match[1]} {object_match[2]}"
+        label = shorten_middle(_format_field_label(self.path), max_length)
+        return f"{label} {shorten_middle(self.old, max_length)} → {shorten_middle(self.new, max_length)}"
+
+
+def parse_diff_line(line: str) -> Difference:
+    """Split `path: OLD -> NEW`, in which the values are JSON. The card has only this form, and it is sealed.
+
+    A line stays whole if a value could be mistaken for the arrow.
+    """
+    path, _, values = line.partition(": ")
+    arrow_position = _find_arrow(values)
+    if arrow_position is None or _ARROW in path:
+        return Difference(line)
+    old, new = _decode_values(values[:arrow_position], values[arrow_position + len(_ARROW) :])
+    name = build_named_field_change(TextChange(path, old, new)).name
+    if name != "image":
+        old, new = shorten_equal_parts(old, new)
+    return Difference(line, path, name, old=reveal_spaces(old), new=reveal_spaces(new))
+
+
+def reveal_spaces(text: str) -> str:
+    """Show indentation and unusual spaces, which a chat or a browser would collapse."""
+
+    def reveal_match(match: re.Match[str]) -> str:
+        spaces = match.group()
+        return "␣" * len(spaces) if spaces[0] == " " else json.dumps(spaces)[1:-1]
+
+    return _UNCLEAR_SPACE_PATTERN.sub(reveal_match, text)
+
+
+def _find_arrow(values: str) -> int | None:
+    if values.count(_ARROW) == 1 or values.startswith(NOTHING + _ARROW):
+        return values.index(_ARROW)
+    try:
+        _, position = json.JSONDecoder().raw_decode(values)
+    except (ValueError, RecursionError):
+        return None
+    return position if values.startswith(_ARROW, position) else None
+
+
+def _decode_values(old_json: str, new_json: str) -> tuple[str, str]:
+    are_both_strings = old_json.startswith('"') and new_json.startswith('"')
+
+    def decode_value(value_json: str) -> str:
+        if value_json == NOTHING:
+            return NOT_SET
+        text = value_json[1:-1]
+        # Escape sequences stay as they are, because they stand for characters that could not be seen.
+        if value_json != f'"{text}"' or not _is_plain_text(text):
+            return value_json
+        return text if are_both_strings or not _is_json_literal(text) else value_json
+
+    return decode_value(old_json), decode_value(new_json)
+
+
+def _is_plain_text(text: str) -> bool:
+    """Return whether a text can go without quotes, and still not pass for a block, an absence or an arrow."""
+    if not text or text != text.strip() or text[0] in "[{(…":
+        return False
+    return not any(mark in text for mark in ('"', _ARROW, "→"))
+
+
+def _is_json_literal(text: str) -> bool:
+    try:
+        json.loads(text)
+    except ValueError:
+        return False
+    return True
+
+
+def _format_field_label(path: str) -> str:
+    container_match = _CONTAINER_PATH_PATTERN.search(path)
+    if not container_match:
+        return path.removeprefix("spec.template.spec.")
+    field_name = container_match[2]
+    if resource_match := _RESOURCE_PATH_PATTERN.search(field_name):
+        field_name = f"{resource_match[2]} {resource_match[1]}"
+    elif variable_match := _VARIABLE_PATH_PATTERN.search(field_name):
+        field_name = f"variable {variable_match[1]}"
+    return f"{container_match[1]}: {field_name}"
