@@ -9,7 +9,7 @@ from typing_extensions import override
 from interlock.approvals.edits.arguments import EditArgs
 from interlock.approvals.edits.content import read_content
 from interlock.approvals.edits.field_rules import WORKLOADS, assess_deletion
-from interlock.approvals.edits.grants import reject_own_object, require_granted_kind
+from interlock.approvals.edits.grants import reject_gitops_setting, reject_own_object, require_granted_kind
 from interlock.approvals.edits.undo import build_deletion_undo
 from interlock.approvals.framework.blast_radius import BlastRadius, build_blast_radius
 from interlock.approvals.framework.context import ActionContext, ObservedState
@@ -48,6 +48,7 @@ class DeleteObject(DeletionAction[EditArgs]):
         require_granted_kind("delete", args, context)
         live_object = self.fetch_target(args, context)
         reject_own_object(live_object)
+        reject_gitops_setting(live_object, context.edits)
         if args.resource == "pods":
             require_replaceable_pod(live_object)
         if live_object.get_text("metadata", "deletionTimestamp"):

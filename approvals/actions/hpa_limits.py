@@ -7,19 +7,19 @@ from typing import Self
 from pydantic import Field, model_validator
 from typing_extensions import override
 
+from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import ActionContext, ObservedState
-from interlock.approvals.framework.field_checks import (
-    MAX_REPLICAS,
-    get_replica_limits,
-    require_valid_replica_limits,
-)
-from interlock.approvals.framework.field_merge import Document
+from interlock.approvals.framework.field_checks import get_replica_limits, require_valid_replica_limits
+from interlock.approvals.framework.field_merge import Document, merge_fields
 from interlock.approvals.framework.model import (
     ObjectArgs,
     Target,
     UndoRequest,
 )
 from interlock.approvals.framework.presets import EditPreset
+from interlock.approvals.framework.workloads import compute_autoscaler_blast_radius
+from interlock.core.assessment.checks.replicas import MAX_REPLICAS
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.canonical_json import Digest
 
 _KIND = "horizontalpodautoscalers.autoscaling"
@@ -65,6 +65,14 @@ class HpaLimits(EditPreset[HpaLimitsArgs]):
     def build_fields(self, args: HpaLimitsArgs) -> Document:
         limits = {"minReplicas": args.min_replicas, "maxReplicas": args.max_replicas}
         return {"spec": {key: replicas for key, replicas in limits.items() if replicas is not None}}
+
+    @override
+    def compute_blast_radius(
+        self, args: HpaLimitsArgs, observed: ObservedState, context: ActionContext
+    ) -> BlastRadius:
+        autoscaler = KubeObject(merge_fields(observed.object.raw, self.build_fields(args)))
+        radius = compute_autoscaler_blast_radius(context, autoscaler)
+        return radius or super().compute_blast_radius(args, observed, context)
 
     @override
     def build_undo_request(self, args: HpaLimitsArgs, before: ObservedState, digest: Digest) -> UndoRequest:

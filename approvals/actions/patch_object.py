@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from pydantic import JsonValue
@@ -14,6 +15,7 @@ from interlock.approvals.edits.field_rules import WORKLOADS
 from interlock.approvals.edits.grants import reject_own_object, require_granted_fields, require_granted_kind
 from interlock.approvals.edits.text import read_text_field
 from interlock.approvals.edits.undo import build_patch_undo
+from interlock.approvals.framework.autoscaling import omit_autoscaled_fields
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.errors import NothingToDo
@@ -30,6 +32,7 @@ from interlock.approvals.framework.rollouts import (
     get_rollout_timeout_timestamp,
 )
 from interlock.approvals.framework.workloads import (
+    compute_autoscaler_blast_radius,
     compute_rollout_blast_radius,
     compute_scaling_blast_radius,
     list_revision_objects,
@@ -97,6 +100,10 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
             return compute_rollout_blast_radius(context, replace(observed, object=after))
         if "replicas" in changed_fields:
             return compute_scaling_blast_radius(context, observed.object, replicas)
+        if after.kind == "HorizontalPodAutoscaler" and (
+            radius := compute_autoscaler_blast_radius(context, after)
+        ):
+            return radius
         return super().compute_blast_radius(args, observed, context)
 
     @override
@@ -110,7 +117,7 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
         return {
             "rolls_out": moves_pods and not JsonView(after).get_bool("spec", "paused"),
             "stuck_before": get_rollout_timeout_timestamp(observed.object),
-            "content_before": compute_json_digest(observed.fields),
+            "content_before": _compute_content_digest(observed.object, observed.autoscaled_path),
             "texts_after": _compute_texts_digest(args, after),
         }
 
@@ -119,7 +126,8 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
         self, args: PatchObjectArgs, context: ActionContext, intent: WriteIntent
     ) -> EffectStatus:
         live_object = self.fetch_target(args, context)
-        if compute_json_digest(read_content(live_object.raw)) == intent.marks["content_before"]:
+        autoscaled_path = JsonView(intent.marks).get_string_list("autoscaled_path")
+        if _compute_content_digest(live_object, autoscaled_path) == intent.marks["content_before"]:
             return build_effect_status("failed", f"{live_object} was changed back")
         if _compute_texts_digest(args, live_object.raw) != intent.marks["texts_after"]:
             return build_effect_status("failed", f"{live_object} has another text than was asked")
@@ -136,6 +144,10 @@ def _list_changed_workload_fields(args: PatchObjectArgs, observed: ObservedState
         return set()
     diff = diff_objects(observed.object.raw, apply_edit(args, observed.object.raw))
     return {key for change in diff.changes if change.path[0] == "spec" for key in change.path[1:2]}
+
+
+def _compute_content_digest(subject: KubeObject, autoscaled_path: Sequence[str]) -> str:
+    return compute_json_digest(omit_autoscaled_fields(read_content(subject.raw), autoscaled_path))
 
 
 def _compute_texts_digest(args: PatchObjectArgs, document: Object) -> str:

@@ -9,11 +9,7 @@ from typing_extensions import override
 
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import ActionContext, ObservedState
-from interlock.approvals.framework.field_checks import (
-    MAX_REPLICAS,
-    get_desired_replicas,
-    require_settable_replicas,
-)
+from interlock.approvals.framework.field_checks import get_desired_replicas, require_settable_replicas
 from interlock.approvals.framework.field_merge import Document
 from interlock.approvals.framework.model import (
     EffectStatus,
@@ -29,6 +25,7 @@ from interlock.approvals.framework.workloads import (
     compute_scaling_blast_radius,
     read_workload,
 )
+from interlock.core.assessment.checks.replicas import MAX_REPLICAS
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.canonical_json import Digest
 

@@ -11,7 +11,7 @@ from typing_extensions import override
 from interlock.approvals.edits.arguments import EditArgs
 from interlock.approvals.edits.content import build_readable_diff
 from interlock.approvals.edits.field_rules import assess_changed_fields, run_field_checks
-from interlock.approvals.edits.grants import reject_own_object
+from interlock.approvals.edits.grants import reject_gitops_setting, reject_own_object
 from interlock.approvals.edits.privileges import reject_new_privileges
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.context import ActionContext, ObservedState
@@ -23,7 +23,7 @@ from interlock.approvals.framework.model import (
     WriteIntent,
     build_effect_status,
 )
-from interlock.approvals.framework.rollouts import check_rollout_status
+from interlock.approvals.framework.rollouts import check_rollout_after_write
 from interlock.approvals.framework.workloads import list_replaced_pods
 from interlock.core.clusters.object_diff import Diff, Object
 from interlock.core.clusters.objects import KubeObject
@@ -65,6 +65,8 @@ def require_allowed_content(
 ) -> None:
     """Raise PolicyDenied or BadInput if the object may not become `after`."""
     reject_own_object(KubeObject(after))
+    for version in (observed.object, KubeObject(after)):
+        reject_gitops_setting(version, context.edits)
     reject_new_privileges(args.target, observed.object.raw, after, context.edits)
     run_field_checks(args.resource, observed, KubeObject(after), context)
 
@@ -76,5 +78,5 @@ def check_written_fields(
     if unmet_paths := list_unmet_fields(live_object.raw, fields, allow_defaults=True):
         return build_effect_status("failed", f"{live_object} is not as asked at {', '.join(unmet_paths[:5])}")
     if intent.marks["rolls_out"]:
-        return check_rollout_status(live_object, str(intent.marks.get("stuck_before", "")))
+        return check_rollout_after_write(live_object, intent)
     return build_effect_status("verified", f"{live_object} is as asked")

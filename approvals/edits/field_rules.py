@@ -1,4 +1,4 @@
-"""Rates an edit by the fields that it changes, and holds it to the named actions that change the same fields.
+"""Sets the lowest risk of an edit by the fields that it changes, and holds it to the named actions that change the same fields.
 
 Threat: an edit does what a check or the policy forbids a named action to do.
 
@@ -17,7 +17,6 @@ from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.field_checks import (
     get_desired_replicas,
     get_replica_limits,
-    map_images_by_container,
     require_former_image,
     require_restartable_workload,
     require_settable_replicas,
@@ -26,8 +25,9 @@ from interlock.approvals.framework.field_checks import (
 from interlock.approvals.framework.model import Assessment, Risk, Target
 from interlock.approvals.framework.permits import RESTARTED_AT_ANNOTATION
 from interlock.approvals.framework.workloads import WORKLOAD_RESOURCES, reject_paused_rollout
+from interlock.core.assessment.documents import get_image, list_all_containers
 from interlock.core.clusters.object_diff import Diff, FieldChange
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.policy.change_rules import ImpliedAction
@@ -103,7 +103,8 @@ def run_field_checks(
         require_valid_replica_limits(before, *get_replica_limits(after))
     if resource in WORKLOADS and get_pod_template(before).raw != get_pod_template(after).raw:
         reject_paused_rollout(after)
-        _check_template(observed, get_pod_template(after), context)
+        _check_restart(before, after)
+    _require_known_images(observed, after, context)
     account = get_pod_spec(after).get_text("serviceAccountName")
     if account and account != get_pod_spec(before).get_text("serviceAccountName"):
         # A dry run accepts a template whose pods can never be created.
@@ -115,17 +116,23 @@ def run_field_checks(
             ) from None
 
 
-def _check_template(observed: ObservedState, new_template: JsonView, context: ActionContext) -> None:
-    old_template = get_pod_template(observed.object)
+def _check_restart(before: KubeObject, after: KubeObject) -> None:
     restart_path = ("metadata", "annotations", RESTARTED_AT_ANNOTATION)
-    if old_template.get_text(*restart_path) != new_template.get_text(*restart_path):
-        require_restartable_workload(observed.object)
-    old_images = map_images_by_container(old_template)
-    for container, image in map_images_by_container(new_template).items():
-        if image == old_images.get(container) or image.startswith(tuple(context.edits.image_prefixes)):
+    if get_pod_template(before).get_text(*restart_path) != get_pod_template(after).get_text(*restart_path):
+        require_restartable_workload(before)
+
+
+def _require_known_images(observed: ObservedState, after: KubeObject, context: ActionContext) -> None:
+    """Raise BadInput for an image, at any depth, that the object neither has nor had, and no prefix allows."""
+    current_images = {
+        get_image(container.spec) for container in list_all_containers(observed.object).values()
+    }
+    for container in list_all_containers(after).values():
+        image = get_image(container.spec)
+        if not image or image in current_images or image.startswith(tuple(context.edits.image_prefixes)):
             continue
         try:
-            require_former_image(observed.object, observed.related_objects, container, image)
+            require_former_image(observed.object, observed.related_objects, container.name, image)
         except BadInput as error:
             raise BadInput(
                 error.message, hint=f"{error.hint}, unless approvals.edits.image_prefixes allows it"
@@ -134,8 +141,6 @@ def _check_template(observed: ObservedState, new_template: JsonView, context: Ac
 
 def _is_medium_risk(resource: str, change: FieldChange) -> bool:
     path = change.dotted_path
-    if path == "spec.replicas" and change.after == 0:
-        return False
     if resource == "configmaps" and (change.before is None or change.after is None):
         return False  # A key of a ConfigMap may be a variable, through envFrom.
     return any(resource in kinds and re.fullmatch(pattern, path) for kinds, pattern in _MEDIUM_RISK_FIELDS)

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import re
 
-from interlock.approvals.edit_settings import EditVerb, KindGrant, can_grant_verb
+from interlock.approvals.edit_settings import EditSettings, EditVerb, KindGrant, can_grant_verb
 from interlock.approvals.edits.arguments import EditArgs
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.permits import is_reserved_metadata_key
+from interlock.core.assessment.checks.control import is_gitops_setting
 from interlock.core.clusters.object_diff import Diff
-from interlock.core.clusters.objects import JsonView
+from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.errors import PolicyDenied
 
@@ -73,6 +74,14 @@ def reject_own_object(document: JsonView) -> None:
             raise PolicyDenied(
                 "an edit never touches an object with Interlock's own labels", rule="edit-protected"
             )
+
+
+def reject_gitops_setting(document: KubeObject, settings: EditSettings) -> None:
+    """Raise PolicyDenied for Argo CD's settings while its usual namespace is protected, wherever it runs."""
+    if "argocd" in settings.protected_namespaces and is_gitops_setting(document):
+        raise PolicyDenied(
+            f"{document} configures Argo CD", rule="edit-protected", hint="make this change in Git"
+        )
 
 
 def require_granted_fields(resource: str, grant: KindGrant, diff: Diff, *, is_new: bool = False) -> None:

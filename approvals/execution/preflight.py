@@ -16,7 +16,7 @@ from interlock.approvals.clusters.access_review import list_required_permissions
 from interlock.approvals.clusters.connector import ClusterConnection, ClusterConnector
 from interlock.approvals.execution.audit_lookup import has_claim_record, has_final_event_record
 from interlock.approvals.framework.action import Action
-from interlock.approvals.framework.errors import ApiStatusError, NotSent, Stale
+from interlock.approvals.framework.errors import ApiStatusError, Conflict, NotSent, Stale
 from interlock.approvals.framework.model import ActionArgs, WriteIntent
 from interlock.approvals.framework.repositories import PullRequest
 from interlock.approvals.framework.steps import StepsAction
@@ -237,6 +237,8 @@ def _check_access_and_target_state(validated: ValidatedProposal) -> None:
         preview = action.preview_with_dry_run(
             args, connection.context, validated.previewer, allow_owned=validated.allow_owned
         )
+    except Conflict as error:
+        raise RetryLater(f"{proposal.target} kept changing while it was checked: {error.message}") from None
     except (BadInput, NotFound, NotServed, Forbidden, ApiStatusError, Stale) as error:
         raise ProposalInvalid(f"it cannot be made any more: {error.message}", "stale") from None
     except PolicyDenied as error:
@@ -251,8 +253,11 @@ def _check_access_and_target_state(validated: ValidatedProposal) -> None:
         )
     if preview.diff.digest != proposal.diff:
         raise ProposalInvalid("the same change would change something else now", "stale")
+    assessment = preview.assessment.omit_measured_findings()
+    if not set(assessment.list_harm_digests()).issubset(proposal.harms):
+        raise ProposalInvalid("the same change would do harm now that its approvers did not see", "stale")
     signed_scope = build_action_scope(proposal)
-    if signed_scope.apply_assessment(preview.assessment) != signed_scope:
+    if signed_scope.apply_assessment(assessment) != signed_scope:
         raise ProposalInvalid("the same change falls under stricter rules now", "stale")
 
 

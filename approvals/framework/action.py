@@ -11,11 +11,19 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from datetime import datetime
 from typing import TYPE_CHECKING, ClassVar, Generic, TypeVar
 
 from pydantic import JsonValue, ValidationError
 
+from interlock.approvals.framework.assessment import ObjectVersions, assess_written_objects
+from interlock.approvals.framework.autoscaling import (
+    build_autoscaling_marks,
+    compute_unscaled_digest,
+    find_autoscaled_path,
+    omit_autoscaled_fields,
+)
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.errors import AlreadyThere, Conflict, NothingToDo
@@ -39,11 +47,14 @@ from interlock.approvals.framework.ownership import (
     narrow_owner_to_write,
     reject_gitops_managed_object,
 )
+from interlock.approvals.framework.undo_binding import bind_undo_request, require_bound_object
 from interlock.approvals.framework.writers import Mutator, Previewer
 from interlock.approvals.framework.writes import (
     PLACEHOLDER_DIGEST,
     Create,
     CreateSilence,
+    Delete,
+    Evict,
     ExpireSilence,
     Patch,
     Write,
@@ -67,11 +78,11 @@ T = TypeVar("T")
 VersionFinder = Callable[[Target, str], "ObjectVersion"]
 """Returns the recorded version with an id. Raises NotFound if the requester sees no such version."""
 CODE_NOT_CHECKED_NOTE = "nothing that the cluster names; no code was looked at"
-MAX_CONFLICT_ATTEMPTS = 4
+MAX_CONFLICT_ATTEMPTS = 10
 """Maximum number of attempts to apply one change.
 
 A retry is safe, because a conflict response means that nothing was changed. An object whose status changes
-every second may cause a few conflicts.
+every second may cause a few conflicts, and each step of an autoscaler is followed by a burst of such changes.
 """
 
 
@@ -101,7 +112,9 @@ class Action(ABC, Generic[ArgsT]):
     def assess_preview(
         self, args: ArgsT, observed: ObservedState, diff: Diff, context: ActionContext
     ) -> Assessment:
-        """Rate the previewed difference. The result is signed, and compared again before execution.
+        """Say which rules the difference falls under. The result is signed, and compared again before execution.
+
+        The base class adds the findings about the written object.
 
         Raises PolicyDenied or BadInput if the difference may not be made.
         """
@@ -138,6 +151,12 @@ class Action(ABC, Generic[ArgsT]):
     @abstractmethod
     def build_undo_request(self, args: ArgsT, before: ObservedState, digest: Digest) -> UndoRequest:
         """Return the request that would undo the change identified by `digest`."""
+
+    def find_undo_after_write(
+        self, args: ArgsT, context: ActionContext, intent: WriteIntent
+    ) -> UndoRequest | None:
+        """Return a more exact undo than the intent's, if reading the written object reveals one."""
+        return None
 
     def list_pods_to_monitor(
         self, args: ArgsT, context: ActionContext, intent: WriteIntent
@@ -191,11 +210,11 @@ class Action(ABC, Generic[ArgsT]):
 
     def build_write_intent(self, args: ArgsT, observed: ObservedState, digest: Digest) -> WriteIntent:
         """Build the write intent: the record, stored before the write is sent, for verifying and undoing it."""
-        marks, undo_request = (
-            self.build_verification_marks(args, observed),
-            self.build_undo_request(args, observed, digest),
-        )
+        marks = self.build_verification_marks(args, observed) | build_autoscaling_marks(observed)
         verb = get_write_verb(self.write(args, observed))
+        undo_request = bind_undo_request(
+            self.build_undo_request(args, observed, digest), verb, uid=observed.object.uid, digest=digest
+        )
         return WriteIntent(
             self.resolve_target(args), digest, verb, observed.resource_version, marks, undo_request
         )
@@ -204,7 +223,10 @@ class Action(ABC, Generic[ArgsT]):
         """Return the conditions that must still be true when the change is executed."""
         subject = observed.object
         return Preconditions(
-            subject.uid, subject.get_int("metadata", "generation"), compute_json_digest(observed.fields)
+            uid=subject.uid,
+            generation=subject.get_int("metadata", "generation"),
+            fields=compute_json_digest(observed.fields),
+            unscaled=compute_unscaled_digest(observed),
         )
 
     def preview_with_dry_run(
@@ -294,7 +316,7 @@ class Action(ABC, Generic[ArgsT]):
         if self.is_target_stamped(args, context, digest):
             return "applied"
         try:
-            observed = self.read_current_state(args, context)
+            observed = self._observe_target(args, context)
         except (BadInput, NotFound):
             return "unknown"
         write = self.write(args, observed)
@@ -337,10 +359,16 @@ class Action(ABC, Generic[ArgsT]):
         """
         return self.is_target_stamped(args, context, digest)
 
+    def _observe_target(self, args: ArgsT, context: ActionContext) -> ObservedState:
+        observed = self.read_current_state(args, context)
+        require_bound_object(args, observed.object)
+        autoscaled_path = find_autoscaled_path(self.write(args, observed), observed.object, context)
+        return replace(observed, autoscaled_path=autoscaled_path)
+
     def _read_state_and_check_owner(
         self, args: ArgsT, context: ActionContext, *, allow_owned: bool
     ) -> tuple[ObservedState, ManagedBy | None]:
-        observed = self.read_current_state(args, context)
+        observed = self._observe_target(args, context)
         owner = find_managing_system(context, observed.object) if self.can_be_gitops_managed else None
         reverted_fields: tuple[str, ...] = ()
         if owner and context.edits.ownership_by_field:
@@ -363,7 +391,10 @@ class Action(ABC, Generic[ArgsT]):
             if predict_locally
             else self.send_dry_run(write, observed, previewer)
         )
-        diff = compute_write_diff(write, observed.object.raw, after)
+        before = observed.object.raw
+        if isinstance(write, Delete):
+            before = omit_autoscaled_fields(before, observed.autoscaled_path)
+        diff = compute_write_diff(write, before, after)
         return self._build_preview(
             args, context, observed, owner, diff, source="reckoned" if predict_locally else "dry run"
         )
@@ -392,6 +423,10 @@ class Action(ABC, Generic[ArgsT]):
         if not diff:
             raise NothingToDo(f"{self.resolve_target(args)} is already as asked")
         assessment = self.assess_preview(args, observed, diff, context)
+        if versions := self._find_object_versions(args, observed, diff):
+            write_findings = assess_written_objects([versions], context, observed.related_objects)
+            assessment = replace(assessment, findings=write_findings.findings)
+            warnings += write_findings.warnings
         radius = self.compute_blast_radius(args, observed, context)
         all_warnings = (*assessment.reasons, *self.warnings(args, observed), *warnings)
         ownership_caveat = (
@@ -409,6 +444,18 @@ class Action(ABC, Generic[ArgsT]):
             ownership_caveat,
             assessment=assessment,
         )
+
+    def _find_object_versions(
+        self, args: ArgsT, observed: ObservedState, diff: Diff
+    ) -> ObjectVersions | None:
+        """Return the written object before and after, or None if the action writes no content of its own."""
+        write = self.write(args, observed)
+        if isinstance(write, Delete | Evict):
+            return observed.object.raw, {}
+        is_copy = isinstance(write, Create) and not write.has_exact_name  # a task, or the Job of a CronJob
+        if is_copy or isinstance(write, CreateSilence | ExpireSilence):
+            return None
+        return next((change.objects for change in diff.changes if change.objects), None)
 
     def get_shown_repository(self, args: ArgsT) -> str:
         """Return the clone address of the repository whose readers alone may see this change, or ''."""

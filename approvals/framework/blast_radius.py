@@ -37,6 +37,13 @@ class BlastRadius:
     budgets: tuple[DisruptionBudget, ...] = ()
     dependants: tuple[Dependant, ...] = ()
     notes: tuple[str, ...] = ()
+    ended_count: int | None = None
+    """How many of `pods` end, if a controller chooses which ones."""
+
+    @property
+    def pod_count(self) -> int:
+        """The number of pods that end or are replaced, which the policy caps."""
+        return len(self.pods) if self.ended_count is None else self.ended_count
 
 
 def build_blast_radius(

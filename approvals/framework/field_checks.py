@@ -6,12 +6,10 @@ from collections.abc import Sequence
 
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.rollouts import has_on_delete_strategy
+from interlock.core.assessment.checks.replicas import MAX_REPLICAS
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.revisions import list_revisions
 from interlock.core.errors import BadInput
-
-MAX_REPLICAS = 1000
-"""Upper limit for the replica count, so that two mistyped digits cannot start ten thousand pods."""
 
 
 def get_desired_replicas(workload: JsonView) -> int:

@@ -6,7 +6,7 @@ Nothing here has side effects.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Annotated, Literal, TypeVar
 
 from pydantic import BaseModel, ConfigDict, Field, JsonValue, StringConstraints
@@ -19,13 +19,15 @@ from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.object_diff import Diff, FieldChange
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.drafts.preview import AddressChange, ChangePreview
-from interlock.core.formats.canonical_json import Digest
+from interlock.core.formats.canonical_json import Digest, compute_json_digest
 from interlock.core.policy.change_rules import ImpliedAction
 from interlock.core.text.untrusted import Untrusted
 
 Risk = Literal["low", "medium", "high"]
 Name = Annotated[str, StringConstraints(pattern=r"^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$")]
 Namespace = Annotated[str, StringConstraints(pattern=r"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$")]
+BINDING_ARG = "bound_to"
+"""The argument that Interlock adds to an undo. Lists of an action's arguments leave it out."""
 
 
 class ActionArgs(BaseModel):
@@ -38,6 +40,12 @@ class ActionArgs(BaseModel):
 
     cluster: str = Field(
         min_length=1, max_length=100, description="the cluster, by the name it is configured under"
+    )
+    bound_to: str = Field(
+        default="",
+        max_length=100,
+        exclude_if=lambda binding: not binding,
+        description="set by an undo: the uid that the object must still have",
     )
 
 
@@ -78,12 +86,16 @@ class Preconditions:
     uid: str
     generation: int | None
     fields: Digest
+    unscaled: Digest = Digest("")  # noqa: RUF009 - a string
+    """Covers the fields and the spec without the replica count, if an autoscaler owns that count."""
 
     def list_changed_fields(self, current: Preconditions) -> tuple[str, ...]:
         """Return the names of the preconditions that differ in `current`.
 
-        The generation is compared only if `current` has one.
+        The generation is compared only if `current` has one. An autoscaler's work is no difference.
         """
+        if self.unscaled and (self.uid, self.unscaled) == (current.uid, current.unscaled):
+            return ()
         names = ("uid", "fields") if current.generation is None else ("uid", "generation", "fields")
         return tuple(name for name in names if getattr(self, name) != getattr(current, name))
 
@@ -108,6 +120,16 @@ class Assessment:
     step_count: int = 1
     findings: tuple[ChangeFinding, ...] = ()
     """Worst first, and not redacted. A harm among them makes the change high risk."""
+
+    def list_harm_digests(self) -> tuple[Digest, ...]:
+        """Return what a proposal signs of the findings that set the risk."""
+        return tuple(
+            sorted({compute_json_digest(finding.identity) for finding in self.findings if finding.is_harm})
+        )
+
+    def omit_measured_findings(self) -> Assessment:
+        """Return the assessment without the findings that come and go with live figures."""
+        return replace(self, findings=tuple(finding for finding in self.findings if not finding.is_measured))
 
     def raise_risk(self, risk: Risk) -> Risk:
         """Return the highest of `risk`, the assessed risk and the risks of the implied actions."""

@@ -6,6 +6,7 @@ It reads their pods, templates and revisions.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Literal, TypeVar
 
 from pydantic import Field, JsonValue
@@ -24,10 +25,11 @@ from interlock.approvals.framework.rollouts import (
     get_rollout_timeout_timestamp,
     has_on_delete_strategy,
 )
+from interlock.core.assessment.cluster import get_scale_target
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.revisions import REVISION_RESOURCES, find_current_revision
 from interlock.core.clusters.selectors import format_label_selector
-from interlock.core.errors import BadInput
+from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
 
 WorkloadKind = Literal["Deployment", "StatefulSet", "DaemonSet"]
@@ -256,13 +258,27 @@ def compute_scaling_blast_radius(context: ActionContext, workload: KubeObject, r
         else ()
     )
     remaining_ready = min(sum(map(is_pod_ready, pods)), replicas)
-    return build_blast_radius(
+    radius = build_blast_radius(
         context,
         workload,
         pods if removed_count else (),
         replicas_left=remaining_ready,
         notes=notes,
     )
+    return replace(radius, ended_count=removed_count)
+
+
+def compute_autoscaler_blast_radius(context: ActionContext, autoscaler: KubeObject) -> BlastRadius | None:
+    """Return the blast radius of an autoscaler's new limits, or None if they end no pod."""
+    target = get_scale_target(autoscaler)
+    if target.kind not in WORKLOAD_RESOURCES:
+        return None
+    try:
+        workload = context.cluster.get(WORKLOAD_RESOURCES[target.kind], target.name, target.namespace)
+    except NotFound:
+        return None
+    radius = compute_scaling_blast_radius(context, workload, autoscaler.get_int("spec", "maxReplicas") or 0)
+    return radius if radius.pod_count else None
 
 
 def _parse_pod_ordinal(pod: KubeObject) -> int:

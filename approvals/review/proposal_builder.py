@@ -18,8 +18,9 @@ from interlock.approvals.framework.model import ArgsT, Preview
 from interlock.approvals.policy.checks import get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, authorize_change_request
 from interlock.approvals.registry import find_action
-from interlock.approvals.state.card import Card, build_approval_card, render_diff_lines
+from interlock.approvals.state.card import Card, build_approval_card
 from interlock.approvals.state.card_restriction import CardRestriction
+from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.approvals.state.proposal import ChangeRequest, Proposal
 from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.clusters.object_diff import Diff
@@ -77,7 +78,7 @@ class ProposalBuilder:
         preview = _preview_change(action, args, connection, allow_owned=allow_owned)
         scope = scope.apply_assessment(preview.assessment)
         authorize_change_request(effective_policy, requester, scope, break_glass=request.break_glass)
-        pod_count = len(preview.radius.pods)
+        pod_count = preview.radius.pod_count
         attributes = effective_policy.build_change_attributes(
             scope, automated=request.automated, break_glass=request.break_glass, pods=pod_count
         )
@@ -93,6 +94,7 @@ class ProposalBuilder:
             implied_actions=scope.implied_actions,
             min_quorum=scope.min_quorum,
             step_count=scope.step_count,
+            harms=preview.assessment.list_harm_digests(),
             source=preview.source,
             preconditions=preview.preconditions,
             diff=preview.diff.digest,

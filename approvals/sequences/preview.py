@@ -12,6 +12,7 @@ from typing import cast
 
 from pydantic import JsonValue
 
+from interlock.approvals.framework.assessment import assess_written_objects
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import EMPTY_OBJECT, ActionContext, ObservedState
 from interlock.approvals.framework.model import Assessment, Preconditions, Preview, Target
@@ -23,6 +24,7 @@ from interlock.approvals.sequences.arguments import (
     parse_steps,
 )
 from interlock.approvals.sequences.simulation import CumulativePreviewer, SimulatedCluster
+from interlock.core.assessment.model import sort_findings
 from interlock.core.clusters.object_diff import Diff
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import compute_json_digest
@@ -82,15 +84,28 @@ def preview_steps(
                 )
                 cluster.record_write(write, observed.object.raw, dry_runs.patch_result)
         previews.append(StepPreview(step, preview))
+    if versions := cluster.list_rewritten_objects():
+        # Small steps on one object can add up to a harm that none of them has.
+        last_preview = previews[-1].preview
+        findings = (*assess_written_objects(versions, context).findings, *last_preview.assessment.findings)
+        assessment = replace(last_preview.assessment, findings=findings)
+        previews[-1] = replace(previews[-1], preview=replace(last_preview, assessment=assessment))
     return previews
 
 
 def combine_preconditions(previews: Sequence[StepPreview]) -> Preconditions:
     """Return preconditions that cover each step's preconditions and difference, in order."""
-    fields: JsonValue = [
-        [asdict(entry.preview.preconditions), entry.preview.diff.digest] for entry in previews
-    ]
-    return Preconditions("", None, compute_json_digest(fields))
+    exact_steps: list[JsonValue] = []
+    unscaled_steps: list[JsonValue] = []
+    for entry in previews:
+        conditions = asdict(entry.preview.preconditions)
+        unscaled = conditions.pop("unscaled")
+        exact_steps.append([conditions, entry.preview.diff.digest])
+        unscaled_steps.append([conditions["uid"], unscaled or conditions, entry.preview.diff.digest])
+    combined = Preconditions("", None, compute_json_digest(exact_steps))
+    if any(entry.preview.preconditions.unscaled for entry in previews):
+        return replace(combined, unscaled=compute_json_digest(unscaled_steps))
+    return combined
 
 
 def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview:
@@ -135,7 +150,8 @@ def _combine_assessments(previews: Sequence[StepPreview]) -> Assessment:
     implied_actions: set[ImpliedAction] = set()
     for entry in previews:
         step = entry.step
-        assessment = entry.preview.assessment
+        # Live figures must not change the signed rules. Their findings still raise the risk of the whole.
+        assessment = entry.preview.assessment.omit_measured_findings()
         requested_risk = step.action.assess_risk(step.args)
         # Alone, the step would be checked at both risks: before and after its preview.
         for risk in (requested_risk, assessment.raise_risk(requested_risk)):
@@ -145,14 +161,21 @@ def _combine_assessments(previews: Sequence[StepPreview]) -> Assessment:
         implied_actions=tuple(sorted(implied_actions)),
         min_quorum=max(entry.preview.assessment.min_quorum for entry in previews),
         step_count=len(previews),
+        findings=sort_findings(
+            finding for entry in previews for finding in entry.preview.assessment.findings
+        ),
     )
 
 
 def _combine_blast_radii(previews: Sequence[StepPreview]) -> BlastRadius:
     radii = [entry.preview.radius for entry in previews]
     replica_counts = [radius.replicas_left for radius in radii if radius.replicas_left is not None]
+    pods = {pod for radius in radii for pod in radius.pods}
+    named_pods = {pod for radius in radii if radius.ended_count is None for pod in radius.pods}
+    ended_count = len(named_pods) + sum(radius.ended_count or 0 for radius in radii)
     return BlastRadius(
-        pods=tuple(sorted({pod for radius in radii for pod in radius.pods})),
+        pods=tuple(sorted(pods)),
+        ended_count=ended_count if ended_count < len(pods) else None,
         replicas_left=min(replica_counts, default=None),
         budgets=tuple(dict.fromkeys(budget for radius in radii for budget in radius.budgets)),
         dependants=tuple(dict.fromkeys(dependant for radius in radii for dependant in radius.dependants)),

@@ -8,7 +8,7 @@ from typing import Literal
 
 from pydantic import JsonValue
 
-from interlock.approvals.framework.model import Preconditions, UndoRequest, WriteIntent
+from interlock.approvals.framework.model import BINDING_ARG, Preconditions, UndoRequest, WriteIntent
 from interlock.approvals.sequences.arguments import SEQUENCE_ACTION, SequenceStep
 from interlock.approvals.sequences.preview import StepPreview
 
@@ -84,6 +84,7 @@ def build_sequence_undo(steps: Sequence[SequenceStep], records: Sequence[StepPro
         if step.action.name == "rollout-restart":
             # The pods must start after their configuration is back, so the restart is repeated last.
             restart_args = step.args.model_dump(mode="json", exclude={"restarted_at"})
+            restart_args[BINDING_ARG] = record.preconditions.uid
             restarts[step.target] = {"action": step.action.name, "args": restart_args}
         elif inverse.action is None:
             reasons.append(f"step {step.number} cannot be undone: {inverse.reason}")

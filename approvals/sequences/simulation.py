@@ -11,6 +11,7 @@ from typing import Any, Literal, cast
 
 from pydantic import JsonValue
 
+from interlock.approvals.framework.autoscaling import find_autoscaled_path
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.field_merge import iter_patch_operations
 from interlock.approvals.framework.patches import apply_merge_patch
@@ -39,6 +40,9 @@ class SimulatedCluster:
         self._live_context = context
         self.predictions: dict[ObjectKey, Object | None] = {}
         self.created_keys: set[ObjectKey] = set()
+        self._originals: dict[ObjectKey, Object] = {}
+        self._rewritten_keys: set[ObjectKey] = set()
+        self._autoscaled_paths: dict[ObjectKey, tuple[str, ...]] = {}
         self.context = replace(context, cluster_reader=cast("ClusterReads", self))
 
     def __getattr__(self, name: str) -> object:
@@ -59,8 +63,11 @@ class SimulatedCluster:
         if key in self.created_keys:
             return KubeObject(prediction)
         # A status update moves the version, and a dry run must be locked to the current one.
-        version = self.live.get(resource, name, namespace).get_text("metadata", "resourceVersion")
-        return KubeObject(_merge_fields(prediction, {"metadata": {"resourceVersion": version}}))
+        live_object = self.live.get(resource, name, namespace)
+        for path in (("metadata", "resourceVersion"), self._autoscaled_paths.get(key)):
+            if path:
+                prediction = _merge_fields(prediction, _nest_value(path, live_object.get_value(*path)))
+        return KubeObject(prediction)
 
     def list_objects(self, resource: str, namespace: str | None = None, **options: Any) -> Listing:  # noqa: ANN401
         """List the objects that exist now, as the earlier steps will leave them."""
@@ -69,7 +76,17 @@ class SimulatedCluster:
             self.predictions.get((listing.type.full_name, subject.namespace, subject.name), subject.raw)
             for subject in listing.objects
         ]
+        if not options.get("label_selector") and not options.get("field_selector"):
+            documents += [
+                self.predictions[key]
+                for key in sorted(self.created_keys)
+                if key[0] == listing.type.full_name and namespace in (None, key[1])
+            ]
         return replace(listing, objects=tuple(KubeObject(document) for document in documents if document))
+
+    def list_rewritten_objects(self) -> list[tuple[Object, Object]]:
+        """Return each object that several steps write, as it is now and as the last of them leaves it."""
+        return [(self._originals[key], self.predictions[key] or {}) for key in sorted(self._rewritten_keys)]
 
     def record_write(self, write: Write, before: Object, dry_run_result: Object | None = None) -> None:
         """Make a step's write visible to the later steps. Raises BadInput if it cannot be previewed."""
@@ -89,6 +106,12 @@ class SimulatedCluster:
             )
         if isinstance(write, Create):
             self.created_keys.add(key)
+        if key in self._originals:
+            self._rewritten_keys.add(key)
+        self._originals.setdefault(key, before)
+        # The count follows the autoscaler, until a step sets it.
+        if self._autoscaled_paths.get(key) != ():
+            self._autoscaled_paths[key] = find_autoscaled_path(write, KubeObject(before), self.context)
         self.predictions[key] = dry_run_result or predict_object_after_write(write, before)
 
 
@@ -159,6 +182,12 @@ def compute_merge_patch(before: Object, after: Object) -> dict[str, JsonValue]:
         else:
             patch[key] = new_value
     return patch
+
+
+def _nest_value(path: tuple[str, ...], value: JsonValue) -> JsonValue:
+    for key in reversed(path):
+        value = {key: value}
+    return value
 
 
 def _merge_fields(document: Object, *patches: JsonValue) -> Object:

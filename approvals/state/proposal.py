@@ -4,7 +4,7 @@ A proposal is immutable and is identified by the SHA-256 digest of its canonical
 
 Threat: the operation that runs differs from the one that was approved.
 
-Mechanism: the digest covers the action, arguments, target, preconditions, diff, requesters, source, policy,
+Mechanism: the digest covers the action, arguments, target, preconditions, diff, harms, requesters, source, policy,
 expiry and a nonce. Every later step is bound to the digest.
 
 Guarantee: a proposal whose bytes do not match its digest is rejected.
@@ -97,6 +97,8 @@ class Proposal:
     implied_actions: tuple[ImpliedAction, ...] = ()
     min_quorum: int = 1
     step_count: int = 1
+    harms: tuple[Digest, ...] = ()
+    """The digests of the findings that made the change high risk."""
 
     def to_canonical_json(self) -> bytes:
         """Return the proposal as the canonical JSON bytes that are stored and hashed."""
@@ -112,6 +114,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "implied_actions": [],
     "min_quorum": 1,
     "step_count": 1,
+    "harms": [],
     "sources": [],
     "restricted_repositories": {},
 }
@@ -153,6 +156,9 @@ def convert_dataclass_to_json(instance: ChangeRequest | Proposal) -> dict[str, J
     for name, default in _OMITTED_DEFAULTS.items():
         if document.get(name) == default:
             del document[name]
+    preconditions = document.get("preconditions")
+    if isinstance(preconditions, dict) and not preconditions["unscaled"]:
+        del preconditions["unscaled"]
     return document
 
 

@@ -15,17 +15,26 @@ from interlock.core.clusters.quantities import parse_quantity
 
 WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob")
 POD_OWNER_KINDS = (*WORKLOAD_KINDS, "Job", "Rollout")
+_NOUN_BY_KIND = {
+    "PersistentVolumeClaim": "volume claim",
+    "PersistentVolume": "volume",
+    "HorizontalPodAutoscaler": "autoscaler",
+    "PodDisruptionBudget": "disruption budget",
+    "Namespace": "namespace",
+    "Pod": "pod",
+}
 
 
 @dataclass(frozen=True)
 class Harm:
-    """A fault of an object. Two harms are the same if they differ only in their wording."""
+    """A finding about an object. Two are the same if they differ only in their wording."""
 
     rule: ChangeRule
     subject: ObjectRef
     text: str = field(compare=False)
     key: str = ""
     level: FindingLevel = "stop"
+    is_final: bool = False
 
 
 class ClusterState:
@@ -98,12 +107,19 @@ class ClusterState:
 
 
 class ClusterChange:
-    """What a change does to one cluster."""
+    """What a change does to one cluster. `is_pruned` says that a sync, and no direct request, deletes objects."""
 
     def __init__(
-        self, live: LiveObjects, before: Objects, after: Objects, environments: Mapping[ObjectRef, str]
+        self,
+        live: LiveObjects,
+        before: Objects,
+        after: Objects,
+        environments: Mapping[ObjectRef, str],
+        *,
+        is_pruned: bool = True,
     ) -> None:
         self.live = live
+        self.is_pruned = is_pruned
         self.refs = frozenset(ref for ref in {*before, *after} if before.get(ref) != after.get(ref))
         self.before = ClusterState(live, before, self.refs)
         self.after = ClusterState(live, after, self.refs)
@@ -117,7 +133,7 @@ class ClusterChange:
         if subject in self._environments:
             return self._environments[subject]
         neighbours = [ref for ref in self.refs if ref.namespace == subject.namespace]
-        environments = {self._environments[ref] for ref in neighbours or self.refs}
+        environments = {self._environments.get(ref, "") for ref in neighbours or self.refs}
         return environments.pop() if len(environments) == 1 else ""
 
     def list_namespaces(self, *kinds: str) -> list[str]:
@@ -130,6 +146,15 @@ class ClusterChange:
         for ref in self.sorted_refs:
             if not kinds or ref.kind in kinds:
                 yield ref, self.before.rendered.get(ref, absent), self.after.rendered.get(ref, absent)
+
+    def list_workload_versions(self, namespace: str) -> list[tuple[ObjectRef, KubeObject, KubeObject]]:
+        """Return the workloads that exist both before and after, whether they change or not."""
+        old_workloads = self.before.list_workloads(namespace)
+        new_workloads = self.after.list_workloads(namespace)
+        return [
+            (ref, old_workloads[ref], new_workloads[ref])
+            for ref in sorted(old_workloads.keys() & new_workloads)
+        ]
 
     def iter_new_harms(
         self, check: Callable[[ClusterState, str], Iterable[Harm]], *kinds: str
@@ -167,3 +192,8 @@ def get_scale_target(autoscaler: KubeObject) -> ObjectRef:
 
 def get_claim_size(claim: JsonView) -> Decimal:
     return parse_quantity(claim.get_value("spec", "resources", "requests", "storage")) or Decimal(0)
+
+
+def name_object(ref: ObjectRef) -> str:
+    """Name an object within a sentence, such as `the CronJob settle`."""
+    return f"the {_NOUN_BY_KIND.get(ref.kind, ref.kind)} {ref.name}"

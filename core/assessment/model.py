@@ -12,7 +12,8 @@ FindingLevel = Literal["stop", "review", "note"]
 ChangeRule = Literal[
     "invalid", "no-effect", "replacement", "missing-reference", "selects-nothing", "wrong-port", "broken-call",
     "blocked-call", "route-conflict", "limit-below-use", "quota", "limit-range", "unschedulable", "capacity",
-    "drain-blocked", "immutable", "data-lost", "public", "privileged",
+    "drain-blocked", "immutable", "data-lost", "public", "privileged", "removed", "new-access", "new-image",
+    "weakened", "redirected", "volume-grown",
 ]  # fmt: skip
 FINAL_SENTENCE = "This cannot be undone."
 _LEVELS_WORST_FIRST = ("stop", "review", "note")
@@ -34,6 +35,8 @@ class ChangeFinding(StrictModel):
     key: str = ""
     is_final: bool = False
     """Whether the effect cannot be undone."""
+    is_measured: bool = False
+    """Whether it follows from live figures, such as the number of running pods, which move by themselves."""
 
     @property
     def is_harm(self) -> bool:

@@ -1,22 +1,27 @@
-"""Finds objects that the API server would refuse, that lose data, or that gain exposure or privileges."""
+"""Finds objects that the API server would refuse, or that their readers could not use."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+import tomllib
+from collections import deque
+from collections.abc import Iterator
+
+import yaml
 
 from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
     ClusterChange,
     Harm,
-    get_claim_size,
     get_pod_labels,
     list_containers,
     map_container_ports,
 )
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.selectors import matches_label_selector
+from interlock.core.formats.documents import BoundedLoader, load_json
+from interlock.core.formats.placeholders import is_known
 
 _FIXED_FIELDS = {
     "Deployment": ("spec.selector",),
@@ -35,11 +40,6 @@ _FIXED_FIELDS = {
     "ClusterRoleBinding": ("roleRef",),
 }
 _RECREATING_ANNOTATIONS = {"helm.sh/hook", "argocd.argoproj.io/hook", "kustomize.toolkit.fluxcd.io/force"}
-_KEEPING_ANNOTATIONS = {
-    "helm.sh/resource-policy": "keep",
-    "argocd.argoproj.io/sync-options": "Prune=false",
-    "kustomize.toolkit.fluxcd.io/prune": "disabled",
-}
 _REMOVED_VERSIONS = (
     "extensions/v1beta1", "apps/v1beta1", "apps/v1beta2", "batch/v1beta1", "policy/v1beta1", "autoscaling/v2beta1",
     "autoscaling/v2beta2", "rbac.authorization.k8s.io/v1beta1",
@@ -48,7 +48,7 @@ _REMOVED_VERSIONS = (
 
 def check_declarations(change: ClusterChange) -> Iterator[Harm]:
     for ref, before, after in change.iter_versions():
-        for check in (_iter_pod_faults, _iter_container_faults, _iter_privileges, _iter_object_faults):
+        for check in (_iter_pod_faults, _iter_container_faults, _iter_object_faults):
             old_harms = set(check(ref, before))
             yield from (harm for harm in check(ref, after) if harm not in old_harms)
 
@@ -91,55 +91,9 @@ def _iter_container_faults(ref: ObjectRef, workload: KubeObject) -> Iterator[Har
                 yield Harm("wrong-port", ref, text, port, "review" if port.isdigit() else "stop")
 
 
-def _iter_mappings(value: object) -> Iterator[JsonView]:
-    """Yield the mappings at any depth, because each kind keeps its pods and containers in another place."""
-    if isinstance(value, list):
-        for element in value:
-            yield from _iter_mappings(element)
-    elif isinstance(value, Mapping):
-        yield JsonView(value)
-        yield from _iter_mappings(list(value.values()))
-
-
-def _list_pod_privileges(spec: JsonView) -> list[str]:
-    """Return the privileges that a pod spec or a container asks for."""
-    privileges = [name for name in ("hostNetwork", "hostPID", "hostIPC") if spec.get_bool(name)]
-    host_paths = (volume.get_text("hostPath", "path") for volume in spec.get_children("volumes"))
-    privileges += [f"the node's path {path}" for path in host_paths if path]
-    security = spec.get_child("securityContext")
-    if security.get_bool("privileged"):
-        privileges.append("a privileged container")
-    if security.get_int("runAsUser") == 0:
-        privileges.append("the root user")
-    capabilities = security.get_string_list("capabilities", "add")
-    privileges += [f"the capability {name}" for name in capabilities if name != "NET_BIND_SERVICE"]
-    return privileges
-
-
-def _iter_privileges(ref: ObjectRef, declaration: KubeObject) -> Iterator[Harm]:
-    specs = _iter_mappings(declaration.raw)
-    privileges = [privilege for spec in specs for privilege in _list_pod_privileges(spec)]
-    if declaration.get_text("roleRef", "name") == "cluster-admin":
-        privileges += [
-            f"cluster-admin for {entry.get_text('name')}" for entry in declaration.get_children("subjects")
-        ]
-    for rule in declaration.get_children("rules"):
-        if "*" in rule.get_string_list("verbs"):
-            privileges += [f"every verb on {name}" for name in rule.get_string_list("resources")]
-    return (Harm("privileged", ref, f"gains {name}", name, "review") for name in privileges)
-
-
 def _iter_object_faults(ref: ObjectRef, declaration: KubeObject) -> Iterator[Harm]:
     if (version := declaration.get_text("apiVersion")) in _REMOVED_VERSIONS:
         yield Harm("invalid", ref, f"Kubernetes 1.26 and later do not serve {version}")
-    if ref.kind == "Service" and declaration.get_text("spec", "type") == "LoadBalancer":
-        annotations = declaration.annotations.items()
-        is_internal = any(
-            "internal" in f"{name} {value}".lower() and value != "false" for name, value in annotations
-        )
-        ranges = declaration.get_string_list("spec", "loadBalancerSourceRanges")
-        if not is_internal and (not ranges or "0.0.0.0/0" in ranges):
-            yield Harm("public", ref, "gets a load balancer that accepts every address", level="review")
 
 
 def check_fixed_fields(change: ClusterChange) -> Iterator[Harm]:
@@ -159,21 +113,41 @@ def check_fixed_fields(change: ClusterChange) -> Iterator[Harm]:
                 yield Harm("immutable", ref, f"{field} cannot change on an existing object")
 
 
-def check_storage(change: ClusterChange) -> Iterator[Harm]:
-    for ref, before, after in change.iter_versions("PersistentVolumeClaim", "PersistentVolume", "Namespace"):
-        is_kept = any(
-            value in before.annotations.get(name, "") for name, value in _KEEPING_ANNOTATIONS.items()
-        )
-        if not after and not is_kept:
-            yield Harm("data-lost", ref, "is removed, so a sync that prunes deletes it with what it holds")
-        size = get_claim_size(after)
-        if not before or not size or size == get_claim_size(before):
-            continue
-        current = change.live.find_object(ref) or before
-        class_ref = ObjectRef("StorageClass", "", current.get_text("spec", "storageClassName"))
-        if size < get_claim_size(current):
-            yield Harm("immutable", ref, "a volume cannot shrink")
-        elif size > get_claim_size(current):
-            storage_class = change.after.find_object(class_ref)
-            if storage_class and not storage_class.get_bool("allowVolumeExpansion"):
-                yield Harm("immutable", ref, f"{class_ref} does not let a volume grow")
+def check_config_files(change: ClusterChange) -> Iterator[Harm]:
+    """Find the values of a ConfigMap that were valid JSON, YAML or TOML, and no longer are."""
+    for ref, before, after in change.iter_versions("ConfigMap"):
+        old_texts = before.get_string_map("data")
+        for key, text in after.get_string_map("data").items():
+            old_text = old_texts.get(key, "")
+            if text == old_text or not is_known(text):
+                continue
+            language = _find_language(key, old_text)
+            if (
+                language
+                and not _can_parse(language, text)
+                and (not old_text or _can_parse(language, old_text))
+            ):
+                sentence = f"Leaves {key} of the ConfigMap {ref.name} with text that is not valid {language}."
+                yield Harm("invalid", ref, sentence, key)
+
+
+def _find_language(key: str, old_text: str) -> str:
+    if old_text.lstrip().startswith(("{", "[")) and _can_parse("JSON", old_text):
+        return "YAML" if key.endswith((".yaml", ".yml")) else "JSON"
+    if key.endswith((".yaml", ".yml")):
+        return "YAML" if old_text else ""  # A new file may be a template for another program.
+    return {"json": "JSON", "toml": "TOML"}.get(key.rpartition(".")[2], "") if "." in key else ""
+
+
+def _can_parse(language: str, text: str) -> bool:
+    try:
+        if language == "JSON":
+            load_json(text)
+        elif language == "TOML":
+            tomllib.loads(text)
+        else:
+            # Events neither build objects nor expand aliases.
+            deque(yaml.parse(text, Loader=BoundedLoader), maxlen=0)
+    except (ValueError, RecursionError, yaml.YAMLError):
+        return False
+    return True

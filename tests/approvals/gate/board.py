@@ -121,7 +121,7 @@ class Board:
             found = [
                 KubeObject(deepcopy(held))
                 for (kind, space, _), held in self.objects.items()
-                if kind == resource
+                if resource in (kind, held.get("kind", "").lower())
                 and namespace in (None, space)
                 and _has(held, label_selector, field_selector)
             ]

@@ -1,12 +1,5 @@
-"""The checks that a review adds to the assessment. They need the live cluster's calls, load and nodes."""
+"""The checks that a review adds to the assessment. They need the cluster's calls and metrics."""
 
-from interlock.tools.drafts.review.checks import calls, capacity, resources
+from interlock.tools.drafts.review.checks import calls, limits
 
-LIVE_CHECKS = (
-    calls.check_calls,
-    resources.check_use,
-    resources.check_quotas,
-    resources.check_limit_ranges,
-    capacity.check_scheduling,
-    capacity.check_scaling,
-)
+LIVE_CHECKS = (calls.check_calls, limits.check_use)

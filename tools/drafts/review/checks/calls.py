@@ -22,7 +22,7 @@ from interlock.tools.dependencies.addresses import (
 )
 from interlock.tools.dependencies.graph import DependencyGraph
 from interlock.tools.dependencies.inventory import Inventory
-from interlock.tools.drafts.review.checks.network_policies import find_blocking_policy, iter_dns_blocks
+from interlock.tools.drafts.review.checks.network_policies import find_blocking_policy
 
 
 @dataclass(frozen=True)
@@ -50,7 +50,6 @@ def check_calls(change: ClusterChange) -> Iterator[Harm]:
                     continue
                 if harm := _find_harm(change.after, ref, caller, call):
                     yield harm
-    yield from change.iter_new_harms(iter_dns_blocks, "NetworkPolicy")
 
 
 def _list_affected_services(change: ClusterChange) -> set[ObjectRef]:

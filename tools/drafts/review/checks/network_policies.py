@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 
+from interlock.core.assessment.checks.network import is_isolating
 from interlock.core.assessment.cluster import (
     ClusterState,
-    Harm,
     get_pod_labels,
     list_containers,
     map_container_ports,
@@ -32,26 +32,13 @@ def find_blocking_policy(
     return None
 
 
-def iter_dns_blocks(state: ClusterState, namespace: str) -> Iterator[Harm]:
-    for ref, workload in state.list_workloads(namespace).items():
-        rules_by_policy = _map_rules(state, workload, "egress")
-        rules = (rule for rules in rules_by_policy.values() for rule in rules)
-        if rules_by_policy and not any(_allows_port(rule, "53", {"dns": "53"}) for rule in rules):
-            yield Harm(
-                "blocked-call", ref, f"{min(rules_by_policy)} would not allow DNS on port 53", level="review"
-            )
-
-
 def _map_rules(state: ClusterState, workload: KubeObject, direction: str) -> dict[ObjectRef, list[JsonView]]:
     if state.live.list_objects("NetworkPolicy", workload.namespace) is None:
         return {}  # an unread policy could allow anything
     rules_by_policy = {}
     for ref, policy in state.list_objects("NetworkPolicy", workload.namespace).items():
         rules = policy.get_children("spec", direction)
-        is_isolating = direction == "ingress" or bool(rules)
-        if policy_types := policy.get_string_list("spec", "policyTypes"):
-            is_isolating = direction.title() in policy_types
-        if is_isolating and matches_label_selector(
+        if is_isolating(policy, direction) and matches_label_selector(
             policy.get_child("spec", "podSelector"), get_pod_labels(workload)
         ):
             rules_by_policy[ref] = rules

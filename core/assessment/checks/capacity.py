@@ -1,10 +1,11 @@
-"""Finds pods that fit no node, and numbers of replicas that would stop serving, scaling or draining."""
+"""Finds pods that fit no node, and numbers of replicas that would stop scaling or draining."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterator
 
+from interlock.core.assessment.checks.resources import format_amount, get_amount, sum_pod_amount
 from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
     ClusterChange,
@@ -18,9 +19,10 @@ from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.selectors import matches_label_selector
-from interlock.tools.drafts.review.checks.resources import format_amount, get_amount, sum_pod_amount
 
 _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
+_MIN_KEPT_SHARE = 0.75
+"""An autoscaler runs what the load needs, with some headroom. A limit below this share of it is an overload."""
 _SCALING_KINDS = ("HorizontalPodAutoscaler", "Deployment", "StatefulSet")
 
 
@@ -99,12 +101,6 @@ def check_scaling(change: ClusterChange) -> Iterator[Harm]:
     yield from change.iter_new_harms(_iter_blocked_drains, "PodDisruptionBudget", *_SCALING_KINDS)
     yield from change.iter_new_harms(_iter_autoscaler_faults, *_SCALING_KINDS)
     yield from change.iter_new_harms(_iter_shared_claims, *_SCALING_KINDS)
-    for ref, before, after in change.iter_versions("Deployment", "StatefulSet"):
-        if not before or before.get_int("spec", "replicas") == 0 or after.get_int("spec", "replicas") != 0:
-            continue
-        for service_ref, service in change.after.list_objects("Service", ref.namespace).items():
-            if change.after.select_backends(service) == [after]:
-                yield Harm("capacity", ref, f"0 replicas leave {service_ref} without pods", level="review")
 
 
 def _iter_blocked_drains(state: ClusterState, namespace: str) -> Iterator[Harm]:
@@ -132,10 +128,9 @@ def _iter_autoscaler_faults(state: ClusterState, namespace: str) -> Iterator[Har
         current_count = live_autoscaler.get_int("status", "currentReplicas") or 0
         if 0 < maximum < (autoscaler.get_int("spec", "minReplicas") or 1):
             yield Harm("invalid", ref, "minReplicas is above maxReplicas")
-        elif 0 < maximum < current_count:
-            yield Harm(
-                "capacity", ref, f"allows {maximum} replicas, and {current_count} run now", level="review"
-            )
+        elif 0 < maximum < current_count * _MIN_KEPT_SHARE:
+            text = f"allows {maximum} replicas, and {current_count} run now"
+            yield Harm("capacity", ref, text, str(maximum), "review")
         workload = state.list_workloads(namespace).get(get_scale_target(autoscaler), KubeObject({}))
         for metric in autoscaler.get_children("spec", "metrics"):
             name = f"requests.{metric.get_text('resource', 'name')}"

@@ -1,4 +1,4 @@
-"""Compares requests and limits with today's use, quotas and LimitRanges."""
+"""Compares requests and limits with quotas and LimitRanges."""
 
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ from interlock.core.assessment.cluster import (
 from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.core.clusters.quantities import parse_quantity
-from interlock.tools.drafts.review.usage import read_highest_use
 
 _ZERO = Decimal(0)
 _COUNTED_KINDS = {
@@ -56,33 +55,6 @@ def sum_pod_amount(state: ClusterState, workload: KubeObject, name: str) -> Deci
         else:
             running_amount += amount
     return max(running_amount, startup_amount)
-
-
-def check_use(change: ClusterChange) -> Iterator[Harm]:
-    for ref, before, after in change.iter_versions(*POD_OWNER_KINDS):
-        old_containers = {container.get_text("name"): container for container in list_containers(before)}
-        for container in list_containers(after):
-            name = container.get_text("name")
-            if name not in old_containers or container.get_value("resources") == old_containers[
-                name
-            ].get_value("resources"):
-                continue
-            for resource in ("memory", "cpu"):
-                limit = get_amount(change.after, ref.namespace, container, f"limits.{resource}")
-                old_limit = get_amount(
-                    change.before, ref.namespace, old_containers[name], f"limits.{resource}"
-                )
-                if not limit or 0 < old_limit <= limit:
-                    continue
-                use = read_highest_use(change.live, ref, name, resource)
-                if use and use > limit:
-                    text = (
-                        f"container {name} uses up to {format_amount(use, resource)} of {resource}, "
-                        f"more than its new limit of {format_amount(limit, resource)}"
-                    )
-                    yield Harm(
-                        "limit-below-use", ref, text, level="stop" if resource == "memory" else "review"
-                    )
 
 
 def check_quotas(change: ClusterChange) -> Iterator[Harm]:

@@ -1,0 +1,95 @@
+"""Assesses the objects that an action writes, among their neighbours in the live cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from typing_extensions import override
+
+from interlock.approvals.framework.context import ActionContext
+from interlock.core.assessment.cluster import ClusterChange
+from interlock.core.assessment.live_objects import LiveObjects, Objects
+from interlock.core.assessment.model import ChangeFinding, sort_findings
+from interlock.core.assessment.objects import assess_cluster_change
+from interlock.core.clusters.object_diff import Object, diff_objects, normalize_object
+from interlock.core.clusters.objects import KubeObject, build_ref
+from interlock.core.clusters.revisions import list_revisions
+from interlock.core.errors import Unreachable
+
+ObjectVersions = tuple[Object, Object]
+"""An object before and after. An absent version is empty."""
+_RESTORABLE_RULES = ("new-access", "new-image", "weakened")
+"""A workload that gets these back from a kept revision gains nothing new. Access to the node is a harm even then."""
+
+
+@dataclass(frozen=True)
+class WriteFindings:
+    """The findings of a write, and a warning for each neighbour that could not be read."""
+
+    findings: tuple[ChangeFinding, ...] = ()
+    warnings: tuple[str, ...] = ()
+
+
+class _Neighbours(LiveObjects):
+    """A cluster that does not answer stops the preview, so that it cannot lower the risk."""
+
+    @override
+    def list_objects(self, kind: str, namespace: str) -> Objects | None:
+        if kind == "Secret":
+            return None  # The approvals never read Secrets.
+        was_reachable = self.reader is not None
+        objects = super().list_objects(kind, namespace)
+        if was_reachable and self.reader is None:
+            raise Unreachable(f"cluster {self.name} does not answer")
+        return objects
+
+
+def assess_written_objects(
+    versions: Sequence[ObjectVersions], context: ActionContext, revision_objects: Sequence[KubeObject] = ()
+) -> WriteFindings:
+    """Assess the writes as one change. Raises Unreachable if the cluster does not answer."""
+    needs_neighbours = not all(_changes_only_annotations(*pair) for pair in versions)
+    neighbours = _Neighbours(context.cluster_reader if needs_neighbours else None)
+    findings = _list_findings(versions, neighbours)
+    if any(finding.is_harm and finding.rule in _RESTORABLE_RULES for finding in findings):
+        former_identities = _collect_former_effects(versions, revision_objects)
+        findings = sort_findings(
+            finding.model_copy(update={"level": "note"}) if finding.identity in former_identities else finding
+            for finding in findings
+        )
+    return WriteFindings(
+        findings, tuple(f"not checked: {gap}" for gap in dict.fromkeys(neighbours.iter_gaps()))
+    )
+
+
+def _list_findings(versions: Sequence[ObjectVersions], live: LiveObjects) -> tuple[ChangeFinding, ...]:
+    old_objects = [KubeObject(normalize_object(before)) for before, _ in versions if before]
+    new_objects = [KubeObject(normalize_object(after)) for _, after in versions if after]
+    change = ClusterChange(
+        live,
+        before={build_ref(old_object): old_object for old_object in old_objects},
+        after={build_ref(new_object): new_object for new_object in new_objects},
+        environments={},
+        is_pruned=False,
+    )
+    findings = assess_cluster_change(change).findings
+    return tuple(finding.model_copy(update={"cluster": ""}) for finding in findings)
+
+
+def _changes_only_annotations(before: Object, after: Object) -> bool:
+    return all("annotations" in change.path for change in diff_objects(before, after).changes)
+
+
+def _collect_former_effects(
+    versions: Sequence[ObjectVersions], revision_objects: Sequence[KubeObject]
+) -> set[str]:
+    """Return the identities of the restorable findings that a rollback to a kept revision has."""
+    before, _ = versions[0]
+    spec = KubeObject(before).get_child("spec").raw
+    identities: set[str] = set()
+    for revision in list_revisions(revision_objects):
+        restored = {**before, "spec": {**spec, "template": dict(revision.template)}}
+        findings = _list_findings([(before, restored)], LiveObjects())
+        identities.update(finding.identity for finding in findings if finding.rule in _RESTORABLE_RULES)
+    return identities

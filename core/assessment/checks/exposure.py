@@ -1,0 +1,211 @@
+"""Finds Services and Ingresses that more people can reach, or that send their traffic elsewhere."""
+
+from __future__ import annotations
+
+import ipaddress
+import re
+from collections.abc import Iterable, Iterator
+
+from interlock.core.assessment.cluster import ClusterChange, Harm, name_object
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.text.wording import format_name_list
+
+_WIDEST_SPECIFIC_PREFIX = {4: 8, 6: 16}
+_GUARD_PATTERN = re.compile(
+    r"/(auth-(url|type|tls-secret|tls-verify-client)|wafv2-acl-arn|waf-policy-for-path)$"
+)
+_ALLOWLIST_PATTERN = re.compile(
+    r"/((white|allow)list-source-range|inbound-cidrs|load-balancer-source-ranges)$"
+)
+_PRIVATE_WORDS = ("internal", "private")
+_SERVICE_RANGES_FIELD = ("spec", "loadBalancerSourceRanges")
+
+
+def is_open_range(cidr: str) -> bool:
+    """Return whether an address range is the whole internet, or a large part of it."""
+    try:
+        network = ipaddress.ip_network(cidr.strip(), strict=False)
+    except ValueError:
+        return False
+    return network.prefixlen < _WIDEST_SPECIFIC_PREFIX[network.version] and not (
+        network.prefixlen > 1 and network.is_private
+    )
+
+
+def check_exposure(change: ClusterChange) -> Iterator[Harm]:
+    for ref, before, after in change.iter_versions("Service"):
+        if after:
+            yield from _iter_service_exposure(ref, before, after)
+        if before and after:
+            yield from _iter_service_targets(change, ref, before, after)
+    for ref, before, after in change.iter_versions("Ingress"):
+        if after:
+            yield from _iter_ingress_routes(ref, before, after)
+        if before and after:
+            yield from _iter_lost_guards(ref, before, after)
+
+
+def _iter_service_exposure(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
+    old_type = before.get_text("spec", "type")
+    new_type = after.get_text("spec", "type")
+    if _is_public_balancer(after):
+        if not _is_public_balancer(before):
+            yield Harm("public", ref, f"Opens {name_object(ref)} to the internet.", level="review")
+        elif ports := sorted(_collect_ports(after) - _collect_ports(before)):
+            sentence = f"Opens port {format_name_list(ports)} of {name_object(ref)} to the internet."
+            yield Harm("public", ref, sentence, " ".join(ports), "review")
+    elif (
+        new_type == "LoadBalancer"
+        and not _is_internal(after)
+        and (old_type != new_type or _is_internal(before))
+    ):
+        sentence = (
+            f"Gives {name_object(ref)} a public address, for {format_name_list(_list_allowed_ranges(after))}."
+        )
+        yield Harm("public", ref, sentence, "ranges", "note")
+    elif new_type == "NodePort" and old_type not in ("NodePort", "LoadBalancer"):
+        yield Harm("public", ref, f"Opens {name_object(ref)} on a port of every node.", "node-port", "review")
+    elif old_type == new_type == "LoadBalancer" and _has_allowlist(before) and not _has_allowlist(after):
+        yield Harm(
+            "public", ref, f"Opens {name_object(ref)} to every address of its network.", "network", "review"
+        )
+
+
+def _collect_ports(service: KubeObject) -> set[str]:
+    return {port.get_text("port") for port in service.get_children("spec", "ports")}
+
+
+def _is_public_balancer(service: KubeObject) -> bool:
+    return (
+        service.get_text("spec", "type") == "LoadBalancer"
+        and not _is_internal(service)
+        and not _has_allowlist(service)
+    )
+
+
+def _is_internal(declaration: KubeObject) -> bool:
+    """Return whether the class, or an annotation for the load balancer, keeps the address private."""
+    settings = [
+        f"{key} {value}".lower()
+        for key, value in declaration.annotations.items()
+        if value.lower() != "false"
+        and not key.endswith("last-applied-configuration")
+        and _configures_balancer(key)
+    ]
+    settings.append(declaration.get_text("spec", "ingressClassName"))
+    return _has_private_word(settings) and not any("internet-facing" in setting for setting in settings)
+
+
+def _configures_balancer(annotation: str) -> bool:
+    return annotation.endswith(
+        ("-internal", "scheme", "load-balancer-type", "ingress.class", "use-private-ip")
+    )
+
+
+def _has_private_word(texts: Iterable[str]) -> bool:
+    return any(word in text for text in texts for word in _PRIVATE_WORDS)
+
+
+def _list_allowed_ranges(declaration: KubeObject) -> list[str]:
+    ranges = declaration.get_string_list(*_SERVICE_RANGES_FIELD)
+    for key, value in declaration.annotations.items():
+        if _ALLOWLIST_PATTERN.search(key):
+            ranges += filter(None, map(str.strip, value.split(",")))
+    return ranges
+
+
+def _has_allowlist(declaration: KubeObject) -> bool:
+    ranges = _list_allowed_ranges(declaration)
+    return bool(ranges) and not any(map(is_open_range, ranges))
+
+
+def _iter_service_targets(
+    change: ClusterChange, ref: ObjectRef, before: KubeObject, after: KubeObject
+) -> Iterator[Harm]:
+    subject = name_object(ref)
+    host = after.get_text("spec", "externalName")
+    if host and host != before.get_text("spec", "externalName"):
+        yield Harm("redirected", ref, f"Sends the traffic of {subject} to the host {host}.", host, "review")
+        return
+    old_selector = before.get_string_map("spec", "selector")
+    new_selector = after.get_string_map("spec", "selector")
+    if old_selector == new_selector:
+        return
+    if not after.get_child("spec", "selector"):
+        yield Harm(
+            "selects-nothing", ref, f"Leaves {subject} without a selector, so it no longer follows its pods."
+        )
+        return
+    old_names = {backend.name for backend in change.before.select_backends(before)}
+    new_names = {backend.name for backend in change.after.select_backends(after)}
+    if added_names := sorted(new_names - old_names):
+        names = format_name_list(added_names)
+        if old_names & new_names:
+            yield Harm("redirected", ref, f"Sends the traffic of {subject} to {names} too.", names, "review")
+        elif old_names:
+            sentence = f"Sends the traffic of {subject} to {names}, and no longer to {format_name_list(sorted(old_names))}."
+            yield Harm("redirected", ref, sentence, names, "note")
+
+
+def _iter_lost_guards(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
+    subject = name_object(ref)
+    if _is_internal(before) and not _is_internal(after):
+        yield Harm(
+            "public",
+            ref,
+            f"Moves {subject} from an internal entry point to one that may be public.",
+            "class",
+            "review",
+        )
+    if _has_allowlist(before) and not _has_allowlist(after):
+        yield Harm(
+            "public",
+            ref,
+            f"Lets every address reach {subject}, which had an allowlist.",
+            "allowlist",
+            "review",
+        )
+    for key in sorted(_collect_guards(before) - _collect_guards(after)):
+        yield Harm("public", ref, f"Lets requests reach {subject} without the check of {key}.", key, "review")
+    served_hosts = {rule.get_text("host") for rule in after.get_children("spec", "rules")}
+    for host in sorted((_collect_tls_hosts(before) - _collect_tls_hosts(after)) & served_hosts):
+        yield Harm("public", ref, f"Serves {host} without its TLS certificate.", f"tls {host}", "review")
+
+
+def _collect_guards(ingress: KubeObject) -> set[str]:
+    return {
+        key
+        for key, value in ingress.annotations.items()
+        if _GUARD_PATTERN.search(key) and value.lower() not in ("", "off", "none")
+    }
+
+
+def _collect_tls_hosts(ingress: KubeObject) -> set[str]:
+    return {host for entry in ingress.get_children("spec", "tls") for host in entry.get_string_list("hosts")}
+
+
+def _iter_ingress_routes(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
+    old_routes = _map_routes(before)
+    new_routes = _map_routes(after)
+    for route, backend in new_routes.items():
+        if route not in old_routes:
+            yield Harm("public", ref, f"Publishes the Service {backend} at {route}.", route, "note")
+        elif backend != old_routes[route]:
+            sentence = f"Sends {route} to the Service {backend}, and no longer to {old_routes[route]}."
+            yield Harm("redirected", ref, sentence, route, "note")
+    for route in sorted(old_routes.keys() - new_routes.keys()):
+        yield Harm(
+            "removed", ref, f"Removes the route {route} to the Service {old_routes[route]}.", route, "note"
+        )
+
+
+def _map_routes(ingress: KubeObject) -> dict[str, str]:
+    routes = {}
+    for rule in ingress.get_children("spec", "rules"):
+        for path in rule.get_children("http", "paths"):
+            service = path.get_child("backend", "service")
+            port = service.get_text("port", "number") or service.get_text("port", "name")
+            routes[(rule.get_text("host") or "*") + path.get_text("path")] = (
+                f"{service.get_text('name')}:{port}"
+            )
+    return routes

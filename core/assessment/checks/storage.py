@@ -1,0 +1,151 @@
+"""Finds removed objects, and volumes that are lost, left behind or resized."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from interlock.core.assessment.cluster import (
+    POD_OWNER_KINDS,
+    ClusterChange,
+    Harm,
+    get_claim_size,
+    name_object,
+)
+from interlock.core.assessment.documents import iter_mappings
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+
+KEEPING_ANNOTATIONS = {
+    "helm.sh/resource-policy": "keep",
+    "argocd.argoproj.io/sync-options": "Prune=false",
+    "kustomize.toolkit.fluxcd.io/prune": "disabled",
+}
+_LOSS_BY_KIND = {
+    "PersistentVolumeClaim": "and its data",
+    "PersistentVolume": "and its data",
+    "Namespace": "and everything in it",
+    "CustomResourceDefinition": "and every object of that kind",
+}
+_DATABASE_GROUPS = (
+    "postgresql.cnpg.io", "acid.zalan.do", "postgres-operator.crunchydata.com", "percona.com", "mysql.oracle.com",
+    "k8s.mariadb.com", "mongodb.com", "elasticsearch.k8s.elastic.co", "clickhouse.altinity.com",
+)  # fmt: skip
+_DATABASE_KINDS = (
+    "Cluster", "postgresql", "PostgresCluster", "PerconaXtraDBCluster", "PerconaServerMongoDB", "InnoDBCluster",
+    "MariaDB", "MongoDB", "MongoDBCommunity", "Elasticsearch", "ClickHouseInstallation", "Database",
+)  # fmt: skip
+_STORAGE_FIELDS = frozenset({"storage", "persistence", "volumeClaimTemplate", "volumeClaimTemplates"})
+_CONSEQUENCE_BY_KIND = {
+    **dict.fromkeys(POD_OWNER_KINDS, ", and stops its pods"),
+    "CronJob": ", which then never runs again",
+    "Service": ", so its name stops resolving",
+    "Ingress": ", so its hosts stop being served",
+    "HorizontalPodAutoscaler": ", so its workload stops following the load",
+    "PodDisruptionBudget": ", so a drain may evict all its pods at once",
+    "PrometheusRule": ", so its alerts stop firing",
+    **dict.fromkeys(
+        ("Application", "ApplicationSet", "Kustomization", "HelmRelease"),
+        ", which may delete all that it deploys",
+    ),
+}
+_EXCESSIVE_GROWTH = 10
+_LARGE_VOLUME_BYTES = 2**40
+_REPLACEABLE_KINDS = ("ConfigMap", "Job", "Pod", "ReplicaSet")
+"""Their removal is routine. The check of references finds a ConfigMap that is still needed."""
+
+
+def check_removals(change: ClusterChange) -> Iterator[Harm]:
+    for ref, before, after in change.iter_versions():
+        if after:
+            continue
+        if change.is_pruned and is_kept_by_sync(before):
+            yield Harm(
+                "removed",
+                ref,
+                f"Stops managing {name_object(ref)}, which stays in the cluster.",
+                level="note",
+            )
+        elif loss := _describe_loss(before):
+            yield Harm("data-lost", ref, loss, is_final=True)
+        elif ref.kind in _REPLACEABLE_KINDS:
+            yield Harm("removed", ref, f"Deletes {name_object(ref)}.", level="note")
+        else:
+            sentence = f"Deletes {name_object(ref)}{_CONSEQUENCE_BY_KIND.get(ref.kind, '')}."
+            if (
+                ref.kind == "Service"
+                and before.get_text("spec", "clusterIP") != "None"
+                and not change.is_pruned
+            ):
+                sentence += " An undo gives it another address."
+            yield Harm("removed", ref, sentence, level="review")
+
+
+def is_kept_by_sync(declaration: KubeObject) -> bool:
+    return any(value in declaration.annotations.get(name, "") for name, value in KEEPING_ANNOTATIONS.items())
+
+
+def _describe_loss(removed: KubeObject) -> str:
+    subject = name_object(ObjectRef(removed.kind, "", removed.name))
+    if removed.get_text("spec", "persistentVolumeReclaimPolicy") == "Retain":
+        return ""
+    if removed.kind in _LOSS_BY_KIND:
+        return f"Deletes {subject} {_LOSS_BY_KIND[removed.kind]}."
+    if removed.kind == "StatefulSet":
+        deletes_claims = (
+            removed.get_text("spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") == "Delete"
+        )
+        return f"Deletes {subject} and the data of its volumes." if deletes_claims else ""
+    group = removed.get_text("apiVersion").rpartition("/")[0]
+    if group.endswith(_DATABASE_GROUPS) and removed.kind in _DATABASE_KINDS:
+        return f"Deletes the database {removed.name}."
+    is_custom = "." in group and not group.endswith(("k8s.io", "argoproj.io", "fluxcd.io"))
+    if is_custom and any(_STORAGE_FIELDS & mapping.raw.keys() for _, mapping in iter_mappings(removed)):
+        return f"Deletes {subject}, and its operator may delete its data."
+    return ""
+
+
+def check_volumes(change: ClusterChange) -> Iterator[Harm]:
+    for ref, before, after in change.iter_versions():
+        if not before or not after:
+            continue
+        if ref.kind == "PersistentVolumeClaim":
+            yield from _iter_resizing(change, ref, before, after)
+        for claim in sorted(_collect_claims(before) - _collect_claims(after)):
+            sentence = f"Takes the volume claim {claim} and its data away from {name_object(ref)}."
+            yield Harm("data-lost", ref, sentence, claim, "review")
+        ended_count = (before.get_int("spec", "replicas") or 0) - (after.get_int("spec", "replicas") or 0)
+        deletes_claims = (
+            after.get_text("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete"
+        )
+        if deletes_claims and ended_count > 0 and after.get_children("spec", "volumeClaimTemplates"):
+            sentence = f"Deletes the volumes of the pods that end in {name_object(ref)}."
+            yield Harm("data-lost", ref, sentence, "scaled", is_final=True)
+
+
+def _collect_claims(declaration: KubeObject) -> set[str]:
+    names = {
+        mapping.get_text("persistentVolumeClaim", "claimName") for _, mapping in iter_mappings(declaration)
+    }
+    return names - {""}
+
+
+def _iter_resizing(
+    change: ClusterChange, ref: ObjectRef, before: KubeObject, after: KubeObject
+) -> Iterator[Harm]:
+    size = get_claim_size(after)
+    if not size or size == get_claim_size(before):
+        return
+    current = change.live.find_object(ref) or before
+    if size < get_claim_size(current):
+        yield Harm("immutable", ref, "a volume cannot shrink")
+    elif size > get_claim_size(current):
+        class_ref = ObjectRef("StorageClass", "", current.get_text("spec", "storageClassName"))
+        storage_class = change.after.find_object(class_ref)
+        if storage_class and not storage_class.get_bool("allowVolumeExpansion"):
+            yield Harm("immutable", ref, f"{class_ref} does not let a volume grow")
+            return
+        old_size, new_size = (
+            claim.get_text("spec", "resources", "requests", "storage") for claim in (current, after)
+        )
+        sentence = f"Grows {name_object(ref)} from {old_size} to {new_size}, and a volume cannot shrink."
+        is_excessive = size >= get_claim_size(current) * _EXCESSIVE_GROWTH and size >= _LARGE_VOLUME_BYTES
+        yield Harm("volume-grown", ref, sentence, level="review" if is_excessive else "note", is_final=True)

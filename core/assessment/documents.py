@@ -1,0 +1,89 @@
+"""Walks an object of any kind, because each kind keeps its pods and containers in another place."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from pydantic import JsonValue
+
+from interlock.core.clusters.objects import JsonView, KubeObject
+
+_FREE_TEXT_KINDS = ("ConfigMap", "Secret", "ResourceQuota", "CustomResourceDefinition")
+"""Their keys are data, counts or schemas, and ask for nothing."""
+_FREE_TEXT_FIELDS = frozenset({"labels", "annotations", "matchLabels", "selector", "nodeSelector"})
+_CONTAINER_LISTS = ("initContainers", "containers", "ephemeralContainers")
+_SERVER_FIELDS = ("status", "managedFields", "ownerReferences")
+
+
+@dataclass(frozen=True)
+class Container:
+    """A container, and the pod spec that it inherits from. `place` identifies it within its object."""
+
+    place: str
+    spec: JsonView
+    pod_spec: JsonView
+
+    @property
+    def name(self) -> str:
+        return self.spec.get_text("name") or self.place.rpartition(".")[2]
+
+
+def iter_mappings(declaration: KubeObject) -> Iterator[tuple[str, JsonView]]:
+    """Yield each mapping with its place, such as `spec.template.spec.containers[app]`."""
+    document = dict(declaration.raw)
+    if declaration.kind in _FREE_TEXT_KINDS:
+        document = {"metadata": document.get("metadata")}
+    pending: list[tuple[str, JsonValue]] = [("", document)]
+    while pending:
+        place, value = pending.pop()
+        if isinstance(value, list):
+            pending += _place_entries(place, value)
+        elif isinstance(value, dict):
+            yield place, JsonView(value)
+            pending += [
+                (f"{place}.{key}".removeprefix("."), child)
+                for key, child in value.items()
+                if key not in _FREE_TEXT_FIELDS and not (key in _SERVER_FIELDS and place in ("", "metadata"))
+            ]
+
+
+def list_pod_specs(declaration: KubeObject) -> dict[str, JsonView]:
+    return {
+        place: mapping for place, mapping in iter_mappings(declaration) if mapping.get_children("containers")
+    }
+
+
+def list_all_containers(declaration: KubeObject) -> dict[str, Container]:
+    """Return the containers of every pod spec, and each other mapping with an image, by place."""
+    containers: dict[str, Container] = {}
+    for place, mapping in iter_mappings(declaration):
+        for field in _CONTAINER_LISTS:
+            entries = mapping.get_value(field)
+            for entry_place, entry in _place_entries(
+                f"{place}.{field}", entries if isinstance(entries, list) else []
+            ):
+                if isinstance(entry, dict):
+                    containers[entry_place] = Container(entry_place, JsonView(entry), mapping)
+        looks_like_container = get_image(mapping) or mapping.get_child("securityContext")
+        if looks_like_container and not mapping.get_children("containers"):
+            containers.setdefault(place, Container(place, mapping, JsonView({})))
+    return containers
+
+
+def get_image(container: JsonView) -> str:
+    """Return the image of a container, of a custom resource or of an image volume, or ''."""
+    return (
+        container.get_text("image")
+        or container.get_text("imageName")
+        or container.get_text("image", "reference")
+    )
+
+
+def _place_entries(place: str, entries: list[JsonValue]) -> list[tuple[str, JsonValue]]:
+    names = [entry.get("name") if isinstance(entry, dict) else None for entry in entries]
+    has_unique_names = all(isinstance(name, str) for name in names) and len(set(map(str, names))) == len(
+        names
+    )
+    keys = names if has_unique_names else range(len(entries))
+    return [(f"{place}[{key}]", entry) for key, entry in zip(keys, entries, strict=True)]
