@@ -38,7 +38,7 @@ def _describe_edit(action: Action[Any], settings: ApprovalsSettings) -> Iterator
         return
     yield f"{_format_signature(action)}, for {', '.join(kinds)}"
     for name, field in action.args.model_fields.items():
-        if field.description and name not in (*_OBVIOUS_ARGUMENTS, *action.history_args):
+        if field.description and name not in (*_OBVIOUS_ARGUMENTS, "bound_to", *action.history_args):
             yield f"  {name}: {field.description}"
 
 
@@ -46,6 +46,6 @@ def _format_signature(action: Action[Any]) -> str:
     names = [
         f"{name}*" if field.is_required() else name
         for name, field in action.args.model_fields.items()
-        if name not in ("cluster", *action.history_args)
+        if name not in ("cluster", "bound_to", *action.history_args)
     ]
     return f"- {action.name}({', '.join(names)})"

@@ -25,8 +25,9 @@ from interlock.approvals.framework.model import (
     WriteIntent,
     build_effect_status,
 )
+from interlock.approvals.framework.undo_binding import bind_undo_request
 from interlock.approvals.framework.writes import Create
-from interlock.core.clusters.object_diff import Diff, diff_objects
+from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
@@ -124,6 +125,15 @@ class CreateObject(ContentEdit[CreateObjectArgs]):
         self, args: CreateObjectArgs, before: ObservedState, digest: Digest
     ) -> UndoRequest:
         return UndoRequest("delete-object", args.dump_identity())
+
+    @override
+    def find_undo_after_write(
+        self, args: CreateObjectArgs, context: ActionContext, intent: WriteIntent
+    ) -> UndoRequest | None:
+        live_object = self.fetch_target(args, context)
+        if live_object.annotations.get(PROPOSAL_ANNOTATION) != intent.digest:
+            return None
+        return bind_undo_request(intent.inverse, intent.verb, uid=live_object.uid, digest=intent.digest)
 
     def _require_unused_name(self, args: CreateObjectArgs, context: ActionContext) -> None:
         try:

@@ -32,7 +32,7 @@ from interlock.approvals.framework.model import (
 from interlock.approvals.framework.patches import build_json_patch_operation
 from interlock.approvals.framework.rollouts import (
     build_unreplaced_pod_warnings,
-    check_rollout_status,
+    check_rollout_after_write,
     get_rollout_timeout_timestamp,
 )
 from interlock.approvals.framework.workloads import (
@@ -193,7 +193,7 @@ class RestoreVersion(Action[RestoreVersionArgs]):
         if _read_restored_fields(live_object, args) != args.content:
             return build_effect_status("failed", f"{live_object} differs from version {args.version}")
         if args.kind in WORKLOAD_RESOURCES:
-            return check_rollout_status(live_object, str(intent.marks["stuck_before"]))
+            return check_rollout_after_write(live_object, intent)
         return build_effect_status("verified", f"{live_object} is as in version {args.version}")
 
     @override

@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.model import EffectStatus, ObjectArgs, WriteIntent
-from interlock.approvals.framework.rollouts import check_rollout_status, get_rollout_timeout_timestamp
+from interlock.approvals.framework.rollouts import check_rollout_after_write, get_rollout_timeout_timestamp
 from interlock.approvals.framework.switch import SwitchAction
 from interlock.approvals.framework.workloads import list_pods_controlled_by_workload
 from interlock.core.clusters.objects import KubeObject
@@ -48,9 +48,7 @@ class RolloutResume(SwitchAction):
 
     @override
     def check_progress(self, args: ObjectArgs, live_object: KubeObject, intent: WriteIntent) -> EffectStatus:
-        # An intent that was stored by an earlier version of Interlock has no marks.
-        stuck_before = str(intent.marks.get("stuck_before", ""))
-        return check_rollout_status(live_object, stuck_before)
+        return check_rollout_after_write(live_object, intent)
 
     @override
     def list_pods_to_monitor(

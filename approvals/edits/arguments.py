@@ -7,7 +7,7 @@ from typing import Annotated, Self
 
 from pydantic import AfterValidator, Field, JsonValue, model_validator
 
-from interlock.approvals.framework.model import ObjectArgs, Target
+from interlock.approvals.framework.model import BINDING_ARG, ObjectArgs, Target
 from interlock.core.strict_model import StrictModel
 
 MAX_EDIT_CHARACTERS = 30_000
@@ -94,7 +94,7 @@ class EditArgs(ObjectArgs):
 
     def dump_identity(self) -> dict[str, JsonValue]:
         """Return the arguments by which another edit names the same object."""
-        return self.model_dump(include=set(EditArgs.model_fields))
+        return self.model_dump(include=set(EditArgs.model_fields) - {BINDING_ARG})
 
 
 class PatchObjectArgs(EditArgs):

@@ -100,6 +100,8 @@ class ObservedState:
     object: KubeObject
     fields: JsonValue = field(repr=False)
     related_objects: tuple[KubeObject, ...] = field(default=(), repr=False)
+    autoscaled_path: tuple[str, ...] = ()
+    """The path of the replica count, if an autoscaler owns it and the change leaves it alone."""
 
     @property
     def resource_version(self) -> str:

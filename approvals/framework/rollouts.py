@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from interlock.approvals.framework.model import EffectStatus, build_effect_status
+from interlock.approvals.framework.model import EffectStatus, WriteIntent, build_effect_status
 from interlock.core.clusters.objects import JsonView, KubeObject
 
 _TIMED_OUT_REASON, _COMPLETE_REASON = "ProgressDeadlineExceeded", "NewReplicaSetAvailable"
@@ -56,11 +56,24 @@ def get_rollout_timeout_timestamp(workload: KubeObject) -> str:
     )
 
 
-def check_rollout_status(workload: KubeObject, stuck_before: str = "") -> EffectStatus:
+def get_required_ready_count(intent: WriteIntent) -> int | None:
+    """Return how many Ready pods suffice although an autoscaler has asked for more, or None if all must be."""
+    return JsonView(intent.marks).get_int("replicas_at_write") or None
+
+
+def check_rollout_after_write(workload: KubeObject, intent: WriteIntent) -> EffectStatus:
+    """Report whether the rollout that a write started is complete."""
+    stuck_before = JsonView(intent.marks).get_text("stuck_before")
+    return check_rollout_status(workload, stuck_before, required_ready=get_required_ready_count(intent))
+
+
+def check_rollout_status(
+    workload: KubeObject, stuck_before: str = "", *, required_ready: int | None = None
+) -> EffectStatus:
     """Report whether the workload's rollout is complete, by the rules of `kubectl rollout status`.
 
     `stuck_before` is the time of a rollout timeout from before the change. That timeout is ignored, because
-    its condition remains until the controller sees progress.
+    its condition remains until the controller sees progress. Pods beyond `required_ready` may still be starting.
     """
     if (workload.get_int("status", "observedGeneration") or 0) < (
         workload.get_int("metadata", "generation") or 0
@@ -78,7 +91,8 @@ def check_rollout_status(workload: KubeObject, stuck_before: str = "") -> Effect
         message += f"; pods below ordinal {first_ordinal} stay (partition)"
     if workload.get_bool("spec", "paused"):
         message += "; its rollout is paused"
-    complete = counts.updated >= counts.to_update and counts.ready >= counts.desired and counts.old <= 0
+    required_count = min(counts.desired, required_ready or counts.desired)
+    complete = counts.updated >= counts.to_update and counts.ready >= required_count and counts.old <= 0
     progress = counts.updated + counts.ready - counts.old
     return build_effect_status(
         "verified" if complete else "not yet",

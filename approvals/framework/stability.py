@@ -27,11 +27,13 @@ class StabilityWindow:
     It starts when the change has taken effect and all its pods are Ready.
 
     It starts again when all of those pods have been replaced. A pod that is added or deleted meanwhile, for
-    example by an autoscaler, does not count against the change.
+    example by an autoscaler, does not count against the change. While `required_ready` pods are Ready, further
+    pods may still be starting.
     """
 
-    def __init__(self, duration: timedelta) -> None:
+    def __init__(self, duration: timedelta, *, required_ready: int | None = None) -> None:
         self.duration = duration
+        self._required_ready = required_ready
         self.first_window_end: datetime | None = None
         self._started_at: datetime | None = None
         self._uids_at_start: frozenset[str] = frozenset()
@@ -44,6 +46,8 @@ class StabilityWindow:
         if unstable_pods := [pod for pod in pods if self._has_pod_become_unstable(pod)]:
             return _build_unhealthy_pods_failure(status, "it did not last: ", unstable_pods)
         live_pods = _filter_live_pods(pods)
+        if self._required_ready and sum(map(is_pod_ready, live_pods)) >= self._required_ready:
+            live_pods = [pod for pod in live_pods if is_pod_ready(pod) or compute_pod_status(pod).restarts]
         # The last known pods are being deleted. The workload's status does not show that yet, and their
         # replacements do not exist yet.
         awaiting_replacements = not live_pods and any(pod.uid in self._pods_when_first_ready for pod in pods)

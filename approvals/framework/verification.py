@@ -7,11 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import replace
 from datetime import timedelta
 
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.model import ArgsT, EffectStatus, WriteIntent, build_effect_status
+from interlock.approvals.framework.rollouts import get_required_ready_count
 from interlock.approvals.framework.stability import StabilityWindow, add_unready_pods_to_failure
 from interlock.approvals.framework.steps import Wait
 from interlock.core.errors import InterlockError, NotFound
@@ -42,14 +44,17 @@ def verify_change_effect(
     denies the read is polled again until then. The action's pods must stay up for `stable_for`; that time
     does not count towards `timeout`.
     """
-    window = StabilityWindow(stable_for)
+    undo_request = None
+    with suppress(InterlockError):
+        undo_request = action.find_undo_after_write(args, context, intent)
+    window = StabilityWindow(stable_for, required_ready=get_required_ready_count(intent))
     status = _poll_until_final_status(
         lambda: _check_effect_once(action, args, context, intent, window), context, window, timeout, wait
     )
     if status.state == "failed" and not status.not_working:
         with suppress(InterlockError):
-            return add_unready_pods_to_failure(status, action.list_pods_to_monitor(args, context, intent))
-    return status
+            status = add_unready_pods_to_failure(status, action.list_pods_to_monitor(args, context, intent))
+    return replace(status, inverse=status.inverse or undo_request)
 
 
 def _poll_until_final_status(

@@ -28,7 +28,13 @@ Content = dict[str, JsonValue]
 MAX_CONTENT_BYTES = 256_000
 """Size limit of a ConfigMap's data in one version. The longest values are left out until the rest fits."""
 _IGNORED_ANNOTATIONS = frozenset(
-    {"kubectl.kubernetes.io/last-applied-configuration", "control-plane.alpha.kubernetes.io/leader"}
+    {
+        "kubectl.kubernetes.io/last-applied-configuration",
+        "control-plane.alpha.kubernetes.io/leader",
+        # autoscaling/v1 keeps a part of the status in annotations.
+        "autoscaling.alpha.kubernetes.io/conditions",
+        "autoscaling.alpha.kubernetes.io/current-metrics",
+    }
 )
 _PLACEHOLDER_PATTERN = re.compile(r"<(?:secret[:>]|card:|(?:email|iban)[#>]|not stored: )")
 

@@ -63,7 +63,7 @@ class ControlledCluster(Board):
             self.put(
                 "pods", namespace, name, metadata={"labels": {"job-name": name}, "ownerReferences": [owner]}
             )
-        if kind == "deployments.apps":
+        if kind == "deployments.apps" and key in self.objects:
             status = self.objects[key]["status"]
             status.update(updatedReplicas=status["replicas"], availableReplicas=status["replicas"])
 
