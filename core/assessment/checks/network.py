@@ -291,7 +291,8 @@ def _is_broad(connection: _Connection, before: frozenset[_Connection]) -> bool:
     """Return whether a new connection is open to all, or drops a condition of an earlier one."""
     if connection.port.partition("/")[0] == _DNS_PORT:
         return False
-    if connection.has_any_peer or is_open_range(connection.cidr) or connection.namespaces == frozenset():
+    has_every_pod = connection.namespaces == frozenset() and not connection.pods
+    if connection.has_any_peer or has_every_pod or is_open_range(connection.cidr):
         return True
     return any(connection.covers_connection(old_connection) for old_connection in before)
 

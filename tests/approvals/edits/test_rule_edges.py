@@ -14,9 +14,11 @@ from interlock.core.policy.change_rules import ImpliedAction
 from tests.approvals.edits.shop import ALL_VERBS, Shop, build_app_fields, build_args, build_pod_fields
 
 
-def find_gained_right(spec, kind="pools.example.com"):
+def find_gained_right(spec, kind="Pool"):
     try:
-        reject_new_privileges(Target("prod", kind, "shop", "web"), {}, {"spec": spec}, EditSettings())
+        reject_new_privileges(
+            Target("prod", "any", "shop", "web"), {}, {"kind": kind, "spec": spec}, EditSettings()
+        )
     except PolicyDenied as refusal:
         return refusal.message.removeprefix("this edit would give the object ").partition(" (rule")[0]
     return ""
@@ -27,7 +29,7 @@ def find_gained_right(spec, kind="pools.example.com"):
     [
         ({"runner": {"serviceAccountName": "admin"}}, "the ServiceAccount admin"),
         ({"certificateRefs": [{"name": "root"}]}, "the Secret root"),
-        ({"securityContext": {"procMount": "Unmasked"}}, "host access (spec.securityContext.procMount)"),
+        ({"securityContext": {"procMount": "Unmasked"}}, "an unmasked procMount"),
         ({"secretCount": 2}, ""),
         *(({field: {"secret-store": "a"}}, "") for field in ("matchLabels", "selector", "nodeSelector")),
     ],
@@ -37,7 +39,7 @@ def test_a_refusal_names_the_right_and_a_label_or_number_is_none(spec, right):
 
 
 def test_a_quota_for_secrets_is_no_reference():
-    assert find_gained_right({"hard": {"secrets": "10"}}, "resourcequotas") == ""
+    assert find_gained_right({"hard": {"secrets": "10"}}, "ResourceQuota") == ""
 
 
 def test_the_jobs_of_a_cronjob_cannot_pose_as_tasks():
@@ -82,13 +84,12 @@ def test_a_new_schedule_counts_as_a_restore_and_the_reason_names_three_fields():
     assert assessment.reasons == ("high risk because it changes spec.a, spec.b, spec.schedule",)
 
 
-def test_an_untouched_field_is_not_checked_and_neither_is_another_kind():
+def test_an_untouched_field_is_not_checked():
     shop = Shop()
     shop.get_object("HorizontalPodAutoscaler")["spec"]["maxReplicas"] = 2000
     shop.get_object("Deployment")["spec"]["template"]["spec"]["containers"][0]["image"] = "app:9"
     assert shop.preview_patch("hpa", {"metadata": {"labels": {"team": "shop"}}}).diff
     assert shop.preview_patch("deploy", build_app_fields(args=["--fast"])).diff
-    assert shop.preview_patch("cj", {"spec": {"jobTemplate": build_app_fields(image="app:9")}}).diff
 
 
 def test_an_autoscaler_that_scales_to_zero_can_get_a_label():

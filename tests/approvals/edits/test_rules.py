@@ -228,8 +228,8 @@ def test_a_wildcard_covers_neither_a_task_nor_another_namespace_nor_a_missing_ac
 )
 def test_the_difference_decides_the_risk_and_the_implied_actions(kind, fields, risk, actions):
     assessment = Shop().preview_patch(kind, fields).assessment
-    assert assessment.risk == risk
-    assert bool(assessment.reasons) == (risk == "high")
+    assert assessment.raise_risk("low") == risk
+    assert bool(assessment.reasons or assessment.list_harm_digests()) == (risk == "high")
     assert [
         f"{implied.action}:{implied.risk}".removesuffix(":medium") for implied in assessment.implied_actions
     ] == actions.split()
@@ -303,5 +303,111 @@ def test_a_label_implies_its_action_on_every_kind_that_the_action_takes(resource
     ],
 )
 def test_host_access_is_recognised_at_any_depth_of_a_custom_resource(field):
-    with pytest.raises(PolicyDenied, match="host access"):
+    with pytest.raises(PolicyDenied, match="edit-privileges") as refusal:
         Shop().preview_patch("pools.example.com", {"spec": {"workers": [{field: 1}]}})
+    assert refusal.value.hint.endswith("approvals.edits.host_access")
+
+
+HARDENED = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
+
+
+@pytest.mark.parametrize(
+    ("container", "right"),
+    [
+        ({"securityContext": None}, "the default capabilities"),
+        ({"securityContext": {"allowPrivilegeEscalation": None}}, "the right to escalate"),
+        (
+            {"volumeMounts": [{"mountPath": "/l", "readOnly": None}]},
+            "write access to the node's path /var/log",
+        ),
+        ({"volumeMounts": [{"mountPath": "/l", "subPath": None}]}, r"read access to the node's path /var \("),
+    ],
+)
+def test_removing_a_restriction_is_refused_like_adding_the_right(container, right):
+    shop = Shop()
+    pod_spec = shop.get_object("Deployment")["spec"]["template"]["spec"]
+    pod_spec["volumes"] = [{"name": "logs", "hostPath": {"path": "/var"}}]
+    pod_spec["containers"][0]["securityContext"] = HARDENED
+    pod_spec["containers"][0]["volumeMounts"] = [
+        {"name": "logs", "mountPath": "/l", "readOnly": True, "subPath": "log"}
+    ]
+    with pytest.raises(PolicyDenied, match=right):
+        shop.preview_patch("deploy", build_app_fields(**container))
+
+
+def build_template_annotation(key, value):
+    return {"spec": {"template": {"metadata": {"annotations": {key: value}}}}}
+
+
+@pytest.mark.parametrize(
+    ("key", "value", "remedy"),
+    [
+        ("container.apparmor.security.beta.kubernetes.io/app", "unconfined", "add shop/web to"),
+        ("iam.amazonaws.com/role", "admin", "make it in Git"),
+        ("vault.hashicorp.com/agent-inject-secret-checksum", "kv/ledger", "make it in Git"),
+    ],
+)
+def test_an_annotation_that_grants_a_right_is_refused(key, value, remedy):
+    with pytest.raises(PolicyDenied, match="edit-privileges") as refusal:
+        Shop(service_accounts=["shop/*"], secrets=["shop/*"]).preview_patch(
+            "deploy", build_template_annotation(key, value)
+        )
+    assert remedy in refusal.value.hint
+
+
+@pytest.mark.parametrize("key", ["checksum/secret", "secret.reloader.stakater.com/auto"])
+def test_an_annotation_that_only_restarts_pods_is_no_secret(key):
+    assert not Shop().preview_patch("deploy", build_template_annotation(key, "2")).assessment.findings
+
+
+def test_a_right_that_no_setting_guards_does_not_hide_one_that_is_guarded():
+    assert Shop().preview_patch("deploy", build_app_fields(securityContext={"runAsUser": 0})).diff
+    with pytest.raises(PolicyDenied, match="the Secret root"):
+        Shop().preview_patch(
+            "deploy",
+            build_app_fields(securityContext={"runAsUser": 0}, envFrom=[{"secretRef": {"name": "root"}}]),
+        )
+    with pytest.raises(PolicyDenied, match="the Secret root"):
+        Shop(host_access=["shop/web"]).preview_patch(
+            "deploy", build_pod_fields(hostPID=True, imagePullSecrets=[{"name": "root"}])
+        )
+
+
+@pytest.mark.parametrize(
+    ("kind", "fields"),
+    [
+        ("cj", {"spec": {"jobTemplate": build_app_fields(image="other.example/x:1")}}),
+        (
+            "cj",
+            {"spec": {"jobTemplate": build_pod_fields(initContainers=[{"name": "new", "image": "app:3"}])}},
+        ),
+        ("pools.example.com", {"spec": {"predictor": {"model": {"image": "other.example/x:1"}}}}),
+    ],
+)
+def test_a_new_image_is_refused_wherever_it_stands(kind, fields):
+    with pytest.raises(BadInput, match="no kept revision"):
+        Shop().preview_patch(kind, fields)
+    assert Shop(image_prefixes=["other.example/", "app:"]).preview_patch(kind, fields).diff
+
+
+def test_an_init_container_may_have_the_workloads_own_image():
+    shop = Shop()
+    shop.get_object("Deployment")["spec"]["template"]["spec"]["containers"].insert(0, {"name": "imageless"})
+    assert shop.preview_patch(
+        "deploy", build_pod_fields(initContainers=[{"name": "new", "image": "app:2"}])
+    ).diff
+
+
+@pytest.mark.parametrize(
+    ("action", "content"), [("patch-object", {"fields": {"data": {"MODE": "fast"}}}), ("delete-object", {})]
+)
+def test_the_settings_of_argo_cd_are_protected_in_any_namespace(action, content):
+    protected_shop = Shop()
+    open_shop = Shop(protected_namespaces=["interlock"])
+    for shop in (protected_shop, open_shop):
+        shop.get_object("ConfigMap")["metadata"]["labels"] = {"app.kubernetes.io/part-of": "argocd"}
+    with pytest.raises(PolicyDenied, match=r"configures Argo CD \(rule: edit-protected"):
+        protected_shop.preview_action(action, build_args("cm", **content))
+    assert (
+        open_shop.preview_action(action, build_args("cm", **content)).assessment.raise_risk("low") == "high"
+    )

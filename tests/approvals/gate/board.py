@@ -118,10 +118,14 @@ class Board:
         self.reached("read")
         self._up()
         with self.lock:
+            resource_by_kind = {
+                document.get("kind", "").lower(): key[0] for key, document in self.objects.items()
+            }
+            resource = resource_by_kind.get(resource, resource)
             found = [
                 KubeObject(deepcopy(held))
                 for (kind, space, _), held in self.objects.items()
-                if resource in (kind, held.get("kind", "").lower())
+                if kind == resource
                 and namespace in (None, space)
                 and _has(held, label_selector, field_selector)
             ]
