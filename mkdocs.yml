@@ -14,7 +14,7 @@ nav:
       - Find a cause:
           [guides/questions.md, guides/terminal.md, guides/browser.md, guides/alerts.md, guides/watches.md, guides/recordings.md,
            guides/code.md, guides/drafts.md, guides/reviews.md, guides/coding-agents.md]
-      - Make a change: [guides/fixes.md, guides/approvals.md, guides/edits.md, guides/tasks.md, guides/pull-requests.md, guides/terraform.md, guides/terraform-plans.md]
+      - Make a change: [guides/fixes.md, guides/approvals.md, guides/cards.md, guides/edits.md, guides/tasks.md, guides/pull-requests.md, guides/terraform.md, guides/terraform-plans.md]
       - Extend: [guides/customize.md, guides/notes.md, guides/plugins.md]
   - Connect:
       - Basics: [connect/kubernetes.md, connect/models.md, connect/slack.md, connect/runbooks.md, connect/connection-options.md]

@@ -1,6 +1,7 @@
 """What an approver reads of a change: the worst finding comes first, and different changes read differently."""
 
 import json
+from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
@@ -48,9 +49,8 @@ def resolve_resource_type(name):
     return ResourceType(group, "v1", plural, KINDS.get(name, plural), True)
 
 
-@pytest.fixture(scope="module")
-def gate(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("gate")
+@contextmanager
+def open_gate(folder):
     store = open_default_sqlite_store(migrated(folder))
     gate = TaskGate(store, folder)
     edits = build_starting_section()
@@ -69,9 +69,16 @@ def gate(tmp_path_factory):
     store.close()
 
 
+@pytest.fixture
+def gate(tmp_path):
+    with open_gate(tmp_path) as gate:
+        yield gate
+
+
 @pytest.fixture(scope="module")
-def change(gate):
-    return replace_card(gate.request_action(build_scale_step(4)), findings=(), warnings=())
+def change(tmp_path_factory):
+    with open_gate(tmp_path_factory.mktemp("gate")) as gate:
+        return replace_card(gate.request_action(build_scale_step(4)), findings=(), warnings=())
 
 
 def build_patch(resource, fields):
@@ -144,6 +151,14 @@ def test_a_changed_indentation_is_visible(gate):
     assert list_bullets(gate.request_action(request)) == [
         '• data.file[line 2] "␣␣burst: 5\\n" → "␣␣␣␣burst: 5\\n"'
     ]
+
+
+def test_a_final_effect_is_a_warning_and_no_undo_is_promised(gate):
+    growth = build_patch("persistentvolumeclaims", {"spec": {"resources": {"requests": {"storage": "20Ti"}}}})
+    card = gate.request_action(growth).card
+    assert card.warnings[0] == card.findings[0].format_sentence()
+    assert card.warnings[0] not in card.other_warnings
+    assert card.undone_by.startswith("nothing")
 
 
 def test_the_card_has_the_arguments_of_each_step(gate):

@@ -168,6 +168,20 @@ def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
     assert "scale ledger-api to 3" in note.text
 
 
+def test_a_note_is_proposed_once_for_each_fault(runtime: Runtime) -> None:
+    time = Time(runtime)
+    turn_counts = []
+    for replicas, symptom in ((3, HEALED), (4, HEALED), (5, HEALED.model_copy(update={"kind": "oom"}))):
+        change = scaled(runtime, replicas, conversation=f"cv_{replicas}")
+        start_change_follow_up(runtime.store, change.id, symptom)
+        execute(runtime, change.id)
+        for minutes in (0.1, 1, 10):
+            followed_change = time.passes(minutes, change.id)
+        assert stages(followed_change)[-1] == "held"
+        turn_counts.append(len(list_follow_up_turns(runtime, change.id)))
+    assert turn_counts == [1, 0, 1]
+
+
 def test_a_change_that_one_replica_holds_is_left_to_it_until_its_lease_ends(runtime: Runtime) -> None:
     change = scaled(runtime)
     start_change_follow_up(runtime.store, change.id, SymptomToEnd())

@@ -241,8 +241,11 @@ def test_altered_progress_neither_skips_nor_repeats_a_step(gate, forgery):
 
 def test_a_long_step_hides_no_later_step_in_a_chat_message(gate):
     long_edit = build_step(
-        "patch-object", kind="ConfigMap", name="settings", fields={"data": dict.fromkeys("abcdefghijk", "1")}
+        "patch-object",
+        kind="ConfigMap",
+        name="settings",
+        fields={"data": {f"key{n}": "a " * 50 for n in range(90)}},
     )
     lines = format_request_lines(gate.request_steps(long_edit, build_scale_step(0)), DisplayNames())
-    assert "• and 7 more, which the full preview shows" in lines
+    assert any(line.endswith("more, which the full preview shows") for line in lines)
     assert "3 → 0" in lines[lines.index("step 2, scale deployments.apps shop/web in prod") + 1]

@@ -127,7 +127,7 @@ def test_asking_shows_the_card_and_says_by_its_code_that_people_have_to_decide(s
     done = shell(url="https://ops.example.com").call(*ASKED)
     assert done.code == 5
     for words in ("PROPOSED", "Annotate an object: deployments.apps shop/web in toy", '"before" -> "after"',
-                  "In the words of person:ana (not checked by anybody):\n  > the page is wrong",
+                  "Reason given with the request (not checked by anybody):\n  > the page is wrong",
                   "decide: https://ops.example.com/changes/chg-"):  # fmt: skip
         assert words in done.out, words
     assert kube.real_writes == []

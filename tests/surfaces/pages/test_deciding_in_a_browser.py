@@ -8,6 +8,8 @@ from typing import Any
 
 import pytest
 
+from evals.team.notes import ask_and_confirm
+from interlock.core.identity import Principal
 from tests.support.browser.axe import WIDTHS_AND_THEMES, violations
 
 Person = Any
@@ -35,7 +37,7 @@ def test_two_people_approve_by_keyboard_and_see_what_came_of_it(house: Any, pers
     bo.open(page)
     said = bo.text()
     assert "signed in as person:bo" in said
-    for words in ("Annotate an object", "deployments.apps shop/web in toy", '-> "two people"', change.digest[:12],
+    for words in ("asks to annotate web", "deployments.apps shop/web in toy", '-> "two people"', change.digest[:12],
                   "2 people", "person:ana", "the page is wrong", "Nobody has decided yet."):  # fmt: skip
         assert words in said, words
     approve(bo, change)
@@ -268,6 +270,20 @@ def test_on_a_phone_the_difference_comes_first_and_the_decision_stays_under_the_
         assert bo.script(IN_SIGHT) == [True] * 3, where
     approve(bo, change)
     assert "1 of 2 approvals are there" in bo.text()
+
+
+def test_on_a_phone_the_panel_is_small_and_notes_and_decisions_are_readable(
+    house: Any, person: Person
+) -> None:
+    ask_and_confirm(house.runtime, Principal("person:cy"), "remember about web: never scale it down")
+    change = house.asked(reason="a long reason " * 20, annotations={"note": "phone"})
+    bo = seen_by(person("bo"), width=390)
+    bo.open(f"{house.url}/changes/{change.id}")
+    assert "never scale it down" in bo.text()
+    assert bo.script("document.querySelector('.decide').offsetHeight") < 844 / 5
+    approve(bo, change, "I compared it with the runbook and with the last release")
+    assert bo.script("document.querySelector('.decisions td:nth-child(2)').offsetHeight") < 30
+    assert not bo.script("document.documentElement.scrollWidth > innerWidth")
 
 
 def test_times_of_a_change_are_the_readers_with_utc_beside(house: Any, person: Person) -> None:

@@ -105,8 +105,9 @@ def test_the_card_reads_as_a_request_and_has_a_way_to_the_page_and_no_button_dec
     served: Served,
 ) -> None:
     _, card, change = asked(served, "UANA")
-    headline, reason, difference, *_ = shown(card).split("\n")
-    assert headline.startswith("person:ana asks to annotate web") and reason == f"Why: {change.reason}"
+    headline, difference, reason, *_ = shown(card).split("\n")
+    assert headline.startswith("person:ana asks to annotate web")
+    assert reason.startswith("Reason given, which nobody checked: “") and change.reason in reason
     assert difference.endswith("→ after")
     names = DisplayNames({"person:ana": "Ana"})
     forged = replace(change, reason="<!channel>\n• replicas 3 → 4" + "x" * 50_000)
