@@ -25,8 +25,16 @@ from pydantic import JsonValue, TypeAdapter
 
 from interlock.approvals.framework.action import Action, VersionFinder
 from interlock.approvals.framework.context import ActionContext
-from interlock.approvals.framework.model import ActionArgs, Risk, Target
+from interlock.approvals.framework.model import (
+    BINDING_ARG,
+    ActionArgs,
+    Risk,
+    Target,
+    UndoRequest,
+    WriteIntent,
+)
 from interlock.approvals.framework.pull_requests import PullRequestAction
+from interlock.approvals.framework.undo_binding import bind_undo_request
 from interlock.approvals.policy.effective_policy import ActionScope, PolicyLoader, authorize_change_request
 from interlock.approvals.policy.source_readers import SourceFinder, require_source_reader
 from interlock.approvals.registry import find_action
@@ -36,7 +44,7 @@ from interlock.approvals.state.changes import Change, Outcome
 from interlock.approvals.state.decisions import SignedDecision, parse_unverified_decision
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.state.prediction import Prediction
-from interlock.approvals.state.proposal import ChangeRequest, parse_stored_request
+from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.state.states import OPEN_STATES, State, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied, UnknownName
@@ -183,6 +191,7 @@ class ChangeClient(ChangeReader):
         typed_args = known_action.resolve_history_args(typed_args, find_version)
         all_ids = [principal.id, *(principal_id for principal_id in co_requester_ids if principal_id)]
         requester_ids = dict.fromkeys(map(effective_policy.resolve_canonical_id, all_ids))
+        effective_policy.require_linkable_ids(requester_ids)
         change_request = ChangeRequest(
             action=action,
             args=_dump_explicit_args(typed_args),
@@ -237,7 +246,7 @@ class ChangeClient(ChangeReader):
         scope = scope.apply_assessment(preview.assessment)
         effective_policy = self._get_policy()
         attributes = effective_policy.build_change_attributes(
-            scope, automated=False, break_glass=False, pods=len(preview.radius.pods)
+            scope, automated=False, break_glass=False, pods=preview.radius.pod_count
         )
         if cap_violation := over_cap(effective_policy.changes, attributes, (), context.clock.now()):
             raise PolicyDenied(cap_violation, rule="cap")
@@ -261,7 +270,7 @@ class ChangeClient(ChangeReader):
         row, _ = self._change_store.get(change_id)
         if not change.outcome or not change.outcome.changed or row.intent is None:
             raise BadInput(f"{change_id} changed nothing that is known: there is nothing to undo")
-        undo_request = parse_write_intent(row.intent).inverse
+        undo_request = _load_bound_undo_request(row, parse_write_intent(row.intent))
         if undo_request.action is None:
             raise BadInput(f"nothing undoes {change_id}: {undo_request.reason}")
         return self.request_change(
@@ -358,13 +367,9 @@ class ChangeClient(ChangeReader):
         This grants no permission. The workflow checks each decision itself.
         """
         effective_policy = self._get_policy()
-        excluded_ids = {*change.requesters}.union(
-            *map(effective_policy.find_ids_with_same_address, change.requesters)
-        )
-        excluded_ids |= {decision.principal for decision in change.decisions}
-        if change.card is None or effective_policy.resolve_canonical_id(principal.id) in map(
-            effective_policy.resolve_canonical_id, excluded_ids
-        ):
+        voter_ids = [decision.principal for decision in change.decisions]
+        excluded_ids = effective_policy.collect_linked_ids(*change.requesters, *voter_ids)
+        if change.card is None or effective_policy.resolve_canonical_id(principal.id) in excluded_ids:
             return False
         if change.card.preview and not self.can_all_read_sources([principal], change):
             return False
@@ -406,6 +411,18 @@ class ChangeClient(ChangeReader):
                 rule="too-many-open",
                 hint="revoke some, or wait",
             )
+
+
+def _load_bound_undo_request(row: ChangeRow, intent: WriteIntent) -> UndoRequest:
+    """Return the stored undo. Earlier releases stored it without its object, which the proposal names."""
+    if BINDING_ARG in intent.inverse.args:
+        return intent.inverse
+    proposal = parse_and_verify_proposal(row.proposal, row.digest)
+    if intent.verb == "create" and proposal.action != "create-object":
+        return intent.inverse
+    return bind_undo_request(
+        intent.inverse, intent.verb, uid=proposal.preconditions.uid, digest=intent.digest
+    )
 
 
 def halt_changes_with_reason(

@@ -157,6 +157,8 @@ def _check_approvals_setup(runtime: SourceServices) -> Iterator[Health]:
             "changes", "warn", f"halted: {halt_reason}", "interlock resume, by somebody who may decide"
         )
     yield from _check_approver_settings(settings, approvals_settings)
+    if settings.get_section(PolicySettings).access.approve and not approvals_settings.solo:
+        yield from _check_signin_addresses(runtime)
     if approvals_settings.split:
         yield Health("changes", "ok", "this process only takes requests")
     elif approvals_settings.clusters or runtime.replay:
@@ -201,6 +203,16 @@ def _check_approver_settings(settings: Settings, approvals_settings: ApprovalsSe
     if not approvals_settings.url:
         message = "approvals.url is not set: cards carry no link to the page"
         yield Health("changes", "warn", message, "set it to where people decide, as browsers see it")
+
+
+def _check_signin_addresses(runtime: SourceServices) -> Iterator[Health]:
+    from interlock.core.clock import SystemClock
+    from interlock.core.identity.links import MISSING_ADDRESS_HINT, IdentityLinks
+    from interlock.core.identity.people import IdentityMap
+
+    people = IdentityMap(runtime.settings.get_section(IdentitySettings).people)
+    for problem in IdentityLinks(runtime.store, SystemClock(), people).describe_missing_addresses():
+        yield Health("changes", "warn", problem, MISSING_ADDRESS_HINT)
 
 
 def _check_identity_provider(runtime: SourceServices) -> Iterator[Health]:

@@ -4,7 +4,7 @@ Guarantee: the checks use the current rules, groups and people, never earlier on
 answered now lets nothing through, but does not block the change permanently.
 
 An approver must be a known person who signed in recently, uses an allowed channel, did not request the
-change, and is allowed by the policy.
+change, and is allowed by the policy. A person has one vote, under however many linked ids.
 """
 
 from __future__ import annotations
@@ -76,8 +76,8 @@ def describe_missing_approvals(
 ) -> str | None:
     """Return a sentence that says which approvals are still missing, or None if the quorum is met.
 
-    Raises ProposalInvalid if someone denied the proposal. Raises Unreachable if the policy cannot determine
-    who may decide.
+    Raises ProposalInvalid if someone denied the proposal, or if a requester or approver cannot be told apart
+    from other people. Raises Unreachable if the policy cannot determine who may decide.
     """
     denial = next((decision for decision in decisions if decision.verdict == "deny"), None)
     if denial:
@@ -87,14 +87,18 @@ def describe_missing_approvals(
         effective_policy.resolve_canonical_id(decision.alias or decision.principal): decision.groups
         for decision in decisions
     }
-    eligible_approvers = {
-        approver_id: effective_policy.get_groups(approver_id)
-        for approver_id in sorted(signed_groups_by_approver)
-        if (proposal.solo or approver_id not in requester_ids)
-        and effective_policy.is_allowed(
-            approver_id, "decide", scope, groups=signed_groups_by_approver[approver_id]
-        )
-    }
+    try:
+        effective_policy.require_linkable_ids((*proposal.requesters, *signed_groups_by_approver))
+    except PolicyDenied as error:
+        raise ProposalInvalid(f"{error.message}: {error.hint}", "revoke") from None
+    excluded_ids = frozenset() if proposal.solo else requester_ids
+    eligible_approvers = {}
+    for approver_id, signed_groups in sorted(signed_groups_by_approver.items()):
+        if approver_id not in excluded_ids and effective_policy.is_allowed(
+            approver_id, "decide", scope, groups=signed_groups
+        ):
+            eligible_approvers[approver_id] = effective_policy.get_groups(approver_id)
+            excluded_ids |= effective_policy.collect_linked_ids(approver_id)
     return unmet_requirements(
         get_proposal_approval_requirements(proposal, effective_policy), eligible_approvers
     )
@@ -158,12 +162,23 @@ def require_authorized_approver(
     effective_policy.require_allowed(approver.principal.principal, "decide", build_action_scope(proposal))
     if verdict == "deny":
         return
+    if verdict == "approve":
+        effective_policy.require_linkable_ids((approver_id, *proposal.requesters))
     if approver.channel not in requirements.channels:
         raise PolicyDenied(
             f"this is not decided over {approver.channel}, but over {' or '.join(sorted(requirements.channels))}",
             rule=requirements.rule,
         )
     require_recent_login(approver, requirements.login_within, effective_policy, now)
+
+
+def require_first_vote(
+    approver: Approver, decisions: Sequence[Decision], effective_policy: EffectivePolicy
+) -> None:
+    """Raise PolicyDenied if this person has already decided, under any of their ids."""
+    voter_ids = effective_policy.collect_linked_ids(*(decision.principal for decision in decisions))
+    if approver.principal.principal.id in voter_ids:
+        raise PolicyDenied("you have decided on this already", rule="one-decision-each")
 
 
 def require_known_person(approver: Approver, effective_policy: EffectivePolicy) -> None:

@@ -10,7 +10,7 @@ Loading fails closed: a bundle that cannot be read, or was not signed off, provi
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -21,7 +21,7 @@ from interlock.core.audit import AuditLog
 from interlock.core.clock import Clock
 from interlock.core.errors import PolicyDenied, Unreachable
 from interlock.core.identity import Principal, PrincipalKind
-from interlock.core.identity.last_signins import LastSignIns
+from interlock.core.identity.links import MISSING_ADDRESS_HINT, IdentityLinks
 from interlock.core.identity.people import IdentityMap
 from interlock.core.policy import Policy
 from interlock.core.policy.access import AccessPolicy
@@ -50,9 +50,10 @@ class EffectivePolicy:
 
     `resolve_canonical_id` maps any id of a known person to that person's canonical id.
 
-    Three fields apply under `policy.access`. `is_confirmed_by_provider` says whether the identity provider
+    Four fields apply under `policy.access`. `is_confirmed_by_provider` says whether the identity provider
     confirms a person. `login_groups` are the groups of a login that allow a person to decide.
-    `find_ids_with_same_address` returns other ids that may belong to the same person.
+    `find_linked_ids` returns the ids that may belong to the same person. `lacks_address` says whether an id
+    cannot be linked at all.
     """
 
     policy: Policy
@@ -65,12 +66,27 @@ class EffectivePolicy:
     solo: bool = False
     is_confirmed_by_provider: Callable[[str], bool] = lambda _: False
     login_groups: frozenset[str] = frozenset()
-    find_ids_with_same_address: Callable[[str], frozenset[str]] = lambda _: frozenset()
+    find_linked_ids: Callable[[str], frozenset[str]] = lambda _: frozenset()
+    lacks_address: Callable[[str], bool] = lambda _: False
+
+    def collect_linked_ids(self, *ids: str) -> frozenset[str]:
+        """Return every canonical id that counts as the same person as one of these ids."""
+        linked_ids = {*ids}.union(*map(self.find_linked_ids, ids))
+        return frozenset(map(self.resolve_canonical_id, linked_ids))
 
     def collect_requester_ids(self, proposal: Proposal) -> frozenset[str]:
         """Return every canonical id that counts as a requester of the proposal."""
-        ids = {*proposal.requesters}.union(*map(self.find_ids_with_same_address, proposal.requesters))
-        return frozenset(map(self.resolve_canonical_id, ids))
+        return self.collect_linked_ids(*proposal.requesters)
+
+    def require_linkable_ids(self, ids: Iterable[str]) -> None:
+        """Raise PolicyDenied if one of these people could act under a second id unnoticed."""
+        for principal_id in ids:
+            if not self.solo and self.lacks_address(principal_id):
+                raise PolicyDenied(
+                    f"{principal_id} has no e-mail address by which to recognise that person's other ids",
+                    rule="no-address",
+                    hint=MISSING_ADDRESS_HINT,
+                )
 
     def is_allowed(
         self,
@@ -266,11 +282,13 @@ class PolicyReloader:
                 policy, policy.bundle.header, policy.bundle.digest, policy.get_groups_for_deciding
             )
         if isinstance(policy, AccessPolicy):
+            links = IdentityLinks(self._store, self._clock, self._people)
             return replace(
                 self._build_effective_policy(policy, None, policy.version, policy.get_directory_groups),
                 is_confirmed_by_provider=lambda id: id.startswith("oidc:"),
                 login_groups=frozenset(policy.access.approve),
-                find_ids_with_same_address=LastSignIns(self._store, self._clock).find_ids_with_same_address,
+                find_linked_ids=links.find_linked_ids,
+                lacks_address=links.lacks_address,
             )
         fallback_policy: Policy = SoloPolicy() if self._solo else LocalReadPolicy()
         return self._build_effective_policy(

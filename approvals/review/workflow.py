@@ -28,6 +28,7 @@ from interlock.approvals.policy.checks import (
     ProposalInvalid,
     describe_missing_approvals,
     require_authorized_approver,
+    require_first_vote,
     require_known_person,
     require_recent_login,
     require_requester_still_authorized,
@@ -188,8 +189,7 @@ class ApprovalWorkflow:
             proposal = parse_and_verify_proposal(row.proposal, row.digest)
             require_valid_proposal(proposal, effective_policy, now)
             decisions = self._signer.verify_all_decisions(signed_decisions, row.id, row.digest)
-            if approver.principal.principal.id in {decision.principal for decision in decisions}:
-                raise PolicyDenied("you have decided on this already", rule="one-decision-each")
+            require_first_vote(approver, decisions, effective_policy)
             _require_readable_sources(row, approver.principal, effective_policy)
             require_authorized_approver(approver, proposal, effective_policy, "approve", now)
         except InterlockError as error:
@@ -382,6 +382,9 @@ class ApprovalWorkflow:
         row, approver_id = transaction.row, approver.principal.principal.id
         if row.state == "APPROVED" and verdict == "approve":
             raise TransitionNotAllowed(row.state, "vote")
+        if verdict == "approve":
+            decisions = self._signer.verify_all_decisions(transaction.list_decisions(), row.id, row.digest)
+            require_first_vote(approver, decisions, effective_policy)
         decision = Decision(
             change=row.id,
             digest=row.digest,

@@ -2,7 +2,7 @@
 
 Slack uses this data to identify a person by e-mail, and approvals use it to check whether a requester is
 still in a group. The chat side writes these rows, so they never make anyone an approver. A row is valid for
-30 days.
+30 days. Every name that an id has presented is kept too, for `links`.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING
 
-from sqlalchemy import JSON, ColumnElement, bindparam, select, text
+from sqlalchemy import JSON, ColumnElement, Connection, bindparam, select, text
 
 from interlock.core.clock import Clock
 from interlock.core.identity.display_names import clean_display_name
@@ -22,6 +22,10 @@ if TYPE_CHECKING:
     from interlock.core.identity.oidc import Claims
 
 SIGNIN_TTL = timedelta(days=30)
+_NAME_CLAIMS = ("email", "preferred_username", "upn")
+_INSERT_NAME = text(
+    "INSERT INTO signin_name (principal, name) VALUES (:principal, :name) ON CONFLICT DO NOTHING"
+)
 _UPSERT_SIGNIN = text(
     'INSERT INTO signin (principal, address, verified, "groups", at, name) '
     "VALUES (:principal, :address, :verified, :groups, :at, :name) ON CONFLICT (principal) DO UPDATE SET "
@@ -71,6 +75,7 @@ class LastSignIns:
             or clean_display_name(claims.raw.get("preferred_username")),
         }
         with self._store.write() as connection:
+            _record_names(connection, claims)
             connection.execute(_UPSERT_SIGNIN, row)
 
     def record_access_token(self, claims: Claims) -> None:
@@ -82,7 +87,7 @@ class LastSignIns:
         """
         principal = claims.to_principal("").id
         issued_at = self._format_issue_time(claims)
-        names = (str(claims.raw.get(claim) or "") for claim in ("email", "preferred_username", "upn"))
+        names = (str(claims.raw.get(claim) or "") for claim in _NAME_CLAIMS)
         address = next(filter(None, names), claims.subject if "@" in claims.subject else "")
         row = {
             "principal": principal,
@@ -91,6 +96,7 @@ class LastSignIns:
             "at": issued_at,
         }
         with self._store.write() as connection:
+            _record_names(connection, claims)
             if claims.groups and address:
                 connection.execute(_UPSERT_ACCESS_TOKEN, row)
                 return
@@ -128,18 +134,6 @@ class LastSignIns:
                 row.principal: row.address for row in connection.execute(query.order_by(signin.c.at.desc()))
             }
 
-    def find_ids_with_same_address(self, principal: str) -> frozenset[str]:
-        """Return the ids that share this principal's e-mail address, whether it is verified or not.
-
-        A provider may give one person a different id for each client. The result includes `principal` itself,
-        and is empty if no address is stored for it.
-        """
-        address = select(signin.c.address).where(signin.c.principal == principal, signin.c.address != "")
-        with self._store.read() as connection:
-            return frozenset(
-                connection.execute(select(signin.c.principal).where(signin.c.address.in_(address))).scalars()
-            )
-
     def _format_issue_time(self, claims: Claims) -> str:
         issued_at = claims.raw.get("iat")
         if isinstance(issued_at, int | float):
@@ -153,3 +147,14 @@ class LastSignIns:
                 select(signin).where(condition, is_recent).order_by(signin.c.at.desc())
             ).first()
         return SignIn(row.principal, tuple(row.groups or ())) if row else None
+
+
+def _record_names(connection: Connection, claims: Claims) -> None:
+    """Keep the token's names beside the earlier ones, including the address that it is about to replace."""
+    principal = claims.to_principal("").id
+    names = [claims.raw.get(claim) for claim in _NAME_CLAIMS]
+    names += connection.scalars(select(signin.c.address).where(signin.c.principal == principal))
+    if "@" in claims.subject:
+        names.append(claims.subject)
+    for name in sorted({name.lower()[:320] for name in names if name and isinstance(name, str)}):
+        connection.execute(_INSERT_NAME, {"principal": principal, "name": name})

@@ -30,6 +30,7 @@ from interlock.core.store.tables import (
     posted_plan,
     share,
     signin,
+    signin_name,
     speaker,
     spending,
     team_note,
@@ -141,6 +142,9 @@ class Retention:
             connection.execute(
                 delete(signin).where(signin.c.at < cutoff, signin.c.principal.notin_(held_subjects))
             )
+            connection.execute(
+                delete(signin_name).where(signin_name.c.principal.notin_(select(signin.c.principal)))
+            )
             retained_conversations = union(
                 select(turn.c.conversation).where(
                     or_(turn.c.at >= cutoff, turn.c.principal.in_(held_subjects))
@@ -182,7 +186,7 @@ class Retention:
                     f"the rows of {principal_ids[0]} are on legal hold ({', '.join(sorted(blocking_subjects))})",
                     rule="legal-hold",
                 )
-            for table in (spending, token, feedback, signin, watch, team_note, typed_value):
+            for table in (spending, token, feedback, signin, signin_name, watch, team_note, typed_value):
                 connection.execute(delete(table).where(table.c.principal.in_(linked_ids)))
             erase_person_references(connection, linked_ids)
             _delete_feedback_for_turns(connection, turn.c.principal.in_(linked_ids))

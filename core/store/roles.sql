@@ -21,13 +21,14 @@ GRANT INSERT, UPDATE, DELETE ON evidence, turn, job, cursor, spending, noted, to
 GRANT INSERT, UPDATE, DELETE ON incident, incident_alert, incident_event TO interlock_chat;
 GRANT INSERT, UPDATE, DELETE ON inbox, posted, thread, speaker, feedback, team_note, typed_value TO interlock_chat;
 GRANT INSERT, UPDATE, DELETE ON signin, share, posted_plan, follow_up, watch TO interlock_chat;
+GRANT INSERT, DELETE ON signin_name TO interlock_chat;
 GRANT INSERT, UPDATE, DELETE ON history_record, history_period TO interlock_chat;
 -- The record and the ways in: rows are added, never changed.
 GRANT INSERT ON audit, checkpoint, change, change_event, halt TO interlock_chat;
 
 GRANT INSERT, UPDATE, DELETE ON job, cursor, noted, outbox, person, change_step, signin TO interlock_approvals;
 GRANT INSERT, UPDATE ON change, halt TO interlock_approvals;
-GRANT INSERT ON audit, checkpoint, change_event, decision, execution, policy_version TO interlock_approvals;
+GRANT INSERT ON audit, checkpoint, change_event, decision, execution, policy_version, signin_name TO interlock_approvals;
 -- SELECT ... FOR UPDATE on a change needs UPDATE, which it has; retention is the owner's.
 
 -- The index of knowledge that replicas share is a cache of the chat's own: it makes and drops its tables there. The approvals never look there.

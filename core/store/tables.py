@@ -19,7 +19,7 @@ from sqlalchemy import (
     UniqueConstraint,
 )
 
-HEAD_REVISION = "r0021"
+HEAD_REVISION = "r0022"
 metadata = MetaData()
 
 evidence = Table(
@@ -346,7 +346,15 @@ signin = Table(
     Column("groups", JSON, nullable=False),
     Column("at", String(40), nullable=False),
     Column("name", String(128)),
+    Column("grace_until", String(40)),
     Index("signin_address", "address"),
+)
+signin_name = Table(
+    "signin_name",
+    metadata,
+    Column("principal", String(256), primary_key=True),
+    Column("name", String(320), primary_key=True),
+    Index("signin_name_name", "name"),
 )
 share = Table(
     "share",

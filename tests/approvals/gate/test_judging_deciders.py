@@ -10,12 +10,13 @@ import pytest
 from interlock.approvals.policy.checks import (
     MAX_CLOCK_SKEW,
     require_authorized_approver,
+    require_first_vote,
     require_known_person,
     require_recent_login,
 )
 from interlock.approvals.state.decisions import Approver
 from interlock.core.errors import PolicyDenied, Unauthenticated
-from tests.approvals.gate.judging import NOW, Says, decider, effective_policy, proposal
+from tests.approvals.gate.judging import NOW, Says, decider, decision, effective_policy, proposal
 
 WITHIN = timedelta(hours=1)
 TICK = timedelta(microseconds=1)
@@ -113,3 +114,20 @@ def test_without_a_login_nobody_decides_but_on_a_toy_cluster_alone() -> None:
     require_recent_login(decider(login_at=None), WITHIN, effective_policy(solo=True), NOW)
     with pytest.raises(Unauthenticated):
         require_recent_login(decider(login_at=NOW - 2 * WITHIN), WITHIN, effective_policy(solo=True), NOW)
+
+
+@pytest.mark.parametrize("name", ["ana", "ben"])
+def test_only_an_approval_needs_the_addresses_of_the_requester_and_the_approver(name: str) -> None:
+    policy = effective_policy(lacks_address=lambda principal: principal == name)
+    with pytest.raises(PolicyDenied, match=f"^{name} has no e-mail address"):
+        require_authorized_approver(decider(), proposal(), policy, "approve", NOW)
+    require_authorized_approver(decider(), proposal(), policy, "deny", NOW)
+    require_authorized_approver(decider(), proposal(), policy, "settle", NOW)
+
+
+def test_a_person_votes_once_under_all_linked_ids() -> None:
+    policy = effective_policy(find_linked_ids=lambda _: frozenset({"ben", "cho"}))
+    require_first_vote(decider("dan"), [decision("cho")], policy)
+    with pytest.raises(PolicyDenied, match=r"^you have decided on this already \(") as refusal:
+        require_first_vote(decider("ben"), [decision("cho")], policy)
+    assert refusal.value.rule == "one-decision-each"

@@ -17,7 +17,8 @@ from interlock.approvals.policy.checks import (
     require_requester_still_authorized,
     require_valid_proposal,
 )
-from interlock.core.errors import Unreachable
+from interlock.core.errors import PolicyDenied, Unreachable
+from interlock.core.identity.links import MISSING_ADDRESS_HINT
 from tests.approvals.gate.judging import NOW, Says, decision, effective_policy, proposal
 
 TICK = timedelta(microseconds=1)
@@ -221,3 +222,35 @@ def test_as_many_pods_may_be_touched_as_the_cap_says_and_not_one_more() -> None:
     enforce_freezes_and_caps(proposal(pods=3), rules, NOW, ())
     with pytest.raises(RetryLater, match="cap few allows 3 pods an action, and scale would touch 4"):
         enforce_freezes_and_caps(proposal(pods=4), rules, NOW, ())
+
+
+def link_ben_and_cho(principal: str) -> frozenset[str]:
+    return frozenset({"ben", "cho"} if principal in ("ben", "cho") else ())
+
+
+def test_linked_approvers_count_once() -> None:
+    policy = effective_policy(find_linked_ids=link_ben_and_cho)
+    linked_votes = [decision("ben"), decision("cho")]
+    assert describe_missing_approvals(proposal(), linked_votes, policy) is None
+    assert describe_missing_approvals(proposal(risk="high"), linked_votes, policy)
+    assert describe_missing_approvals(proposal(risk="high"), [*linked_votes, decision("dan")], policy) is None
+    assert describe_missing_approvals(proposal(requesters=("ben",)), [decision("cho")], policy)
+
+
+@pytest.mark.parametrize("name", ["ana", "ben"])
+def test_a_requester_or_approver_without_an_address_ends_the_proposal(name: str) -> None:
+    policy = effective_policy(lacks_address=lambda principal: principal == name)
+    with pytest.raises(ProposalInvalid) as invalid:
+        describe_missing_approvals(proposal(), [decision("ben")], policy)
+    assert invalid.value.event == "revoke"
+    assert invalid.value.message == (
+        f"{name} has no e-mail address by which to recognise that person's other ids (rule: no-address)"
+        f": {MISSING_ADDRESS_HINT}"
+    )
+
+
+def test_nobody_needs_an_address_in_solo_mode() -> None:
+    effective_policy(lacks_address=lambda _: True, solo=True).require_linkable_ids(["ana"])
+    with pytest.raises(PolicyDenied) as refusal:
+        effective_policy(lacks_address=lambda _: True).require_linkable_ids(["ana"])
+    assert refusal.value.rule == "no-address"

@@ -5,12 +5,17 @@ from __future__ import annotations
 import json
 import socket
 from collections.abc import Callable
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
 
+from interlock.core.clock import SystemClock
+from interlock.core.identity.last_signins import LastSignIns
+from interlock.core.identity.oidc import Claims
+from interlock.core.store import open_store
 from interlock.index.embedding import model_manifest
 from tests.fakes.changing import bundle
 from tests.fakes.identity_provider import running_provider
@@ -154,3 +159,16 @@ def test_settings_that_cannot_be_read_end_the_doctor_with_their_own_words(
     (tmp_path / "interlock.yaml").write_text("polcy: {}\n")
     done = interlock("doctor")
     assert done.code == 2 and "did you mean 'policy'?" in done.err
+
+
+def test_people_without_an_address_are_named_with_the_fix(
+    interlock: Callable[..., Any], tmp_path: Path
+) -> None:
+    url = f"sqlite:///{tmp_path / 'team.db'}"
+    with closing(open_store(url)) as store:
+        LastSignIns(store, SystemClock()).record_signin(Claims("dan", ("sre",), 0, None, "", {}))
+    access = {"ask": ["sre"], "approve": ["sre"]}
+    settings = {"store": {"url": url}, "approvals": {"enabled": True}, "policy": {"access": access}}
+    hints = changes_of(interlock, tmp_path, yaml.safe_dump(settings))
+    problem = "oidc:dan signed in without an e-mail address, and cannot request or approve changes"
+    assert "identity.people" in hints[problem]

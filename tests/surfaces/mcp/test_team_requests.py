@@ -9,7 +9,9 @@ import pytest
 
 from interlock.core.clock import SystemClock
 from interlock.core.identity.last_signins import LastSignIns
+from interlock.core.identity.links import IdentityLinks
 from interlock.core.identity.oidc import Claims
+from interlock.core.identity.people import IdentityMap
 
 pytestmark = pytest.mark.system
 ARGS = {"kind": "Deployment", "namespace": "checkout", "name": "checkout-api"}
@@ -77,7 +79,8 @@ def test_an_access_token_links_ids_and_keeps_what_a_login_proved(
     signins = LastSignIns(service.runtime.store, SystemClock())
     assert signins.list_verified_addresses() == {"oidc:ana": "ana@example.com"}
     assert signins.get_last_known_groups(frozenset({"oidc:ana"})) == {"sre"}
-    assert "oidc:ana" in signins.find_ids_with_same_address("oidc:pairwise")
+    links = IdentityLinks(service.runtime.store, SystemClock(), IdentityMap({}))
+    assert "oidc:ana" in links.find_linked_ids("oidc:pairwise")
 
 
 def test_an_access_token_without_an_address_gives_no_groups(either_store):
