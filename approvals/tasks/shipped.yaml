@@ -1,16 +1,30 @@
 # The shipped tasks. Each runs the program of its name from programs/, in Interlock's own image.
 postgres-end-session:
-  description: End one PostgreSQL session. Its transaction is rolled back and its locks are released.
+  description: End one PostgreSQL session, if it is still in this transaction. The transaction is rolled back and its locks are released.
   risk: medium
-  parameters: &postgres-session
-    session: {description: the session's id (pid), minimum: 1, maximum: 2147483647}
-    connected_at:
+  parameters:
+    session: &pid {description: the session's id (pid), minimum: 1, maximum: 2147483647}
+    connected_at: &connected-at
       description: when the session connected, as database_status shows it
       pattern: '\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ'
+    transaction_start: &transaction-start
+      description: as database_status shows it; none for an idle session
+      pattern: '\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{6})?Z|none'
+    login: &shown {description: as database_status shows it, pattern: '.+', default: any}
+    database: *shown
+    statement: *shown
 postgres-cancel-query:
-  description: Cancel the running statement of one PostgreSQL session. This does not end an idle transaction.
+  description: Cancel this statement of one PostgreSQL session, if it still runs. This does not end an idle transaction.
   risk: medium
-  parameters: *postgres-session
+  parameters:
+    session: *pid
+    connected_at: *connected-at
+    statement_start: &statement-start
+      description: as database_status shows it
+      pattern: '\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{6})?Z'
+    login: *shown
+    database: *shown
+    statement: *shown
 postgres-create-index:
   description: Create a B-tree index concurrently, which does not block writes.
   deadline_seconds: 3000
@@ -20,15 +34,24 @@ postgres-create-index:
     table: {pattern: '\w+'}
     columns: {description: separated by commas, pattern: '\w+(,\w+){0,7}'}
 mysql-end-session:
-  description: End one MySQL session. Its transaction is rolled back and its locks are released.
+  description: End one MySQL session, if it is still in this transaction. The transaction is rolled back and its locks are released.
   risk: medium
-  parameters: &mysql-session
-    session: {description: the session's id, minimum: 1, maximum: 4294967295}
-    login: {description: the session's user name, pattern: '[\w.@-]+'}
+  parameters:
+    session: &mysql-id {description: the session's id, minimum: 1, maximum: 4294967295}
+    login: &mysql-login {description: the session's user name, pattern: '[\w.@-]+'}
+    transaction_start: *transaction-start
+    transaction_id: {description: as database_status shows it, pattern: '\d+|none', default: none}
+    database: *shown
+    statement: *shown
 mysql-cancel-query:
-  description: Cancel the running statement of one MySQL session. This does not end an idle transaction.
+  description: Cancel this statement of one MySQL session, if it still runs. This does not end an idle transaction.
   risk: medium
-  parameters: *mysql-session
+  parameters:
+    session: *mysql-id
+    login: *mysql-login
+    statement_start: *statement-start
+    database: *shown
+    statement: *shown
 pgbouncer-reconnect:
   description: Make PgBouncer replace its server connections to one database, each as soon as it is released.
   risk: medium

@@ -102,6 +102,8 @@ class TaskTemplate(StrictModel):
             value = parameters.get(name, parameter.default)
             if isinstance(value, str | int) and parameter.accepts_value(str(value)):
                 values[name] = str(value)
+            elif value is None and parameter.description:
+                problems.append(f"{name} is missing ({parameter.description})")
             else:
                 problems.append(f"{name} must be {parameter.describe_type()}")
         if problems:

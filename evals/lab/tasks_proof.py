@@ -113,13 +113,19 @@ def _check_tasks(lab: TaskLab) -> Iterator[Check]:
         "(psql -h/tmp -c 'BEGIN; LOCK payments; SELECT pg_sleep(600)' shop; true) >/dev/null 2>&1 & sleep 2"
     )
     lab.run_in_pod("postgres-0", "sh", "-c", hold_lock)
-    find_session = """SELECT pid, to_char(backend_start, 'YYYY-MM-DD"T"HH24:MI:SS"Z"') FROM pg_stat_activity WHERE wait_event = 'PgSleep'"""
-    session, connected_at = lab.query_database(find_session).split("|")
+    find_session = """SELECT pid, to_char(backend_start, 'YYYY-MM-DD"T"HH24:MI:SS"Z"'),
+        to_char(xact_start, 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') FROM pg_stat_activity WHERE wait_event = 'PgSleep'"""
+    session, connected_at, transaction_start = lab.query_database(find_session).split("|")
     lab.run_in_pod(
         "postgres-0", "sh", "-c", "PGPASSWORD=$APP_PASSWORD psql -h pgbouncer -U payments -c 'SELECT 1' shop"
     )
     steps = (
-        lab.build_task_step("postgres-end-session", session=session, connected_at=connected_at),
+        lab.build_task_step(
+            "postgres-end-session",
+            session=session,
+            connected_at=connected_at,
+            transaction_start=transaction_start,
+        ),
         lab.build_task_step("postgres-create-index", database="shop", table="payments", columns="merchant"),
         lab.build_task_step("pgbouncer-reconnect", database="shop"),
     )

@@ -35,6 +35,7 @@ class Session(BaseModel):
     blocked_by: list[int] = []
     wanted_lock: str = ""
     held_locks: list[str] = []
+    task_parameters: dict[str, str] = {}
 
 
 def describe_lock_waits(
@@ -140,11 +141,15 @@ def _describe_waiters(waiters: Sequence[Session], clients: ClientDirectory) -> I
 
 def _describe_connection(session: Session) -> str:
     """Return what a task needs, beside the id, to recognise the session. MySQL reports no time."""
+    text = ""
     if session.connected_at:
-        return f"; it connected at {session.connected_at.astimezone(UTC):%Y-%m-%dT%H:%M:%SZ}"
-    if session.is_client and session.client.login:
-        return f"; it connected as {session.client.login}"
-    return ""
+        text = f"; it connected at {session.connected_at.astimezone(UTC):%Y-%m-%dT%H:%M:%SZ}"
+    elif session.is_client and session.client.login:
+        text = f"; it connected as {session.client.login}"
+    if session.is_client and session.task_parameters:
+        pairs = [f"{name}={value}" for name, value in session.task_parameters.items()]
+        text += f" (for a task: {' '.join(pairs)})"
+    return text
 
 
 def _describe_activity(session: Session, now: datetime) -> str:

@@ -1,30 +1,75 @@
 """The MySQL tasks. Their login needs PROCESS and CONNECTION_ADMIN.
 
 MySQL does not report when a session connected. It reuses ids only after a restart, so the login is checked.
+It gives times in whole seconds, and cannot check a session and end it in one statement.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import UTC, datetime
 from urllib.parse import parse_qsl, unquote, urlsplit
 
 import pymysql
 
 from interlock.approvals.tasks.programs import TaskFailed, get_parameter
+from interlock.approvals.tasks.programs.sessions import get_time_parameter, require_described_session
 
 _RUNNING_COMMANDS = ("Query", "Execute")
+# InnoDB gives the start in the zone of the host, whatever `time_zone` is.
+_FIND_STATEMENT = """SELECT command, db, info, UTC_TIMESTAMP() - INTERVAL time SECOND,
+    trx_id, CONVERT_TZ(trx_started, 'SYSTEM', '+00:00')
+    FROM information_schema.processlist LEFT JOIN information_schema.innodb_trx ON trx_mysql_thread_id = id
+    WHERE id = %s AND user = %s"""
+_ROUNDING_SECONDS = 1
+"""A statement's start is the difference of two clock reads, so it can be one second off."""
+
+
+@dataclass(frozen=True)
+class _Session:
+    """A session as the server lists it. Its times are in UTC, without a zone."""
+
+    command: str
+    database: str | None
+    statement: str | None
+    command_start: datetime
+    transaction_id: int | None
+    transaction_start: datetime | None
 
 
 def end_session(url: str) -> str:
-    """End one client session."""
-    return f"ended {_signal_session(url, 'KILL CONNECTION %s', (*_RUNNING_COMMANDS, 'Sleep'))}"
+    """End one client session that is still in the approved transaction."""
+    return f"ended {_signal_session(url, 'KILL CONNECTION %s', 'transaction', _is_in_approved_transaction)}"
 
 
 def cancel_query(url: str) -> str:
-    """Cancel the running statement of one session."""
-    return f"cancelled the statement of {_signal_session(url, 'KILL QUERY %s', _RUNNING_COMMANDS)}"
+    """Cancel the approved statement of one session."""
+    session = _signal_session(url, "KILL QUERY %s", "statement", _is_in_approved_statement)
+    return f"cancelled the statement of {session}"
 
 
-def _signal_session(url: str, statement: str, allowed_commands: tuple[str, ...]) -> str:
+def _is_in_approved_transaction(session: _Session) -> bool:
+    approved_start = get_time_parameter("transaction_start")
+    if session.transaction_start:
+        is_same_id = str(session.transaction_id) == get_parameter("transaction_id")
+        return is_same_id and session.transaction_start.replace(tzinfo=UTC) == approved_start
+    if approved_start is None:
+        return session.command == "Sleep"
+    # A statement that InnoDB does not list, such as one that waits for a table, is its own transaction.
+    return get_parameter("transaction_id") == "none" and _is_running_since(session, approved_start)
+
+
+def _is_in_approved_statement(session: _Session) -> bool:
+    return _is_running_since(session, datetime.fromisoformat(get_parameter("statement_start")))
+
+
+def _is_running_since(session: _Session, start: datetime) -> bool:
+    offset = session.command_start.replace(tzinfo=UTC) - start
+    return session.command in _RUNNING_COMMANDS and abs(offset.total_seconds()) <= _ROUNDING_SECONDS
+
+
+def _signal_session(url: str, signal: str, work: str, is_approved: Callable[[_Session], bool]) -> str:
     session_id = int(get_parameter("session"))
     login = get_parameter("login")
     address = urlsplit(url)
@@ -39,17 +84,20 @@ def _signal_session(url: str, statement: str, allowed_commands: tuple[str, ...])
         ssl_verify_identity=bool(ca_file),
     )
     with connection, connection.cursor() as cursor:
-        cursor.execute(
-            "SELECT command FROM information_schema.processlist WHERE id = %s AND user = %s",
-            (session_id, login),
-        )
+        cursor.execute(_FIND_STATEMENT, (session_id, login))
         row = cursor.fetchone()
         if row is None:
             raise TaskFailed(
                 f"{login} has no session {session_id}, so nothing was changed; "
                 "it has ended, or the task's login lacks PROCESS"
             )
-        if row[0] not in allowed_commands:
-            raise TaskFailed(f"session {session_id} is in the state {row[0]}, so nothing was changed")
-        cursor.execute(statement, (session_id,))
+        session = _Session(*row)
+        if session.command not in (*_RUNNING_COMMANDS, "Sleep"):
+            raise TaskFailed(
+                f"session {session_id} is in the state {session.command}, so nothing was changed"
+            )
+        if not is_approved(session):
+            raise TaskFailed(f"session {session_id} is no longer in that {work}, so nothing was changed")
+        require_described_session(login=login, database=session.database, statement=session.statement)
+        cursor.execute(signal, (session_id,))
     return f"session {session_id} of {login}"

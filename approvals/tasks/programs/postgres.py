@@ -8,24 +8,30 @@ import psycopg
 from psycopg import sql
 
 from interlock.approvals.tasks.programs import TaskFailed, get_parameter
+from interlock.approvals.tasks.programs.sessions import get_time_parameter, require_described_session
 
-# Process ids are reused, so the same statement that signals the session also checks its start.
-_SIGNAL_STATEMENT = sql.SQL(
-    """SELECT {signal}, usename, datname, state FROM pg_catalog.pg_stat_activity
+_FIND_STATEMENT = """SELECT usename, datname, state, query FROM pg_catalog.pg_stat_activity
     WHERE pid = %s AND date_trunc('second', backend_start) = %s::timestamptz AND backend_type = 'client backend'"""
+# Process ids and pooled connections are reused, so the statement that signals also checks both starts.
+_SIGNAL_STATEMENT = sql.SQL(
+    """SELECT {signal} FROM pg_catalog.pg_stat_activity
+    WHERE pid = %s AND date_trunc('second', backend_start) = %s::timestamptz
+    AND {start} IS NOT DISTINCT FROM %s::timestamptz"""
 )
 _MAX_NAME_LENGTH = 63
 
 
 def end_session(url: str) -> str:
-    """End one session and wait until it is gone."""
-    return f"ended {_signal_session(url, sql.SQL('pg_terminate_backend(pid, 20000)'))}"
+    """End one session that is still in the approved transaction, and wait until it is gone."""
+    signal = sql.SQL("pg_terminate_backend(pid, 20000)")
+    return f"ended {_signal_session(url, signal, work='transaction', start_column='xact_start')}"
 
 
 def cancel_query(url: str) -> str:
-    """Cancel the running statement of one session."""
+    """Cancel the approved statement of one session."""
     signal = sql.SQL("CASE WHEN state = 'active' THEN pg_cancel_backend(pid) END")
-    return f"cancelled the statement of {_signal_session(url, signal)}"
+    session = _signal_session(url, signal, work="statement", start_column="query_start")
+    return f"cancelled the statement of {session}"
 
 
 def create_index(url: str) -> str:
@@ -58,20 +64,25 @@ def _open_connection(url: str, database: str | None = None) -> psycopg.Connectio
     )
 
 
-def _signal_session(url: str, signal: sql.SQL) -> str:
+def _signal_session(url: str, signal: sql.SQL, *, work: str, start_column: str) -> str:
     session_id = int(get_parameter("session"))
     connected_at = get_parameter("connected_at")
     with _open_connection(url) as connection:
-        row = connection.execute(
-            _SIGNAL_STATEMENT.format(signal=signal), (session_id, connected_at)
+        session_row = connection.execute(_FIND_STATEMENT, (session_id, connected_at)).fetchone()
+        if session_row is None:
+            raise TaskFailed(
+                f"no session {session_id} connected at {connected_at}, so nothing was changed; "
+                "it has ended, or the task's login lacks pg_read_all_stats"
+            )
+        login, database, state, statement = session_row
+        require_described_session(login=login, database=database, statement=statement)
+        signal_row = connection.execute(
+            _SIGNAL_STATEMENT.format(signal=signal, start=sql.Identifier(start_column)),
+            (session_id, connected_at, get_time_parameter(f"{work}_start")),
         ).fetchone()
-    if row is None:
-        raise TaskFailed(
-            f"no session {session_id} connected at {connected_at}, so nothing was changed; "
-            "it has ended, or the task's login lacks pg_read_all_stats"
-        )
-    is_signalled, login, database, state = row
-    if not is_signalled:
+    if signal_row is None:
+        raise TaskFailed(f"session {session_id} is no longer in that {work}, so nothing was changed")
+    if not signal_row[0]:
         raise TaskFailed(f"session {session_id} is still {state}")
     return f"session {session_id} of {login} in {database}, which was {state}"
 

@@ -9,6 +9,7 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from datetime import UTC
+from functools import partial
 from pathlib import Path
 
 import pika
@@ -20,6 +21,7 @@ import redis
 from evals.platforms import servers as platform_servers
 from interlock.approvals.tasks.catalogue import load_shipped_template
 from interlock.approvals.tasks.template import format_variable_name
+from interlock.tools.databases.kinds import mysql
 from interlock.tools.databases.kinds.postgres import read_snapshot
 from interlock.tools.databases.settings import DatabaseSettings
 from tests.agent.sources.conftest import SECRET
@@ -64,35 +66,77 @@ def build_postgres_url(server, login):
     return f"postgresql://{login}@127.0.0.1:{server.port}/postgres"
 
 
-def test_a_postgres_session_is_signalled_only_with_the_start_that_the_reader_saw(database):
-    url = build_postgres_url(database, "signaller")
+def select_task_parameters(name, session):
+    """Return the parameters that `database_status` gives for the session and that the task takes."""
+    parameters = {"session": session.id, **session.task_parameters}
+    if session.connected_at:
+        parameters["connected_at"] = f"{session.connected_at.astimezone(UTC):%FT%TZ}"
+    known_names = load_shipped_template(name, IMAGE).parameters
+    return {key: value for key, value in parameters.items() if key in known_names}
+
+
+def signal_session(name, url, seen_session, *, exit_code=0, **overrides):
+    return run_task(name, url, exit_code=exit_code, **select_task_parameters(name, seen_session) | overrides)
+
+
+@pytest.fixture
+def pooled_session(database):
+    """A client connection, and a function that reads its session as `database_status` does."""
     settings = DatabaseSettings(kind="postgres", host="127.0.0.1", port=database.port, user="signaller")
-    with (
-        closing(psycopg.connect(build_postgres_url(database, "shop"), autocommit=True)) as client,
-        ThreadPoolExecutor() as threads,
-    ):
+    with closing(psycopg.connect(build_postgres_url(database, "shop"), autocommit=True)) as client:
         session_id = client.info.backend_pid
 
         def read_session():
-            return next(
-                session for session in read_snapshot(settings, "").sessions if session.id == session_id
-            )
+            sessions = read_snapshot(settings, "").sessions
+            return next(session for session in sessions if session.id == session_id)
 
-        identity = {
-            "session": session_id,
-            "connected_at": f"{read_session().connected_at.astimezone(UTC):%FT%TZ}",
-        }
-        assert "nothing was changed" in run_task(
-            "postgres-end-session", url, exit_code=1, session=session_id, connected_at="2020-01-01T00:00:00Z"
-        )
-        assert "is still idle" in run_task("postgres-cancel-query", url, exit_code=1, **identity)
-        query = threads.submit(client.execute, "SELECT pg_sleep(60)")
-        wait_until(lambda: read_session().state == "active")
-        run_task("postgres-cancel-query", url, **identity)
-        assert isinstance(query.exception(), psycopg.errors.QueryCanceled)
-        run_task("postgres-end-session", url, **identity)
-        with pytest.raises(psycopg.OperationalError):
-            client.execute("SELECT 1")
+        yield client, read_session
+
+
+def test_a_postgres_session_is_ended_only_in_the_transaction_that_the_reader_saw(database, pooled_session):
+    client, read_session = pooled_session
+    end_session = partial(signal_session, "postgres-end-session", build_postgres_url(database, "signaller"))
+    update = """BEGIN; UPDATE "order" SET note = 'for Ana' WHERE id = -7"""
+    client.execute(update)
+    earlier_session = read_session()
+    client.execute(f"COMMIT; {update}")
+    assert "no longer in that transaction" in end_session(earlier_session, exit_code=1)
+    session = read_session()
+    assert session.task_parameters["statement"] == "COMMIT+BEGIN+UPDATE+order+SET+note+WHERE+id"
+    assert session.task_parameters["database"] == "postgres"
+    for name, value in {
+        "connected_at": "2020-01-01T00:00:00Z",
+        "transaction_start": "none",
+        "login": "reports",
+        "database": "archive",
+        "statement": "SELECT",
+    }.items():
+        assert "nothing was changed" in end_session(session, exit_code=1, **{name: value})
+    end_session(session)
+    with pytest.raises(psycopg.OperationalError):
+        client.execute("SELECT 1")
+
+
+def test_an_idle_postgres_session_is_ended_without_a_transaction(database, pooled_session):
+    _, read_session = pooled_session
+    url = build_postgres_url(database, "signaller")
+    assert "was idle" in signal_session("postgres-end-session", url, read_session(), transaction_start="none")
+
+
+def test_only_the_postgres_statement_that_the_reader_saw_is_cancelled(database, pooled_session):
+    client, read_session = pooled_session
+    cancel_query = partial(signal_session, "postgres-cancel-query", build_postgres_url(database, "signaller"))
+    seen_sessions = []
+    with ThreadPoolExecutor() as threads:
+        for _ in range(2):
+            query = threads.submit(client.execute, "SELECT pg_sleep(60)")
+            wait_until(lambda: read_session().state == "active")
+            for earlier_session in seen_sessions:
+                assert "no longer in that statement" in cancel_query(earlier_session, exit_code=1)
+            seen_sessions.append(read_session())
+            cancel_query(seen_sessions[-1])
+            assert isinstance(query.exception(), psycopg.errors.QueryCanceled)
+    assert "is still idle" in cancel_query(seen_sessions[-1], exit_code=1)
 
 
 def test_an_index_is_created_and_a_failed_build_leaves_none(database):
@@ -142,29 +186,49 @@ def test_an_error_does_not_quote_the_password():
 
 
 @pytest.mark.prove
-def test_a_mysql_session_is_signalled_only_with_its_login():
+def test_a_mysql_session_is_signalled_only_in_the_work_that_the_reader_saw():
     with run_mysql() as server, ThreadPoolExecutor() as threads:
         options = {"host": "127.0.0.1", "port": server.port, "autocommit": True, "ssl_disabled": True}
         with pymysql.connect(user="root", **options) as connection:
             admin = connection.cursor()
             admin.execute("CREATE USER shop, task IDENTIFIED BY 'tulip-7'")
             admin.execute("GRANT PROCESS, CONNECTION_ADMIN ON *.* TO task")
-            client = pymysql.connect(user="shop", **options).cursor()
-            url = f"mysql://task:tulip-7@127.0.0.1:{server.port}"
-            session_id = client.connection.thread_id()
-            assert "nothing was changed" in run_task(
-                "mysql-end-session", url, exit_code=1, session=session_id, login="other"
-            )
-            query = threads.submit(client.execute, "SELECT SLEEP(60)")
-            wait_until(
-                lambda: admin.execute(
-                    "SELECT 1 FROM performance_schema.processlist WHERE state = 'User sleep'"
-                )
-            )
-        run_task("mysql-cancel-query", url, session=session_id, login="shop")
+            admin.execute("CREATE DATABASE pool")
+            admin.execute("CREATE TABLE pool.orders (id int)")
+            admin.execute("GRANT ALL ON pool.* TO shop")
+        client = pymysql.connect(user="shop", database="pool", **options).cursor()
+        session_id = client.connection.thread_id()
+        url = f"mysql://task:tulip-7@127.0.0.1:{server.port}"
+        end_session = partial(signal_session, "mysql-end-session", url)
+        cancel_query = partial(signal_session, "mysql-cancel-query", url)
+        settings = DatabaseSettings(kind="mysql", host="127.0.0.1", port=server.port, user="root")
+
+        def read_session():
+            sessions = mysql.read_snapshot(settings, "").sessions
+            return next(session for session in sessions if session.id == session_id)
+
+        query = threads.submit(client.execute, "SELECT SLEEP(60)")
+        wait_until(lambda: read_session().wait_event == "User sleep")
+        session = read_session()
+        for name, value in {
+            "login": "other",
+            "database": "other",
+            "statement_start": "2020-01-01T00:00:00Z",
+        }.items():
+            assert "nothing was changed" in cancel_query(session, exit_code=1, **{name: value})
+        assert "nothing was changed" in end_session(session, exit_code=1, transaction_start="none")
+        cancel_query(session)
         query.result()
         assert client.fetchone() == (1,)
-        run_task("mysql-end-session", url, session=session_id, login="shop")
+
+        client.execute("BEGIN")
+        client.execute("INSERT INTO orders VALUES (1)")
+        earlier_session = read_session()
+        assert "transaction_id" in earlier_session.task_parameters
+        client.execute("BEGIN")
+        client.execute("INSERT INTO orders VALUES (2)")
+        assert "no longer in that transaction" in end_session(earlier_session, exit_code=1)
+        end_session(read_session())
         with pytest.raises(pymysql.OperationalError):
             client.execute("SELECT 1")
 

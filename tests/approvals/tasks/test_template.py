@@ -12,7 +12,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.tasks.catalogue import Task, load_template_file
+from interlock.approvals.tasks.catalogue import Task, load_shipped_template, load_template_file
 from interlock.approvals.tasks.job import build_task_job
 from interlock.approvals.tasks.settings import ShippedTaskName, TaskSettings
 from interlock.approvals.tasks.template import TaskParameter, TaskTemplate
@@ -164,3 +164,13 @@ def test_a_template_may_reach_its_bounds_and_not_pass_them():
     for excess in ({"description": ""}, {"parameters": {**parameters, "more": parameter}}):
         with pytest.raises(ValueError, match=next(iter(excess))):
             TaskTemplate(**required_fields | excess)
+
+
+def test_a_session_task_without_its_transaction_is_told_where_to_find_it():
+    template = load_shipped_template("postgres-end-session", IMAGE)
+    with pytest.raises(BadInput) as refusal:
+        template.validate_parameters({"session": 0, "connected_at": "2026-01-01T00:00:00Z"})
+    assert refusal.value.message == (
+        "the task cannot run: session must be a whole number from 1 to 2147483647; "
+        "transaction_start is missing (as database_status shows it; none for an idle session)"
+    )

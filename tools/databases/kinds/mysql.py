@@ -6,6 +6,7 @@ import ssl
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
+from datetime import UTC
 from typing import TYPE_CHECKING, Any
 
 from interlock.core.cancellation import raise_if_stopped
@@ -14,6 +15,7 @@ from interlock.core.extensions.extras import require_extra_for_import
 from interlock.tools.databases.sessions import ACTIVE, IDLE, IDLE_IN_TRANSACTION, Session
 from interlock.tools.databases.settings import DatabaseSettings
 from interlock.tools.databases.sql_snapshot import Replica, SqlSnapshot, StatementCost
+from interlock.tools.databases.task_parameters import build_task_parameters
 from interlock.tools.telemetry.clients import Client
 from interlock.tools.telemetry.entries import LoginCheck
 from interlock.tools.telemetry.sql_text import strip_sql_values
@@ -32,7 +34,8 @@ STATEMENTS = {
     "sessions": """SELECT /*+ MAX_EXECUTION_TIME(%(milliseconds)s) */ processlist_id AS id, processlist_user AS login,
         COALESCE((SELECT MAX(NULLIF(ip, '')) FROM performance_schema.socket_instances AS sockets
           WHERE sockets.thread_id = threads.thread_id), processlist_host) AS address,
-        processlist_command AS command, processlist_time AS seconds,
+        processlist_command AS command, processlist_time AS seconds, processlist_db AS db,
+        UTC_TIMESTAMP() - INTERVAL processlist_time SECOND AS command_start,
         processlist_state AS stage, LEFT(processlist_info, 4096) AS running,
         (SELECT MAX(digest_text) FROM performance_schema.events_statements_current AS statements
           WHERE statements.thread_id = threads.thread_id) AS latest,
@@ -42,6 +45,7 @@ STATEMENTS = {
         WHERE name = 'thread/sql/one_connection' AND processlist_id <> CONNECTION_ID()""",
     # InnoDB gives the start in the zone of the host, whatever `time_zone` is.
     "transactions": """SELECT /*+ MAX_EXECUTION_TIME(%(milliseconds)s) */ trx_mysql_thread_id AS id,
+        trx_id, CONVERT_TZ(trx_started, 'SYSTEM', '+00:00') AS started,
         TIMESTAMPDIFF(SECOND, trx_started, CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')) AS seconds
         FROM information_schema.innodb_trx""",
     "row locks": """SELECT /*+ MAX_EXECUTION_TIME(%(milliseconds)s) */ waiter.processlist_id AS id, blocker.processlist_id AS blocker,
@@ -190,10 +194,8 @@ def _read_sessions(reader: _StatisticsReader) -> list[Session] | None:
             reader.not_read.append(f"locks and connections (they need the {name})")
             return None
         tables[name] = rows
-    transaction_seconds = {row["id"]: max(row["seconds"], 0) for row in tables["transactions"]}
-    sessions = {
-        row["id"]: _build_session(row, transaction_seconds.get(row["id"])) for row in tables["sessions"]
-    }
+    transactions = {row["id"]: row for row in tables["transactions"]}
+    sessions = {row["id"]: _build_session(row, transactions.get(row["id"])) for row in tables["sessions"]}
     for wait in (*tables["row locks"], *_iter_metadata_lock_waits(tables["metadata locks"])):
         if (waiter := sessions.get(wait["id"])) and wait["blocker"] not in (None, *waiter.blocked_by):
             waiter.blocked_by.append(wait["blocker"])
@@ -201,7 +203,23 @@ def _read_sessions(reader: _StatisticsReader) -> list[Session] | None:
     return list(sessions.values())
 
 
-def _build_session(row: Row, transaction_seconds: float | None) -> Session:
+def _build_session_task_parameters(row: Row, transaction: Row | None) -> dict[str, str]:
+    statement_start = None
+    if row["command"] != "Sleep" and row["command_start"]:
+        statement_start = row["command_start"].replace(tzinfo=UTC)
+    return build_task_parameters(
+        login=row["login"] or "",
+        database=row["db"] or "",
+        # A task's login sees only a statement that is running.
+        statement=strip_sql_values(row["running"] or "", "mysql"),
+        transaction_start=transaction["started"].replace(tzinfo=UTC) if transaction else statement_start,
+        statement_start=statement_start,
+        transaction_id=transaction["trx_id"] if transaction else None,
+    )
+
+
+def _build_session(row: Row, transaction: Row | None) -> Session:
+    transaction_seconds = max(transaction["seconds"], 0) if transaction else None
     state = ACTIVE
     if row["command"] == "Sleep":
         state = IDLE if transaction_seconds is None else IDLE_IN_TRANSACTION
@@ -214,6 +232,7 @@ def _build_session(row: Row, transaction_seconds: float | None) -> Session:
         transaction_seconds=transaction_seconds,
         statement=strip_sql_values(row["running"] or row["latest"] or "", "mysql"),
         wait_event=row["stage"] or "",
+        task_parameters=_build_session_task_parameters(row, transaction),
     )
 
 

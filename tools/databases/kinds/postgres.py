@@ -16,6 +16,7 @@ from interlock.tools.databases.kinds.libpq import Row, describe_driver_error, op
 from interlock.tools.databases.sessions import IDLE, Session
 from interlock.tools.databases.settings import DatabaseSettings
 from interlock.tools.databases.sql_snapshot import Replica, Slot, SqlSnapshot, StatementCost, TableUse
+from interlock.tools.databases.task_parameters import build_task_parameters
 from interlock.tools.telemetry.clients import Client
 from interlock.tools.telemetry.entries import LoginCheck
 from interlock.tools.telemetry.sql_text import strip_sql_values
@@ -42,7 +43,8 @@ STATEMENTS = {
         (SELECT sum(deadlocks)::bigint FROM pg_stat_database) AS deadlocks,
         (SELECT json_object_agg(rolname, rolconnlimit) FROM pg_roles WHERE rolconnlimit > 0) AS login_limits""",
     "sessions": """SELECT pid, usename, application_name, host(client_addr) AS address, backend_type, state, wait_event, query,
-        backend_start, extract(epoch FROM clock_timestamp() - xact_start)::float AS transaction_seconds,
+        datname, xact_start, query_start, backend_start,
+        extract(epoch FROM clock_timestamp() - xact_start)::float AS transaction_seconds,
         extract(epoch FROM clock_timestamp() - state_change)::float AS state_seconds,
         CASE WHEN wait_event_type = 'Lock' THEN pg_blocking_pids(pid) END AS blocked_by
         FROM pg_stat_activity WHERE pid <> pg_backend_pid()""",
@@ -190,6 +192,14 @@ def _build_session(row: Row, locks: Sequence[Row]) -> Session:
     is_client = row["backend_type"] == "client backend"
     blocked_by = list(dict.fromkeys(row["blocked_by"] or ()))
     is_unused = row["state"] == IDLE and not locks
+    statement = "" if is_unused else strip_sql_values(row["query"] or "", "postgres")
+    task_parameters = build_task_parameters(
+        login=row["usename"] or "",
+        database=row["datname"] or "",
+        statement=statement,
+        transaction_start=row["xact_start"],
+        statement_start=row["query_start"] if row["state"] == "active" else None,
+    )
     return Session(
         id=row["pid"],
         client=Client(
@@ -202,7 +212,8 @@ def _build_session(row: Row, locks: Sequence[Row]) -> Session:
         state=row["state"],
         state_seconds=max(row["state_seconds"] or 0, 0),
         transaction_seconds=row["transaction_seconds"],
-        statement="" if is_unused else strip_sql_values(row["query"] or "", "postgres"),
+        statement=statement,
+        task_parameters={} if is_unused else task_parameters,
         wait_event=row["wait_event"] or "",
         blocked_by=blocked_by,
         wanted_lock=_describe_wanted_lock(locks),
