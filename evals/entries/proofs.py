@@ -180,6 +180,20 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "prove-autoscaling",
+        "Ten fixes run while the replicas change every five seconds, and a release makes them stale",
+        "pytest",
+        servers=True,
+        arguments=(
+            "-m",
+            "prove",
+            "-rA",
+            "--tb=short",
+            "tests/approvals/gate/test_real_server_autoscaling.py",
+        ),
+    ),
+    Entry(
+        "proof",
         "prove-approvals",
         "The gate against every event in any order, and seeded faults",
         "evals.prove.approvals",

@@ -14,7 +14,7 @@ import pytest
 from interlock.approvals.clusters.access_review import Access
 from interlock.approvals.clusters.connector import ClusterConnection, ClusterConnector
 from interlock.approvals.execution.preflight import ExecutionResult, PreflightValidator, ValidatedProposal
-from interlock.approvals.framework.errors import NotSent
+from interlock.approvals.framework.errors import Conflict, NotSent
 from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
 from interlock.approvals.policy.checks import ProposalInvalid, RetryLater
 from interlock.approvals.policy.effective_policy import EffectivePolicy
@@ -269,11 +269,22 @@ class Unsendable(DryRuns):
         raise NotSent("no connection")
 
 
+class Overtaken(DryRuns):
+    """Dry runs whose object has always changed since it was read."""
+
+    def patch(self, *args: Any, **more: Any) -> Mapping[str, Any]:
+        raise Conflict("the object moved", status=409)
+
+
 def ruled_by(error: InterlockError) -> How:
     return lambda stage: setattr(stage, "rules", raises(error))
 
 
 WAITS: dict[str, tuple[How, str]] = {
+    "a busy object": (
+        behind(previewer=lambda stage: Overtaken(stage.world.board)),
+        "^deployments.apps shop/web in prod kept changing while it was checked: the object moved$",
+    ),
     "broken rules": (ruled_by(BadInput("line 3")), "^there are no rules in force: line 3$"),
     "no directory": (lambda s: s.under(get_groups=raises(Unreachable("the directory is away"))), "^the directory is away$"),
     "a freeze": (frozen, "lunch freezes such changes until 2026-11-23 12:30 UTC"),

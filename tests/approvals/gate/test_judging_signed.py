@@ -255,3 +255,9 @@ STATES: dict[Any, bool] = {"REQUESTED": True, "APPROVED": True, "CLAIMED": False
 @pytest.mark.parametrize("state", STATES)
 def test_a_change_is_open_while_it_can_come_to_an_execution(state: Any) -> None:
     assert change_of(state=state).is_open is STATES[state]
+
+
+def test_the_digest_without_autoscaled_replicas_is_signed_only_where_there_is_one() -> None:
+    assert set(json.loads(PROPOSAL.to_canonical_json())["preconditions"]) == {"uid", "generation", "fields"}
+    autoscaled = proposal(preconditions=replace(PROPOSAL.preconditions, unscaled="a" * 64))
+    assert parse_and_verify_proposal(autoscaled.to_canonical_json(), autoscaled.digest) == autoscaled

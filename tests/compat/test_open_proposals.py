@@ -1,0 +1,49 @@
+"""A proposal that was open in a release runs or ends as stale, and what the release executed is undone safely."""
+
+from __future__ import annotations
+
+import gzip
+import json
+from pathlib import Path
+
+import pytest
+
+from tests.compat.open_proposals import DATABASE_NAME, IDS_NAME, open_gates
+
+FOLDER = Path(__file__).parent / "releases/9d8add9e"
+IDS = json.loads((FOLDER / IDS_NAME).read_text())
+
+
+@pytest.fixture
+def gates(tmp_path):
+    (tmp_path / "interlock.db").write_bytes(gzip.decompress((FOLDER / DATABASE_NAME).read_bytes()))
+    with open_gates(tmp_path) as opened_gates:
+        yield opened_gates
+
+
+@pytest.mark.parametrize("name", ["named action", "edit", "steps", "task"])
+def test_an_approved_change_of_a_cluster_runs_or_is_stale(gates, name):
+    gate, _, _ = gates
+    state = gate.executor.execute_change(IDS[name])
+    assert (state, bool(gate.board.written)) in (("SUCCEEDED", True), ("STALE", False))
+
+
+@pytest.mark.parametrize("name", ["pull request", "draft"])
+def test_an_approved_change_of_a_repository_runs_or_is_stale(gates, name):
+    _, git_gate, forge = gates
+    state = git_gate.executor.execute_change(IDS[name])
+    assert (state, bool(forge.writes)) in (("SUCCEEDED", True), ("STALE", False))
+
+
+def test_an_undecided_proposal_can_be_approved_and_runs(gates):
+    gate, _, _ = gates
+    assert gate.run_change(gate.change_client.get_redacted_change(IDS["undecided"])).state == "SUCCEEDED"
+
+
+@pytest.mark.parametrize("name", ["executed patch", "executed creation"])
+def test_a_stored_undo_refuses_another_object_of_the_name(gates, name):
+    gate, _, _ = gates
+    gate.board.workload(replicas=2)
+    gate.board.put("configmaps", "shop", "new", kind="ConfigMap", data={"mode": "new"})
+    undo = gate.request_undo(gate.change_client.get_redacted_change(IDS[name]))
+    assert "is another object" in undo.note
