@@ -15,7 +15,7 @@ from typing_extensions import override
 
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import EMPTY_OBJECT, ActionContext, ObservedState
-from interlock.approvals.framework.model import ActionArgs, Assessment, Namespace, Target, UndoRequest
+from interlock.approvals.framework.model import ActionArgs, Assessment, Namespace, Risk, Target, UndoRequest
 from interlock.approvals.framework.pull_request_plan import (
     PlannedFile,
     PullRequestPlan,
@@ -35,12 +35,12 @@ from interlock.approvals.framework.repositories import (
     format_proposal_branch_name,
     matches_repository_name,
 )
-from interlock.approvals.framework.workloads import WORKLOAD_RESOURCES
 from interlock.approvals.framework.writes import PullRequestWrite
 from interlock.approvals.settings import EditablePaths, ForgeSettings
+from interlock.core.assessment.model import ChangeAssessment, ChangeFinding
 from interlock.core.clusters.object_diff import Diff, FieldChange
 from interlock.core.drafts.model import Draft, DraftFile, apply_hunks, compute_file_digest
-from interlock.core.drafts.preview import AddressChange, Difference
+from interlock.core.drafts.preview import AddressChange, ChangePreview
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
 from interlock.core.formats.git_address import GitAddress
@@ -52,6 +52,7 @@ from interlock.core.text.wording import format_name_list
 
 MAX_REPLACED_PROPOSALS = 10
 _MAX_TITLE_LENGTH = 200
+_INCOMPLETE_REASON = "the risk is high, because a part of the effect could not be previewed"
 _ShortText = Annotated[str, StringConstraints(max_length=300)]
 
 
@@ -84,8 +85,8 @@ class DraftArgs(ActionArgs):
 class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
     """Change, add or delete files of one repository in one commit, as a pull request.
 
-    Only the paths in `approvals.forges.NAME.editable` can be edited. The risk is high if a part of the effect
-    could not be previewed ([pull requests](../guides/pull-requests.md)).
+    Only the paths in `approvals.forges.NAME.editable` can be edited. The risk is high if the draft does harm,
+    or a part of the effect could not be previewed ([pull requests](../guides/pull-requests.md)).
     """
 
     name = "pull-request-draft"
@@ -139,7 +140,9 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
             environments=args.environments,
             forges=forges,
             source_files=args.source_files,
+            namespace=editable_paths.namespace,
         )
+        preview = _add_protected_namespace_harms(preview, context.edits.protected_namespaces)
         replaced_branches = map(format_proposal_branch_name, args.replaces)
         plan = PullRequestPlan(
             forge=repository.forge,
@@ -205,17 +208,25 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
     def assess_preview(
         self, args: DraftArgs, observed: ObservedState, diff: Diff, context: ActionContext
     ) -> Assessment:
-        # A draft can do all that `pull-request` can, so the rules for that action apply too.
-        medium_action = ImpliedAction("pull-request", "medium", args.namespace or "")
-        both_actions = (medium_action, ImpliedAction("pull-request", "high", args.namespace or ""))
         preview = extract_pull_request_plan(observed).preview
-        if not preview or not preview.is_complete:
-            reason = "the risk is high, because a part of the effect could not be previewed"
-            return Assessment("high", both_actions, (reason,), min_quorum=TWO_PERSON_QUORUM)
-        differences = (difference for effect in preview.effects for difference in effect.differences)
-        if any(map(_stops_workload, differences)):
-            return Assessment("high", both_actions, ("the risk is high, because it stops a workload",))
-        return Assessment("medium", (medium_action,))
+        assessment = preview.complete_assessment() if preview else ChangeAssessment()
+        is_complete = preview is not None and preview.is_complete
+        is_high_risk = assessment.is_harmful or not is_complete
+        risks: tuple[Risk, ...] = ("medium", "high") if is_high_risk else ("medium",)
+        # A draft can do all that `pull-request` can, so the rules for that action apply too.
+        implied_actions = {
+            ImpliedAction(action, risk, namespace)
+            for action in ("pull-request", self.name)
+            for risk in risks
+            for namespace in (args.namespace or "", *assessment.namespaces)
+        }
+        return Assessment(
+            risk=risks[-1],
+            implied_actions=tuple(sorted(implied_actions)),
+            reasons=() if is_complete else (_INCOMPLETE_REASON,),
+            min_quorum=TWO_PERSON_QUORUM if is_high_risk else 1,
+            findings=assessment.findings,
+        )
 
     @override
     def build_undo_request(self, args: DraftArgs, before: ObservedState, digest: Digest) -> UndoRequest:
@@ -295,11 +306,21 @@ def _require_publishable_origins(origins: Collection[str], repository: str, sett
         )
 
 
-def _stops_workload(difference: Difference) -> bool:
-    """Return whether the difference amounts to scaling to zero, which `pull-request` rates as high risk."""
-    if not difference.key:
-        return difference.after is None and difference.subject.partition(" ")[0] in WORKLOAD_RESOURCES
-    return difference.key.rpartition(".")[2] == "replicas" and difference.after in ("0", '"0"')
+def _add_protected_namespace_harms(
+    preview: ChangePreview, protected_namespaces: Collection[str]
+) -> ChangePreview:
+    assessment = preview.complete_assessment()
+    harms = (
+        ChangeFinding(
+            rule="protected",
+            level="review",
+            subject=f"Namespace {namespace}",
+            text=f"Changes objects in the protected namespace {namespace}.",
+        )
+        for namespace in assessment.namespaces
+        if namespace in protected_namespaces
+    )
+    return preview.model_copy(update={"assessment": assessment + ChangeAssessment.from_findings(harms)})
 
 
 def _plan_file(file: DraftFile, repository: Repository, commit: str) -> PlannedFile:

@@ -8,6 +8,7 @@ from pydantic import JsonValue, TypeAdapter
 
 from interlock.approvals.framework.context import ObservedState
 from interlock.approvals.framework.repositories import Splice
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.drafts.preview import ChangePreview
 
@@ -45,6 +46,8 @@ class PullRequestPlan:
     inputs: str = ""
     replaces: tuple[str, ...] = ()
     preview: ChangePreview | None = None
+    findings: tuple[ChangeFinding, ...] = ()
+    """The harms of the Terraform plan of one edited value."""
 
     def omit_unsigned_commit(self) -> PullRequestPlan:
         return replace(self, commit="") if self.inputs else self
@@ -59,7 +62,7 @@ def dump_plan(plan: PullRequestPlan) -> JsonValue:
     A plan that earlier versions could express keeps their form, with the fields of its only file at the top.
     Their signatures and journals therefore stay valid.
     """
-    unset_names = {name for name in ("inputs", "replaces", "preview") if not getattr(plan, name)}
+    unset_names = {name for name in ("inputs", "replaces", "preview", "findings") if not getattr(plan, name)}
     fields = _PLAN_ADAPTER.dump_python(plan, mode="json", exclude=unset_names)
     if len(plan.files) <= 1 and not any(file.is_deleted for file in plan.files):
         (file_fields,) = fields.pop("files") or [{"path": "", "blob": "", "splices": []}]

@@ -17,6 +17,7 @@ from pydantic import BaseModel, ConfigDict, Field
 from interlock.approvals.framework.model import Target
 from interlock.approvals.framework.repositories import Repository
 from interlock.approvals.settings import ForgeSettings
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.object_diff import Diff, FieldChange, escape_invisible_chars
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.text.linear_regex import compile_linear
@@ -28,6 +29,7 @@ _MAX_TITLE_LENGTH = 250
 _SAFE_WORD_PATTERN = compile_linear(r"[A-Za-z0-9][A-Za-z0-9._+-]{0,63}")
 _UNSAFE_TITLE_PATTERN = compile_linear(r"(?i)(?:[^\pL\pN_.,'=%()+-]|\bGH-)+")
 _MAX_LISTED_DIFFERENCES = 60
+_MAX_LISTED_FINDINGS = 20
 _FIELD_LABELS = {
     "replicas": "replicas",
     "minReplicas": "min replicas",
@@ -69,14 +71,16 @@ def build_pull_request_description(
     cause: str,
     evidence: Sequence[Quote],
     checks: Sequence[str],
+    harms: Sequence[ChangeFinding] = (),
 ) -> str:
-    """Build the description of a pull request in Markdown."""
+    """Build the description of a pull request in Markdown. It starts with the `harms`, which are worst first."""
     quotes = [
         quote.text
         for quote in evidence
         if can_publish_origin(quote.origin, repository.name, repository.settings)
     ]
     sections = {
+        **(_build_findings_section(harms, verdict=harms[0].level) if harms else {}),
         "Change": [f"{change.dotted_path}: {change.before} -> {change.after}" for change in diff.changes],
         "Cause": [cause] if cause.strip() else [],
         "Evidence": quotes,
@@ -103,7 +107,10 @@ def build_draft_title(text: str) -> str:
 
 
 def build_draft_description(preview: ChangePreview, redact: Callable[[str], str]) -> str:
-    """Describe a draft in Markdown. A Terraform plan is left out, because it comes from the state."""
+    """Describe a draft in Markdown. It starts with the worst finding, because forges cut a long text at its end.
+
+    Of a Terraform plan it has only the findings, because the rest comes from the state.
+    """
     differences = [
         f"{effect.environment}: {difference.format_line()}"[:MAX_TEXT_LENGTH]
         for effect in preview.effects
@@ -117,8 +124,33 @@ def build_draft_description(preview: ChangePreview, redact: Callable[[str], str]
         effect_lines.append(f"and {omitted_count} more")
     if not preview.is_complete:
         effect_lines.append("a part of the effect could not be previewed")
-    sections = {"Files": [f"{file.operation} {file.path}" for file in preview.files], "Effect": effect_lines}
-    return "\n".join(_render_fenced_section(name, lines, redact) for name, lines in sections.items() if lines)
+    assessment = preview.complete_assessment()
+    verdict = "no harm found in the files" if preview.is_complete else "incomplete"
+    if assessment.is_harmful:
+        verdict = assessment.findings[0].level
+    sections = {
+        **_build_findings_section(assessment.findings, verdict=verdict),
+        "Files": [f"{file.operation} {file.path}" for file in preview.files],
+        "Effect": effect_lines,
+    }
+    blocks = [_render_fenced_section(name, lines, redact) for name, lines in sections.items() if lines]
+    if not assessment.findings:
+        blocks.insert(0, f"Verdict: {verdict}.\n")
+    return "\n".join(blocks)
+
+
+def _build_findings_section(findings: Sequence[ChangeFinding], *, verdict: str) -> dict[str, list[str]]:
+    environments_by_sentence: dict[str, list[str]] = {}
+    for finding in findings:
+        environments_by_sentence.setdefault(finding.format_sentence(), []).append(finding.environment)
+    lines = []
+    for sentence, environments in environments_by_sentence.items():
+        names = ", ".join(sorted(set(environments) - {"", "default"}))
+        line = f"{sentence} ({names})" if names else sentence
+        lines.append(line[:MAX_TEXT_LENGTH])
+    if len(lines) > _MAX_LISTED_FINDINGS:
+        lines[_MAX_LISTED_FINDINGS:] = [f"and {len(lines) - _MAX_LISTED_FINDINGS} more"]
+    return {f"Findings (verdict: {verdict})": lines}
 
 
 def _render_fenced_section(heading: str, lines: Sequence[str], redact: Callable[[str], str]) -> str:

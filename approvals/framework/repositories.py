@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Literal, Protocol
 
 from interlock.approvals.settings import ForgeSettings
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
@@ -139,6 +140,8 @@ class SourceEdit:
     checks: tuple[str, ...]
     gaps: tuple[str, ...] = ()
     inputs: str = ""
+    findings: tuple[ChangeFinding, ...] = ()
+    """The harms of its Terraform plan."""
 
 
 class SourceEditor(Protocol):
@@ -164,8 +167,11 @@ class SourceEditor(Protocol):
         environments: Sequence[str] | None,
         forges: Forges,
         source_files: Sequence[SourceFiles] = (),
+        namespace: str = "",
     ) -> ChangePreview:
         """Return the redacted preview of a draft on a commit, without the files that `source_files` exclude.
+
+        Its assessment places an object in `namespace` if neither the object nor its unit names one.
 
         Raises BadInput if the draft does not apply there, has a refused path or content, or is not valid.
         """

@@ -7,6 +7,8 @@ from typing import Literal
 
 from pydantic import Field
 
+from interlock.core.assessment.model import ChangeAssessment, ChangeFinding
+from interlock.core.assessment.terraform import iter_verdict_findings
 from interlock.core.drafts.model import FileOperation
 from interlock.core.strict_model import StrictModel
 
@@ -58,6 +60,8 @@ class TerraformCheck(StrictModel):
     actions: dict[str, str] = Field(default_factory=dict)
     """The planned action by resource address."""
     notes: tuple[str, ...] = ()
+    findings: tuple[ChangeFinding, ...] = Field(default=(), exclude=True)
+    """The harms of the plan. They are stored and shown as a part of the assessment."""
 
     def iter_lines(self) -> Iterator[str]:
         if self.is_valid is not None:
@@ -101,6 +105,10 @@ class ChangePreview(StrictModel):
     effects: tuple[UnitEffect, ...] = ()
     warnings: tuple[PreviewWarning, ...] = ()
     gaps: tuple[str, ...] = ()
+    assessment: ChangeAssessment | None = Field(
+        default=None, exclude_if=lambda assessment: assessment is None
+    )
+    """What the files alone show about the change. Only the approvals side sets it."""
 
     @property
     def environments(self) -> list[str]:
@@ -115,6 +123,18 @@ class ChangePreview(StrictModel):
         """Whether everything was rendered, and every Terraform change was planned."""
         checks = [effect.terraform for effect in self.effects if effect.terraform]
         return not self.gaps and all(check.verdict for check in checks)
+
+    def complete_assessment(self) -> ChangeAssessment:
+        """Return the assessment, with a harm for each plan whose verdict no finding explains."""
+        assessment = self.assessment or ChangeAssessment()
+        levels = {(finding.environment, finding.level) for finding in assessment.findings}
+        levels |= {(environment, "review") for environment, level in levels if level == "stop"}
+        for effect in self.effects:
+            check = effect.terraform
+            if check and (effect.environment, check.verdict) not in levels:
+                findings = iter_verdict_findings(check.verdict, check.actions, effect.environment)
+                assessment += ChangeAssessment.from_findings(findings)
+        return assessment
 
     def group_effects(self) -> list[tuple[str, tuple[str, ...]]]:
         """Return a heading and the lines of each effect. Environments with equal lines share an entry."""

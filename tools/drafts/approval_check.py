@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import PurePosixPath
 from typing import TYPE_CHECKING
 
+from interlock.core.assessment.model import ChangeAssessment
 from interlock.core.drafts.model import Draft, apply_draft
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.errors import BadInput
@@ -15,10 +16,13 @@ from interlock.core.redaction.markers import MARKER_PATTERN
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.path_patterns import build_path_filter, is_path_excluded
 from interlock.tools.drafts.editing.addresses import ReadableText
-from interlock.tools.drafts.preview import compute_preview
+from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.files import redact_file
+from interlock.tools.drafts.rendered_rules import list_rendered_refusals
+from interlock.tools.drafts.review.assessment import assess_units_offline
 from interlock.tools.edits.draft_rules import list_draft_refusals
 from interlock.tools.edits.inputs import iter_folders_with_export_rules
+from interlock.tools.values.basis.unknowns import format_placeholders
 
 if TYPE_CHECKING:
     from interlock.approvals.framework.repositories import Snapshot
@@ -37,31 +41,80 @@ def check_and_preview_draft(
     environments: Sequence[str] | None,
     workspaces: Workspaces | None,
     source_files: Sequence[SourceFiles] = (),
+    namespace: str = "",
 ) -> ChangePreview:
-    """Return the preview. Raises BadInput if the draft does not apply, is refused or breaks something."""
+    """Return the preview with its assessment. `namespace` is that of the entry in `editable`.
+
+    Raises BadInput if the draft does not apply, is refused or breaks something.
+    """
     excluded_paths = {path for path in snapshot.files if _is_excluded(path, source_files)}
     for file in draft.files:
         if file.path in excluded_paths:
             raise BadInput(f"a knowledge source excludes {file.path}", hint="commit it by hand")
     new_files = apply_draft(draft, snapshot.files)
-    if refusals := list_draft_refusals(snapshot.files, new_files, snapshot.links):
-        raise BadInput(f"no pull request may change {'; '.join(refusals[:5])}", hint="commit it by hand")
+    _require_no_refusal(list_draft_refusals(snapshot.files, new_files, snapshot.links))
     _require_visible_text(draft, new_files, redact)
-    preview_trees = partial(compute_preview, redact=redact, environments=environments, workspaces=workspaces)
-    full_preview = preview_trees(snapshot.files, new_files)
-    preview = full_preview
+    build_preview = partial(
+        _build_assessed_preview,
+        redact=redact,
+        environments=environments,
+        workspaces=workspaces,
+        namespace=namespace,
+    )
+    full_comparison = TreeComparison.from_trees(snapshot.files, new_files, redact)
+    comparison = full_comparison
     if excluded_paths:
-        preview = preview_trees(
-            _omit_files(snapshot.files, excluded_paths), _omit_files(new_files, excluded_paths)
+        old_shared_files = _omit_files(snapshot.files, excluded_paths)
+        comparison = TreeComparison.from_trees(
+            old_shared_files, _omit_files(new_files, excluded_paths), redact
         )
+    _require_no_refusal([redact(refusal) for refusal in list_rendered_refusals(comparison)])
+    if excluded_paths and list_rendered_refusals(full_comparison):
+        _require_no_refusal([f"{_EXCLUDED_PART}: it gains a hook or a source of code"])
+    preview = build_preview(comparison)
+    full_preview = build_preview(full_comparison) if excluded_paths else preview
     if not full_preview.is_valid:
         errors = [warning.text for warning in preview.warnings if warning.kind == "invalid"]
         reason = "; ".join(errors[:3]) or f"it breaks {_EXCLUDED_PART}"
         raise BadInput(f"the draft is not valid: {reason}", hint="ask for a correction")
     gaps = [*preview.gaps, *_iter_gaps(snapshot, preview)]
+    assessment = preview.complete_assessment()
     if preview != full_preview:
         gaps.append(f"{_EXCLUDED_PART}; with them, the effect differs")
-    return preview.model_copy(update={"gaps": tuple(gaps)})
+    if not set(full_preview.complete_assessment().namespaces) <= set(assessment.namespaces):
+        # Naming those namespaces would quote the excluded files.
+        assessment += ChangeAssessment(namespaces=("",))
+    return preview.model_copy(update={"gaps": tuple(gaps), "assessment": assessment})
+
+
+def _require_no_refusal(refusals: Sequence[str]) -> None:
+    if refusals:
+        raise BadInput(f"no pull request may change {'; '.join(refusals[:5])}", hint="commit it by hand")
+
+
+def _build_assessed_preview(
+    comparison: TreeComparison,
+    *,
+    redact: Callable[[str], str],
+    environments: Sequence[str] | None,
+    workspaces: Workspaces | None,
+    namespace: str,
+) -> ChangePreview:
+    preview = comparison.build_preview(environments, workspaces)
+    assessed_units = assess_units_offline(comparison.units, namespace)
+    findings = (
+        finding.model_copy(
+            update={
+                "subject": redact(finding.subject),
+                "text": redact(finding.text),
+                "key": redact(format_placeholders(finding.key)),
+            }
+        )
+        for finding in assessed_units.assessment.findings
+    )
+    assessment = ChangeAssessment.from_findings(findings, assessed_units.assessment.namespaces)
+    gaps = (*preview.gaps, *map(redact, assessed_units.gaps))
+    return preview.model_copy(update={"assessment": assessment, "gaps": gaps})
 
 
 def _is_excluded(path: str, source_files: Sequence[SourceFiles]) -> bool:

@@ -34,11 +34,12 @@ class PreviewingEditor(RepositoryEditor):
         environments: Sequence[str] | None,
         forges: Forges,
         source_files: Sequence[SourceFiles] = (),
+        namespace: str = "",
     ) -> ChangePreview:
         """Check a draft and compute its preview. See `SourceEditor`."""
         from interlock.tools.drafts.approval_check import check_and_preview_draft
 
-        key = repr((repository.forge, repository.name, commit, draft, environments, source_files))
+        key = repr((repository.forge, repository.name, commit, draft, environments, source_files, namespace))
         cached_previews = self._get_cached_previews()
         preview = cached_previews.get(key) or check_and_preview_draft(
             repository.fetch_snapshot(commit),
@@ -47,6 +48,7 @@ class PreviewingEditor(RepositoryEditor):
             environments=environments,
             workspaces=self._workspaces,
             source_files=source_files,
+            namespace=namespace,
         )
         if len(cached_previews) >= _MAX_CACHED_PREVIEWS:
             cached_previews.clear()

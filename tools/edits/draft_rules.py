@@ -16,12 +16,15 @@ from functools import cached_property
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import decode_text
 from interlock.core.policy.refused_paths import find_path_refusal, list_path_and_folders
-from interlock.tools.edits.guarded_content import (
-    Section,
-    find_file_refusal,
+from interlock.index.readers import decode_plain_text
+from interlock.index.splitting.formats import find_file_refusal_reason, select_file_reader
+from interlock.tools.edits.code_sources import (
+    KnownSources,
     iter_code_sources,
-    iter_guarded_sections,
+    iter_terragrunt_sources,
+    iter_tree_sources,
 )
+from interlock.tools.edits.guarded_content import Section, find_file_refusal, iter_guarded_sections
 from interlock.tools.edits.inputs import list_submodule_paths
 
 Files = Mapping[str, bytes]
@@ -34,7 +37,12 @@ def list_draft_refusals(before: Files, after: Files, links: Mapping[str, str] | 
     """
     rules = _DraftRules(before, after, links or {})
     changed_paths = sorted(path for path in {*before, *after} if before.get(path) != after.get(path))
-    return [f"{path}: {reason}" for path in changed_paths if (reason := rules.find_refusal(path))]
+    refusals = [f"{path}: {reason}" for path in changed_paths if (reason := rules.find_refusal(path))]
+    return refusals or list(rules.iter_terragrunt_refusals())
+
+
+def describe_new_source(source: Section) -> str:
+    return f"it adds {source.kind} that the repository does not use yet"
 
 
 class _DraftRules:
@@ -49,9 +57,29 @@ class _DraftRules:
                 find_path_refusal(path)
                 or self._find_location_refusal(path)
                 or self._find_content_refusal(path)
+                or self._find_format_refusal(path)
             )
         except BadInput:
             return "it is not text, or its syntax cannot be checked"
+
+    def iter_terragrunt_refusals(self) -> Iterator[str]:
+        """Check the evaluated sources, because a unit can take its source from any other file."""
+        new_sources = set(iter_terragrunt_sources(self._after))
+        if new_sources:
+            new_sources -= set(iter_terragrunt_sources(self._before))
+        for folder, source in sorted(new_sources):
+            if source not in self._known_sources:
+                yield f"{folder}: {describe_new_source(source)}"
+
+    def _find_format_refusal(self, path: str) -> str:
+        """Refuse to write a file whose diff would be made from extracted text, or from none."""
+        if path not in self._after:
+            return ""
+        reader, max_bytes = select_file_reader(path)
+        size = max(len(self._before.get(path, b"")), len(self._after[path]))
+        if reader is decode_plain_text and size <= max_bytes and not find_file_refusal_reason(path):
+            return ""
+        return "it is not read as plain text, so approvers would not see every changed byte"
 
     def _find_location_refusal(self, path: str) -> str:
         for location in list_path_and_folders(path):
@@ -82,8 +110,8 @@ class _DraftRules:
             new_sources = set(iter_code_sources(name, new_text.encode())) - set(
                 iter_code_sources(name, old_text.encode())
             )
-            if new_sources and (new_sources := new_sources - self._known_sources):
-                return f"it adds {min(new_sources).kind} that the repository does not use yet"
+            if unknown_sources := [source for source in new_sources if source not in self._known_sources]:
+                return describe_new_source(min(unknown_sources))
         return ""
 
     def _iter_linked_names(self, path: str) -> Iterator[str]:
@@ -99,10 +127,8 @@ class _DraftRules:
                     yield pending_names[-1]
 
     @cached_property
-    def _known_sources(self) -> set[Section]:
-        return {
-            source for path, content in self._before.items() for source in iter_code_sources(path, content)
-        }
+    def _known_sources(self) -> KnownSources:
+        return KnownSources(iter_tree_sources(self._before))
 
     @cached_property
     def _opaque_paths(self) -> set[str]:

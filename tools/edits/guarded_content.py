@@ -1,10 +1,10 @@
-"""Finds the parts of a file that run programs or fetch code when a pipeline renders or plans it."""
+"""Finds the parts of a file that run programs or choose a state when a pipeline renders or plans it."""
 
 from __future__ import annotations
 
 import json
 import posixpath
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 import yaml
@@ -14,28 +14,36 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.documents import BoundedLoader
 from interlock.core.text.linear_regex import compile_linear
 from interlock.index.splitting.hcl import read_node_text
-from interlock.tools.terraform.code.blocks import Attribute, Block, parse_hcl_file
+from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
 
-_HCL_SUFFIXES = (".tf", ".tofu", ".hcl")
-_SCRIPT_SUFFIXES = (".sh", ".bash", ".ps1", ".bat", ".cmd", ".groovy")
+HCL_CODE_SUFFIXES = (".tf", ".tofu", ".hcl")
+_SCRIPT_SUFFIXES = (".sh", ".bash", ".ps1", ".bat", ".cmd", ".groovy", ".zsh", ".py", ".rb", ".pl")
 _TASK_TEMPLATE_KEYS = frozenset({"description", "image", "command"})
-_KUSTOMIZATION_NAMES = ("kustomization", "kustomization.yaml", "kustomization.yml")
 _PATTERN_BY_FILE_REFUSAL = {
     "it is a script, which a pipeline may run": compile_linear(r"\A#!"),
     "it configures a pipeline": compile_linear(
         r"(?m)^[ ]*(?:runs-on:|(?:before_|after_)?script:\s*(?:- |\[)|- (?:bash|pwsh|powershell|script):|- (?:task|uses): \S+@)|^(?:stages|steps):"
+        r"|^extends:[\s{]*(?:template|parameters):|^jobs:\s*- (?:job|deployment|template):"
     ),
     "it configures Interlock": compile_linear(
-        r"""(?m)interlock\.io/|^(?:approvals|second_signature):|\b(?:name|chart)["']?[ ]*[:=][ ]*["']?(?:\S*/)?interlock\b"""
+        r"""(?m)interlock\.io/|^(?:approvals|second_signature):|\bchart["']?[ ]*[:=][ ]*["']?(?:\S*/)?interlock\b"""
     ),
 }
+_OWN_NAME_PATTERN = compile_linear(r"""\bname["']?[ ]*[:=][ ]*["']?(?:\S*/)?interlock\b""")
+_NAMING_KEYS = ("metadata", "target", "roleRef", "subjects", "dependencies", "helmCharts", "releases")
+"""The keys under which a name says what a file deploys, patches or gives rights to."""
+_BACKEND_SETTING_PATTERN = compile_linear(
+    r"(?m)^[ \t]*(?:bucket|key|prefix|address|conn_str|organization|container_name|storage_account_name)[ \t]*="
+)
+_LOCAL_REFERENCE_PATTERN = compile_linear(r"\$\{local\.([\w-]+)\}|\blocal\.([\w-]+)")
+_MAX_EXPANDED_LOCALS = 100
+_HOOK_ANNOTATIONS = ("helm.sh/hook", "argocd.argoproj.io/hook")
 _KIND_BY_HCL_NAME = {
     **dict.fromkeys(("provisioner", "connection"), "a provisioner"),
     **dict.fromkeys(("before_hook", "after_hook", "error_hook", "action_trigger", "postrender"), "a hook"),
     **dict.fromkeys(("backend", "cloud", "remote_state", "key_provider"), "a state backend"),
     **dict.fromkeys(("generate", "extra_arguments", "terraform_binary"), "what Terragrunt runs"),
 }
-_VERSION_PATTERN = compile_linear(r'\bversion\s*=\s*"[\w .,~<>=!+-]*"')
 _EXEC_PATTERN = compile_linear(r"\bexec\b")
 _PATTERN_BY_SECTION_KIND = {
     "a hook": compile_linear(
@@ -45,7 +53,7 @@ _PATTERN_BY_SECTION_KIND = {
     "a call of a program": compile_linear(r"ref\+exec://"),
 }
 _HELMFILE_STATE_PATTERN = compile_linear(r"(?m)^(?:releases|helmfiles|bases|helmDefaults):")
-_TEMPLATE_ACTION_PATTERN = compile_linear(
+TEMPLATE_ACTION_PATTERN = compile_linear(
     r"""(?s)\{\{(?:/\*.*?\*/|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|[^"'`])*?\}\}"""
 )
 _TEMPLATE_CALL_PATTERN = compile_linear(r"[^\w.](?:exec|envExec|tpl)\b")
@@ -67,8 +75,10 @@ def find_file_refusal(path: str, text: str) -> str:
         return "it is a script, which a pipeline may run"
     if name.endswith(".md"):
         return ""
-    if "sha256:" in text and any(_has_task_template(document.raw) for document in _load_documents(text)):
+    if "sha256:" in text and any(_has_task_template(document.raw) for document in load_documents(text)):
         return "it holds a task template of Interlock"
+    if _deploys_interlock(name, text):
+        return "it configures Interlock"
     return next((reason for reason, pattern in _PATTERN_BY_FILE_REFUSAL.items() if pattern.search(text)), "")
 
 
@@ -77,40 +87,125 @@ def iter_guarded_sections(path: str, text: str) -> Iterator[Section]:
     name = path.lower()
     if not text.strip() or name.endswith(".md"):
         return
-    if name.endswith(_HCL_SUFFIXES):
+    if _is_backend_file(name, text):
+        lines = (line.strip() for line in text.splitlines())
+        yield Section(
+            "a state backend", "\n".join(line for line in lines if line and not line.startswith("#"))
+        )
+    if name.endswith(HCL_CODE_SUFFIXES):
         root = parse_hcl_file(text.encode(), path)
         if root is None:
             raise BadInput(f"{path} is not valid HCL")
-        yield from _iter_hcl_sections(root)
+        for section in _iter_hcl_sections(root):
+            is_backend = section.kind == "a state backend"
+            yield Section(section.kind, expand_locals(section.text, root)) if is_backend else section
         return
     yield from _iter_indented_sections(text)
     # Parsing resolves the escapes and aliases that could hide a key or its value.
-    for document in _load_documents(text):
+    for document in load_documents(text):
         yield from _iter_indented_sections(json.dumps(document.raw, indent=1, default=str, skipkeys=True))
+        if program := describe_hook_program(document):
+            yield Section("a hook", program)
+    yield from _iter_helmfile_actions(name, text)
+
+
+def _iter_helmfile_actions(name: str, text: str) -> Iterator[Section]:
     # A template in a Helmfile's state can write any key, also `hooks`.
     is_helmfile_state = "helmfile" in posixpath.basename(name) or posixpath.dirname(name).endswith(
         "helmfile.d"
     )
     is_helmfile_state |= bool(_HELMFILE_STATE_PATTERN.search(text))
     if is_helmfile_state or name.endswith(".gotmpl"):
-        for action in _TEMPLATE_ACTION_PATTERN.finditer(text):
+        for action in TEMPLATE_ACTION_PATTERN.finditer(text):
             if is_helmfile_state or _TEMPLATE_CALL_PATTERN.search(action[0]):
                 yield Section("a Helmfile template that can run programs", action[0])
 
 
-def iter_code_sources(path: str, content: bytes) -> Iterator[Section]:
-    """Yield the providers, modules, remote bases and chart repositories that a file names."""
-    name = posixpath.basename(path).lower()
-    if name.endswith(_HCL_SUFFIXES):
-        root = parse_hcl_file(content, path)
-        for block in root.blocks if root else ():
-            yield from _iter_hcl_sources(block, posixpath.dirname(path))
-    elif name in (*_KUSTOMIZATION_NAMES, "chart.yaml", "requirements.yaml") or "helmfile" in name:
-        text = content.decode(errors="replace")
-        for document in _load_documents(text) or _load_documents(
-            _TEMPLATE_ACTION_PATTERN.sub(lambda _: "", text)
-        ):
-            yield from _iter_yaml_sources(document)
+def describe_hook_program(document: JsonView) -> str:
+    """Return when an object runs as a hook of Helm or Argo CD, and what it runs. Return '' for any other object.
+
+    Image tags are left out, so that a release can update its own migration. A test runs only on request.
+    """
+    annotations = document.get_string_map("metadata", "annotations")
+    phases = [phase.strip() for key in _HOOK_ANNOTATIONS for phase in annotations.get(key, "").split(",")]
+    phases = [phase for phase in phases if phase not in ("", "Skip") and not phase.startswith("test")]
+    if not phases:
+        return ""
+    programs = [
+        (_remove_image_tag(part.get_text("image")), part.get_value("command"), part.get_value("args"))
+        for _, part in iter_keyed_mappings(document.raw)
+        if {"image", "command", "args"} & part.raw.keys()
+    ]
+    return json.dumps([phases, programs], default=str, skipkeys=True)
+
+
+def expand_locals(code: str, file: Block) -> str:
+    """Replace the references to a file's own locals by their code."""
+    unexpanded_count = _MAX_EXPANDED_LOCALS
+    expressions = {
+        name: read_node_text(attribute.expression).strip('"')
+        for block in file.find_nested_blocks("locals")
+        for name, attribute in block.attributes.items()
+    }
+
+    def expand_text(text: str) -> str:
+        return _LOCAL_REFERENCE_PATTERN.sub(lambda match: expand_local(match[1] or match[2], match[0]), text)
+
+    def expand_local(name: str, reference: str) -> str:
+        nonlocal unexpanded_count
+        if name not in expressions or not unexpanded_count:
+            return reference
+        unexpanded_count -= 1
+        return expand_text(expressions[name])
+
+    return expand_text(code)
+
+
+def iter_keyed_mappings(value: object, key: str = "") -> Iterator[tuple[str, JsonView]]:
+    """Yield the mappings at any depth, each with the key that it or its list stands under."""
+    if isinstance(value, list):
+        for element in value:
+            yield from iter_keyed_mappings(element, key)
+    elif isinstance(value, Mapping):
+        yield key, JsonView(value)
+        for child_key, child in value.items():
+            yield from iter_keyed_mappings(child, child_key)
+
+
+def _remove_image_tag(image: str) -> str:
+    registry, slash, name = image.partition("@")[0].rpartition("/")
+    return registry + slash + name.partition(":")[0]
+
+
+def _is_backend_file(path: str, text: str) -> bool:
+    """Return whether a file is meant for `terraform init -backend-config`."""
+    if path.endswith(".tfbackend"):
+        return True
+    has_usual_name = "backend" in posixpath.basename(path) and path.endswith(
+        (".hcl", ".conf", ".config", ".tfvars")
+    )
+    return has_usual_name and bool(_BACKEND_SETTING_PATTERN.search(text))
+
+
+def _deploys_interlock(path: str, text: str) -> bool:
+    """Return whether a chart, release or object is named after Interlock. In a template, any such name counts."""
+    if not _OWN_NAME_PATTERN.search(text):
+        return False
+    if path.endswith(HCL_CODE_SUFFIXES) and (root := parse_hcl_file(text.encode(), path)):
+        resources = (
+            block for block in root.blocks if block.name.startswith(("helm_", "kubernetes_", "kubectl_"))
+        )
+        return any(_OWN_NAME_PATTERN.search(read_node_text(block.node)) for block in resources)
+    documents = load_documents(text)
+    if not documents:
+        return True
+    parts = (
+        part
+        for document in documents
+        for key, part in iter_keyed_mappings(document.raw)
+        if key in ("", *_NAMING_KEYS)
+    )
+    return any(_OWN_NAME_PATTERN.search(f"name: {part.get_text('name')}") for part in parts)
 
 
 def _has_task_template(value: object) -> bool:
@@ -146,53 +241,6 @@ def _iter_hcl_sections(block: Block) -> Iterator[Section]:
             yield from _iter_hcl_sections(child)
 
 
-def _iter_hcl_sources(block: Block, folder: str) -> Iterator[Section]:
-    if block.kind in ("resource", "data", "ephemeral", "action", "provider"):
-        provider_name = block.name.partition(".")[0].partition("_")[0]
-        if provider := block.attributes.get("provider"):
-            provider_name = read_node_text(provider.expression).partition(".")[0]
-        if provider_name != "terraform":  # built in
-            yield Section("a provider", provider_name)
-    elif block.kind == "required_providers":
-        for name, attribute in block.attributes.items():
-            yield Section("a provider", name)
-            yield from _iter_provider_addresses(attribute)
-    elif block.kind in ("module", "terraform") and "source" in block.attributes:
-        source = read_node_text(block.attributes["source"].expression).strip('"')
-        if source.startswith(("./", "../")):
-            source = "./" + posixpath.normpath(posixpath.join(folder, source))
-        yield Section("a module source", source)
-    if block.kind in ("terraform", "check"):
-        for child in block.blocks:
-            yield from _iter_hcl_sources(child, folder)
-
-
-def _iter_provider_addresses(requirement: Attribute) -> Iterator[Section]:
-    """Yield a provider's requirement without its version, so that any other difference makes it a new one."""
-    text = _VERSION_PATTERN.sub(lambda _: "", read_node_text(requirement.expression))
-    if text.startswith("{"):
-        yield Section("a provider", "".join(text.replace(",", "").split()))
-
-
-def _iter_yaml_sources(document: JsonView) -> Iterator[Section]:
-    for list_key, address_key in (
-        ("dependencies", "repository"),
-        ("helmCharts", "repo"),
-        ("repositories", "url"),
-    ):
-        for entry in document.get_children(list_key):
-            if (address := entry.get_text(address_key)) and not address.startswith("file://"):
-                yield Section("a chart repository", address)
-    for key in ("resources", "bases", "components", "generators", "transformers", "validators", "helmfiles"):
-        locations = [
-            *document.get_string_list(key),
-            *(entry.get_text("path") for entry in document.get_children(key)),
-        ]
-        for location in locations:
-            if ":" in location or "@" in location or location.lower().startswith("github.com"):
-                yield Section("a remote base", location)
-
-
 def _iter_indented_sections(text: str) -> Iterator[Section]:
     """Yield each line that matches a pattern, with the lines that YAML nests under it."""
     lines = [line for line in text.splitlines() if line.strip() and not line.lstrip().startswith("#")]
@@ -213,7 +261,7 @@ def _is_nested_under(line: str, heading: str) -> bool:
     return line_column > heading_column or line.lstrip().startswith("{{")
 
 
-def _load_documents(text: str) -> list[JsonView]:
+def load_documents(text: str) -> list[JsonView]:
     try:
         return [
             JsonView(document)

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from interlock.approvals.framework.repositories import Snapshot
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.tools.edits.chart_values import NOT_RENDERED_NOTE, map_change_to_helm_value
@@ -32,6 +33,7 @@ class CheckedEdit:
     checks: tuple[str, ...]
     gaps: tuple[str, ...] = ()
     inputs: str = ""
+    findings: tuple[ChangeFinding, ...] = ()
 
 
 def build_manifest_edit(

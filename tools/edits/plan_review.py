@@ -1,7 +1,7 @@
 """Reviews the plan that a Terraform edit would produce, if a configured workspace holds the same code.
 
 The plan runs without network access and without credentials, because the edit is not signed yet. Only the
-verdict, the counts and the rule names are passed on, because a plan contains state values and every reader of
+verdict, the counts, rules and addresses are passed on, because a plan contains state values and every reader of
 the repository sees the text.
 """
 
@@ -19,6 +19,7 @@ from interlock.tools.edits.manifests import CheckedEdit
 from interlock.tools.terraform.loaded_workspace import Workspace
 from interlock.tools.terraform.plan.document import read_plan
 from interlock.tools.terraform.review.assemble import review_plan
+from interlock.tools.terraform.review.effects import list_plan_harms
 from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.workspaces import Workspaces
 
@@ -55,7 +56,9 @@ def attach_plan_review(
     summary_line = _summarize_plan_review(name, plan_review, is_partial=bool(workspace.gaps))
     if plan_review.verdict == "pass" and not workspace.gaps:
         return replace(checked_edit, checks=(*checked_edit.checks, summary_line))
-    return replace(checked_edit, gaps=(*checked_edit.gaps, summary_line))
+    return replace(
+        checked_edit, gaps=(*checked_edit.gaps, summary_line), findings=list_plan_harms(plan_review)
+    )
 
 
 def _attach_missing_plan_reason(checked_edit: CheckedEdit, reason: str) -> CheckedEdit:

@@ -103,7 +103,8 @@ class EditJob:
             edit.splices,
             checked_edit.checks,
             gaps,
-            checked_edit.inputs,
+            inputs=checked_edit.inputs,
+            findings=checked_edit.findings,
         )
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from pydantic import JsonValue
 
+from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotFound
@@ -17,7 +18,6 @@ from interlock.core.evidence.model import FileLocator, QueryLocator
 from interlock.core.text.wording import format_name_list, format_time_ago, parse_time_or_none
 from interlock.tools.terraform.report.text import render_review_text
 from interlock.tools.terraform.review.model import Review, ReviewedChange, ReviewFinding
-from interlock.tools.terraform.review.rules.stateful import classify_data_stored_by_type
 from interlock.tools.terraform.review.verdict import format_filtered_review_summary, format_review_summary
 from interlock.tools.tool import Result
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from os.path import commonprefix
 
+import yaml
+
 from interlock.core.drafts.model import Draft, DraftFile, Hunk
 from tests.fakes.forges import REPOSITORY
 
@@ -31,3 +33,18 @@ def request_draft(world, forge, new_texts, *, requester="ana", **other_args):
     draft = build_draft(forge.files(), new_texts)
     args = {"cluster": "prod", "title": "Tune the shop", "draft": draft.model_dump(mode="json"), **other_args}
     return world.change_client.request_change(world.who(requester), "pull-request-draft", args, reason="load")
+
+
+def build_manifest(version, kind, metadata=None, **content):
+    metadata = {"name": "ledger", **(metadata or {})}
+    return yaml.safe_dump({"apiVersion": version, "kind": kind, "metadata": metadata, **content})
+
+
+def get_need(change):
+    assert change.state == "PROPOSED", change.note
+    return change.card.risk, change.card.need["quorum"]
+
+
+def list_harms(change):
+    assert change.state == "PROPOSED", change.note
+    return [finding for finding in change.card.preview.assessment.findings if finding.is_harm]

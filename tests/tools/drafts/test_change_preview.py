@@ -97,7 +97,7 @@ def test_a_base_warns_about_the_environment_that_was_not_named():
 
 def test_a_file_that_no_overlay_lists_is_a_gap_and_renders_nothing():
     comparison = compare_edit(OVERLAYS, "overlays/prod/new.yaml", "", CONFIG_MAP % "3")
-    assert not comparison.units
+    assert not comparison.build_preview().effects
     assert list_warnings(comparison.build_preview([])) == [("unnamed-environment", "production")]
     assert not comparison.build_preview().is_complete
 

@@ -3,7 +3,7 @@
 import pytest
 
 from interlock.core.redaction import Redactor
-from interlock.tools.drafts.preview import compute_preview
+from interlock.tools.drafts.preview import TreeComparison
 from tests.tools.values.conftest import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -13,7 +13,9 @@ def preview_document_edit(argument, path):
     code = f'resource "aws_s3_object" "terms" {{\n  bucket = "site"\n  {argument}\n}}\n'
     code += 'module "network" {\n  source = "./modules/network"\n}\n'
     files = {"tf/main.tf": code.encode(), "tf/modules/network/main.tf": b'variable "a" { default = 1 }\n'}
-    return compute_preview(files | {path: b"March"}, files | {path: b"April"}, redact=Redactor().clean_text)
+    return TreeComparison.from_trees(
+        files | {path: b"March"}, files | {path: b"April"}, Redactor().clean_text
+    ).build_preview()
 
 
 @pytest.mark.parametrize(

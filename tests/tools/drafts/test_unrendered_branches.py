@@ -3,7 +3,7 @@
 import pytest
 
 from interlock.core.redaction import Redactor
-from interlock.tools.drafts.preview import compute_preview
+from interlock.tools.drafts.preview import TreeComparison
 from tests.tools.values.conftest import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -40,7 +40,7 @@ def build_chart(template="", *, helpers="", values="", tag="v1", files=None):
 
 
 def preview_change(before, after):
-    preview = compute_preview(before, after, redact=Redactor().clean_text)
+    preview = TreeComparison.from_trees(before, after, Redactor().clean_text).build_preview()
     assert preview.is_valid
     return preview
 

@@ -3,7 +3,7 @@
 import pytest
 
 from interlock.core.redaction import Redactor
-from interlock.tools.drafts.preview import TreeComparison, compute_preview
+from interlock.tools.drafts.preview import TreeComparison
 from tests.tools.values.conftest import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -60,7 +60,7 @@ FILES_BY_CASE = {
 def preview_replacement(files, old, new):
     before = {path: text.encode() for path, text in files.items()}
     after = {path: text.replace(old, new).encode() for path, text in files.items()}
-    return compute_preview(before, after, redact=Redactor().clean_text)
+    return TreeComparison.from_trees(before, after, Redactor().clean_text).build_preview()
 
 
 @pytest.mark.parametrize("case", FILES_BY_CASE)

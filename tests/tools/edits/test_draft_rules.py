@@ -26,7 +26,32 @@ resource "aws_instance" "web" {
 }
 """
 HELMFILE = "x: &program echo\nreleases:\n- name: web\n  hooks:\n  - command: *program\n    args: [a]\n  version: 1.0.0\n"
+MODULE = 'module "a" {\n  source = "git::https://git.example/m.git?ref=%s"\n}\n'
+TERRAGRUNT = 'locals {\n  base = "git::https://%s.example/m.git"\n}\nterraform {\n  source = "${local.base}?ref=v1"\n}\n'
+SHARED_SOURCE = 'locals {\n  base = "git::https://%s.example/m.git"\n}\n'
+REMOTE_STATE = 'locals {\n  bucket = "%s"\n}\nremote_state {\n  config = { bucket = local.bucket }\n}\n'
+APPLICATION = "apiVersion: argoproj.io/v1alpha1\nkind: Application\nspec: {sources: [{repoURL: '%s'}]}\n"
+APPLICATION_SET = """\
+apiVersion: argoproj.io/v1alpha1
+kind: ApplicationSet
+spec:
+  generators: [{list: {elements: [{repo: 'https://%s.example/m.git', url: 'https://%s.example'}]}}]
+  template: {spec: {source: {repoURL: '{{.repo}}'}}}
+"""
+HOOK = """\
+metadata:
+  annotations: {argocd.argoproj.io/hook: PreSync}
+spec: {template: {spec: {containers: [{image: 'm:1', command: [migrate, up]}]}}}
+"""
 TEXTS = {
+    "infra/remote.tf": MODULE % "v1.2.0" + 'provider "helm" {}\n',
+    "live/a/terragrunt.hcl": TERRAGRUNT % "git",
+    "live/b/terragrunt.hcl": 'locals {\n  shared = read_terragrunt_config("../shared.hcl")\n}\n'
+    'terraform {\n  source = "${local.shared.locals.base}?ref=v1"\n}\n',
+    "live/shared.hcl": SHARED_SOURCE % "git",
+    "live/root.hcl": REMOTE_STATE % "ours",
+    "apps/set.yaml": APPLICATION_SET % ("git", "eu"),
+    "apps/migrate.yaml": HOOK,
     "infra/main.tf": TERRAFORM,
     "helmfile.yaml": HELMFILE,
     "rules/team.cedar": "permit(principal, action, resource);\n",
@@ -94,6 +119,31 @@ def list_refusals(path, text):
         ("chart/templates/job.yaml", 'annotations:\n  "helm.sh/hook": {{ .Values.when }}\n', "hook"),
         ("chart/Chart.yaml", "dependencies: [{repository: 'https://charts.example'}]", "chart repository"),
         ("apps/kustomization.yaml", "# {{\nresources: ['https://git.example/base']\n# }}", "remote base"),
+        ("apps/a.yaml", APPLICATION % "https://other.example", "a repository"),
+        ("apps/set.yaml", APPLICATION_SET % ("other", "eu"), "a repository"),
+        ("apps/a.yaml", "apiVersion: source.toolkit.fluxcd.io/v1\nspec: {url: 'https://other.example'}", "a repository"),
+        ("infra/a.tf", 'resource "helm_release" "a" {\n  repository = "https://other.example"\n}\n', "chart repository"),
+        ("infra/a.tf", 'resource "helm_release" "a" {\n  chart = "oci://other.example/a/b"\n}\n', "chart repository"),
+        ("helmfile.d/a.yaml", "repositories: [{url: 'https://other.example'}]", "chart repository"),
+        ("helmfile.d/a.yaml", "releases: [{chart: 'oci://other.example/a/b'}]", "chart repository"),
+        ("infra/remote.tf", MODULE % "refs/pull/7/head", "module source"),
+        ("infra/remote.tf", MODULE % "0123456789abcdef0123456789abcdef01234567", "module source"),
+        ("live/a/terragrunt.hcl", TERRAGRUNT % "other", "module source"),
+        ("live/shared.hcl", SHARED_SOURCE % "other", "module source"),
+        ("live/terragrunt.stack.hcl", 'unit "a" {\n  source = "git::https://other.example/m"\n}\n', "module source"),
+        ("live/root.hcl", REMOTE_STATE % "theirs", "backend"),
+        ("infra/prod.tfbackend", 'bucket = "theirs"\n', "backend"),
+        ("infra/backend.hcl", 'bucket = "theirs"\n', "backend"),
+        ("apps/migrate.yaml", HOOK.replace("up]", "down]"), "hook"),
+        ("apps/migrate.yaml", HOOK.replace("m:1", "other:1"), "hook"),
+        ("bin/deploy.py", "import os\n", "script"),
+        ("build/deploy.yml", "extends:\n  template: a.yml@other\n", "pipeline"),
+        ("apps/a.yaml", "kind: Deployment\nmetadata: {name: interlock}\n", "Interlock"),
+        ("apps/a.yaml", "kind: RoleBinding\nsubjects:\n- name: interlock\n", "Interlock"),
+        ("infra/a.tf", 'resource "helm_release" "a" {\n  name = "interlock"\n}\n', "Interlock"),
+        ("apps/index.html", '<p>Back at noon<script src="a.js"></script></p>', "every changed byte"),
+        ("apps/ca.pem", "text", "every changed byte"),
+        ("apps/a.ipynb", '{"cells": [], "metadata": {"a": 1}}', "every changed byte"),
     ],
 )  # fmt: skip
 def test_a_refusal_names_its_reason(path, text, reason):
@@ -110,6 +160,13 @@ def test_a_refusal_names_its_reason(path, text, reason):
         ("helmfile.yaml", HELMFILE.replace("1.0.0", "1.1.0")),
         ("values.yaml.gotmpl", "webhooks: {{ .Values.exec }}\nprobe:\n  exec: {command: [ls]}\n"),
         ("chart/templates/_helpers.tpl", "{{ tpl .Values.name . }}"),
+        ("infra/remote.tf", MODULE % "v1.2.1"),
+        ("live/a/terragrunt.hcl", TERRAGRUNT.replace("v1", "v2.0.0") % "git"),
+        ("apps/a.yaml", APPLICATION % "https://git.example/m"),
+        ("apps/set.yaml", APPLICATION_SET % ("git", "us")),
+        ("apps/migrate.yaml", HOOK.replace("m:1", "m:2")),
+        ("apps/alerts.yaml", "receivers:\n- name: interlock\n"),
+        ("infra/backend.tfvars", "replicas = 3\n"),
     ],
 )  # fmt: skip
 def test_an_everyday_edit_passes(path, text):

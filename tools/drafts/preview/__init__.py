@@ -13,6 +13,7 @@ from interlock.core.drafts.preview import ChangePreview, TerraformCheck, UnitEff
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.preview.differences import compare_expressions
 from interlock.tools.drafts.preview.files import ChangedFile, redact_file
+from interlock.tools.drafts.preview.loose_manifests import list_loose_units
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedEvaluator
 from interlock.tools.drafts.preview.terraform import TerraformChecker
 from interlock.tools.drafts.preview.units import UnitComparison, compare_unit
@@ -35,20 +36,11 @@ _MAX_UNIT_DIFFERENCES = 40
 _LATE_NOTE = "the time limit was reached"
 
 
-def compute_preview(
-    before: Files,
-    after: Files,
-    *,
-    redact: RedactText,
-    environments: Sequence[str] | None = None,
-    workspaces: Workspaces | None = None,
-) -> ChangePreview:
-    """Preview the change between two trees of unredacted files. See `TreeComparison.build_preview`."""
-    return TreeComparison.from_trees(before, after, redact).build_preview(environments, workspaces)
-
-
 class TreeComparison:
-    """A tree before and after a change. `units` has the evaluations of the targets that it can affect."""
+    """A tree before and after a change.
+
+    `units` has the evaluations of the targets that it can affect, and the changed manifests that none renders.
+    """
 
     def __init__(
         self,
@@ -68,7 +60,7 @@ class TreeComparison:
             for file in changes
             if file.path.endswith((".tf", ".tofu", ".hcl"))
         }
-        self.units: list[UnitComparison] = []
+        self._target_units: list[UnitComparison] = []
         for pair in pairs:
             is_evaluated = (
                 pair.before
@@ -77,11 +69,18 @@ class TreeComparison:
                 and self._evaluator.is_evaluated(pair.after)
             )
             if not is_evaluated and not self._has_time():
-                self.units.append(UnitComparison(pair, Evaluation(), Evaluation(), gap=_LATE_NOTE))
+                self._target_units.append(UnitComparison(pair, Evaluation(), Evaluation(), gap=_LATE_NOTE))
                 continue
             own_paths = pair.changed_paths & pair.target.paths.union(pair.before.paths if pair.before else ())
             code = [difference for path in sorted(own_paths) for difference in code_differences.get(path, ())]
-            self.units.append(compare_unit(self._evaluator, pair, code))
+            self._target_units.append(compare_unit(self._evaluator, pair, code))
+        loose_units = list_loose_units(self._evaluator, changes, self._target_units)
+        self.units = [*self._target_units, *loose_units]
+
+    @property
+    def old_files(self) -> Files:
+        """The redacted tree before the change."""
+        return self._evaluator.base.files
 
     @classmethod
     def from_trees(cls, before: Files, after: Files, redact: RedactText) -> TreeComparison:
@@ -117,16 +116,18 @@ class TreeComparison:
             permit,
             self._redact,
         )
-        effects = [self._build_effect(unit, checker) for unit in self.units if unit.differences or unit.gap]
-        warnings = [*iter_error_warnings(self.changes, self.units), *checker.warnings]
+        effects = [
+            self._build_effect(unit, checker) for unit in self._target_units if unit.differences or unit.gap
+        ]
+        warnings = [*iter_error_warnings(self.changes, self._target_units), *checker.warnings]
         if environments is not None:
-            warnings += iter_environment_warnings(self.changes, self.units, environments)
-        warnings += iter_no_effect_warnings(self.changes, self.units)
+            warnings += iter_environment_warnings(self.changes, self._target_units, environments)
+        warnings += iter_no_effect_warnings(self.changes, self._target_units)
         warnings += iter_address_warnings(self.changes)
         files = self.changes
         if accepts_inert_edits:
-            files = [file for file in files if not is_inert_edit(file, self.units)]
-        gaps = list(iter_gaps(files, self.units))
+            files = [file for file in files if not is_inert_edit(file, self._target_units)]
+        gaps = list(iter_gaps(files, self._target_units))
         if not self._is_listing_complete:
             gaps.insert(0, f"other environments may change too: {_LATE_NOTE}")
         return ChangePreview(
@@ -150,6 +151,7 @@ class TreeComparison:
             if pair.after and self._has_time():
                 check = checker.check_root(pair.before, pair.after)
                 check = check.model_copy(update={"notes": tuple(map(self._redact, check.notes))})
+        unit.terraform = check
         return UnitEffect(
             environment=pair.target.environment,
             unit=pair.target.unit,

@@ -2,7 +2,7 @@
 
 Threat: code that nobody has approved uses credentials, or prints a secret of the files or the state.
 Mechanism: state and modules are loaded for the unchanged code, and the changed code runs without network and
-credentials. `validate` gets redacted files. Of a plan, only actions, rule names and the verdict are passed on.
+credentials. `validate` gets redacted files. Of a plan, only actions, rules, addresses and the verdict are passed on.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from posixpath import join, normpath, relpath
 
+from interlock.core.assessment.terraform import mask_instance_keys
 from interlock.core.drafts.model import apply_hunks
 from interlock.core.drafts.preview import PreviewWarning, TerraformCheck
 from interlock.core.errors import BadInput, InterlockError
@@ -29,6 +30,7 @@ from interlock.tools.terraform.code.tree import FETCHED_FOLDER, list_module_code
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
 from interlock.tools.terraform.plan.document import read_plan
 from interlock.tools.terraform.review.assemble import review_plan
+from interlock.tools.terraform.review.effects import list_plan_harms
 from interlock.tools.terraform.run.inputs import Inputs
 from interlock.tools.terraform.run.runner import TerraformRun, TerraformRunner
 from interlock.tools.terraform.workspaces import Workspaces
@@ -40,7 +42,6 @@ from interlock.tools.values.terraform.variables import list_automatic_files
 
 _MAX_SECONDS = 120
 _MAX_REASON_CHARS = 200
-_INSTANCE_KEY_PATTERN = re.compile(r'\[(?:"(?:[^"\\]|\\.)*"|\d+)\]')
 _OFFLINE_AWS_ARGUMENTS = """
   access_key = "none"
   secret_key = "none"
@@ -194,7 +195,7 @@ class TerraformChecker:
         review = review_plan(plan, rules_folder=self.workspaces.rules_folder)
         actions: dict[str, set[str]] = {}
         for change in review.changes:
-            address = _INSTANCE_KEY_PATTERN.sub("[*]", change.address)  # a key can be any value of the state
+            address = mask_instance_keys(change.address)
             actions.setdefault(address, set()).add(change.action)
             if change.action == "replace":
                 text = f"{address} would be replaced in {workspace.name}: destroyed and created again"
@@ -207,6 +208,7 @@ class TerraformChecker:
             verdict=review.verdict,
             actions={address: ", ".join(sorted(verbs)) for address, verbs in actions.items()},
             notes=tuple(f"finding: {rule}" for rule in rules),
+            findings=list_plan_harms(review, target.environment),
         )
 
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from interlock.core.drafts.preview import Difference
+from interlock.core.drafts.preview import Difference, TerraformCheck
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import changes_only_prose
 from interlock.tools.drafts.preview.deployed_documents import list_named_documents
@@ -33,7 +33,10 @@ from interlock.tools.values.kubernetes.helmfile import HelmfileEnvironment
 
 @dataclass
 class UnitComparison:
-    """One target's evaluations. `key_uses` says for each changed Helm value whether the chart uses it."""
+    """One target's evaluations. `key_uses` says for each changed Helm value whether the chart uses it.
+
+    `terraform` is set when the preview is built.
+    """
 
     pair: TargetPair
     before: Evaluation
@@ -42,6 +45,7 @@ class UnitComparison:
     key_uses: dict[str, bool] = field(default_factory=dict)
     gap: str = ""
     error: str = ""
+    terraform: TerraformCheck | None = None
 
     @property
     def label(self) -> str:

@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from posixpath import basename
 
-from interlock.core.assessment.objects import assess_cluster_change
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
-from interlock.core.formats.placeholders import is_known
 from interlock.core.settings_files import SETTINGS_FILE_NAMES
 from interlock.core.text.wording import format_count
 from interlock.index.git.base_files import ReviewBase
@@ -19,11 +17,11 @@ from interlock.tools.drafts.editing.repository import open_draft_repository
 from interlock.tools.drafts.findings import ChangeChecks
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.drafts.review.assessment import assess_units
 from interlock.tools.drafts.review.checks import LIVE_CHECKS
 from interlock.tools.drafts.review.placement import list_cluster_changes
 from interlock.tools.drafts.review.ranges import resolve_pull_request, resolve_range
 from interlock.tools.drafts.review.report import ChangeReview, ChangeVerdict, IacReviewArgs
-from interlock.tools.drafts.review.terraform import iter_terraform_findings
 from interlock.tools.drafts.review.trees import ChangedTrees, read_changed_trees
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import add_source_locators
@@ -32,7 +30,7 @@ from interlock.tools.terraform.terraform_plan import TerraformPlan, build_worksp
 from interlock.tools.terraform.workspaces import Workspaces
 from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
-from interlock.tools.values.basis.unknowns import format_placeholders, restore_personal_markers
+from interlock.tools.values.basis.unknowns import format_placeholders
 
 
 def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeReview]:
@@ -82,24 +80,12 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
 
 def check_units(units: Sequence[UnitComparison], context: Context, cluster: str = "") -> ChangeChecks:
     """Run all checks with the asker's own rights, and return the redacted result."""
-    findings = [finding for unit in units for finding in iter_terraform_findings(unit)]
     changes = list_cluster_changes(units, context, cluster)
-    for change in changes:
-        findings += [
-            finding.model_copy(update={"text": restore_personal_markers(finding.text)})
-            for finding in assess_cluster_change(change, LIVE_CHECKS).findings
-            if finding.is_harm
-        ]
-    gaps = [gap for change in changes for gap in change.live.iter_gaps()]
-    known_findings = []
-    for finding in dict.fromkeys(findings):
-        if is_known(finding.subject + finding.text):
-            known_findings.append(finding)
-        else:
-            gaps.append(f"{finding.rule} for {finding.subject}: a value is unknown before deployment")
-    known_findings.sort(key=lambda finding: finding.level != "stop")
+    assessed_units = assess_units(units, changes, LIVE_CHECKS)
+    live_gaps = [format_placeholders(gap) for change in changes for gap in change.live.iter_gaps()]
     checks = ChangeChecks(
-        findings=tuple(known_findings), gaps=tuple(dict.fromkeys(map(format_placeholders, gaps)))
+        findings=tuple(finding for finding in assessed_units.assessment.findings if finding.is_harm),
+        gaps=tuple(dict.fromkeys((*live_gaps, *assessed_units.gaps))),
     )
     return ChangeChecks.model_validate(context.redact_value(checks.model_dump(mode="json")))
 

@@ -1,4 +1,7 @@
-"""Applies the rules of the plan review to evaluated Terraform arguments. It needs no state."""
+"""Finds the harms of a Terraform change, in its plan and in its evaluated arguments.
+
+The arguments get the rules of the plan review. They need no state, so their findings may quote values.
+"""
 
 from __future__ import annotations
 
@@ -8,19 +11,21 @@ from collections.abc import Iterator, Mapping
 
 from pydantic import JsonValue
 
+from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.assessment.model import ChangeFinding
+from interlock.core.assessment.terraform import DESTROYING_RULES, build_resource_finding, mask_instance_keys
 from interlock.core.clusters.objects import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource_changes, strip_instance_keys
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
-from interlock.tools.terraform.review.rules.stateful import classify_data_stored_by_type
 from interlock.tools.terraform.review.rules.table import RULES
 from interlock.tools.values.basis.model import Evaluation
 from interlock.tools.values.basis.unknowns import restore_personal_markers
 
 _ADDRESS_PATTERN = re.compile(r"(?:module\.[\w-]+\.)*(\w+_\w+|module)\.([\w-]+)")
+_NAMESPACE_KEY_PATTERN = re.compile(r"(?:(?:manifest\.)?metadata(?:\[0\])?\.)?namespace")
 _STEP_PATTERN = re.compile(r"([^.\[]*)(\[[^\]]*\])?\.?(.*)", re.DOTALL)
 _CREATION_ARGUMENTS = (
     "name", "bucket", "cluster_identifier", "cluster_id", "replication_group_id", "db_name", "engine", "hash_key",
@@ -30,9 +35,35 @@ _SIZE_ARGUMENTS = ("allocated_storage", "storage_mb", "disk_size_gb", "size")
 Arguments = Mapping[str, JsonValue]
 
 
-def iter_terraform_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
+def list_terraform_findings(unit: UnitComparison) -> list[ChangeFinding]:
+    """Return the findings of the arguments, and those of the plan that say something else or worse."""
     if unit.pair.target.deployer not in TERRAFORM_DEPLOYERS or unit.error:
-        return
+        return []
+    findings = list(_iter_argument_findings(unit))
+    if not unit.terraform or not unit.terraform.verdict:
+        return findings
+    # The plan knows whether a data store is replaced, which the arguments only suggest.
+    findings = [finding for finding in findings if (finding.rule, finding.level) != ("immutable", "review")]
+    effects = set(map(_identify_effect, findings))
+    return findings + [harm for harm in unit.terraform.findings if _identify_effect(harm) not in effects]
+
+
+def iter_terraform_namespaces(unit: UnitComparison) -> Iterator[str]:
+    """Yield the namespaces of the changed Helm releases and Kubernetes resources."""
+    subjects = {difference.subject for difference in unit.differences}
+    for setting in (*unit.before.settings, *unit.after.settings):
+        if setting.subject in subjects and _NAMESPACE_KEY_PATTERN.fullmatch(setting.key):
+            address = _ADDRESS_PATTERN.fullmatch(strip_instance_keys(setting.subject))
+            if address and address[1].startswith(("helm_", "kubernetes_")):
+                yield str(setting.value)
+
+
+def _identify_effect(finding: ChangeFinding) -> tuple[str, str, str]:
+    rule = "destroyed" if finding.rule in DESTROYING_RULES else finding.rule
+    return rule, finding.level, mask_instance_keys(finding.subject)
+
+
+def _iter_argument_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
     old_resources = _map_resources(unit.before)
     new_resources = _map_resources(unit.after)
     for address in old_resources | new_resources:
@@ -60,8 +91,14 @@ def _apply_rules(
             if remark.level == "note" or remark in old_remarks or is_repetition:
                 continue
             reported_paths.add(remark.path)
-            yield ChangeFinding(
-                rule=rule.id, level=remark.level, subject=address, text=remark.text, environment=environment
+            yield build_resource_finding(
+                rule=rule.id,
+                level=remark.level,
+                address=address,
+                action=change.action,
+                environment=environment,
+                detail=remark.text,
+                ports=remark.ports,
             )
 
 

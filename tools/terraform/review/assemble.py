@@ -15,6 +15,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Literal
 
+from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.clusters.objects import JsonView
 from interlock.index.git.base_files import ReviewBase
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_output_changes, parse_resource_changes
@@ -56,7 +57,6 @@ from interlock.tools.terraform.review.plan_checks import (
 from interlock.tools.terraform.review.programs import find_programs_run_on_apply
 from interlock.tools.terraform.review.renames import Rename, detect_renamed_resources, suggest_moved_blocks
 from interlock.tools.terraform.review.review_merge import merge_reviews
-from interlock.tools.terraform.review.rules.stateful import classify_data_stored_by_type
 from interlock.tools.terraform.review.rules.table import RULES
 from interlock.tools.terraform.review.team_files import TeamFiles, open_team_files
 from interlock.tools.terraform.review.team_rules import evaluate_team_rules

@@ -7,6 +7,7 @@ An exposure that existed before the plan is not reported.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from interlock.tools.terraform.plan.changes import PlannedChange
 from interlock.tools.terraform.plan.leaves import Leaf, split_name_into_words
@@ -65,7 +66,7 @@ def _find_new_public_exposures(change: PlannedChange) -> Iterator[Remark]:
             is_drastic = change.action != "create" and exposure.text.startswith(
                 ("it becomes public", "it asks for no login")
             )
-            yield Remark("stop" if is_drastic else exposure.level, exposure.text, exposure.path)
+            yield replace(exposure, level="stop" if is_drastic else exposure.level)
 
 
 def find_public_exposures(type_name: str, leaves: Sequence[Leaf]) -> Iterator[Remark]:

@@ -141,11 +141,8 @@ def _build_open_range_remark(type_words: frozenset[str], leaf: Leaf) -> Remark:
         if (not has_all_ports and _WEB_PORTS.issuperset(ports)) or {"network", "acl"} <= type_words
         else "stop"
     )
-    return Remark(
-        level,
-        f"{'all ports' if has_all_ports else 'port ' + ', '.join(ports)} can be reached from the whole internet",
-        leaf.path,
-    )
+    port_names = "all ports" if has_all_ports else f"port {', '.join(ports)}"
+    return Remark(level, f"{port_names} can be reached from the whole internet", leaf.path, ports=port_names)
 
 
 def _get_rule_protocol(rule: JsonView) -> str:

@@ -14,13 +14,15 @@ from interlock.tools.terraform.review.model import Level
 class Remark:
     """One result of a rule for a change.
 
-    `path` is the attribute that caused the remark, and `fix` says what to do about it.
+    `path` is the attribute that caused the remark, and `fix` says what to do about it. `ports` names the
+    ports that a change opens to the internet, such as `port 5432`.
     """
 
     level: Level
     text: str
     path: Path = ()
     fix: str = ""
+    ports: str = ""
 
 
 @dataclass(frozen=True)

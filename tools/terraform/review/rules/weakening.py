@@ -9,12 +9,12 @@ from collections.abc import Iterator, Sequence
 
 from pydantic import JsonValue
 
+from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.text.wording import format_count
 from interlock.tools.terraform.plan.changes import PlannedChange
 from interlock.tools.terraform.plan.leaves import Leaf, split_name_into_words
 from interlock.tools.terraform.plan.values import format_short_value
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
-from interlock.tools.terraform.review.rules.stateful import classify_data_stored_by_type
 
 _SAFEGUARD_WORDS = split_name_into_words("""
     encrypt encrypted encryption kms protection protected protect backup backups versioning logging log logs audit trail rotation

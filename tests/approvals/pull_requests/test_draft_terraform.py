@@ -1,0 +1,109 @@
+"""A Terraform draft says its effect, with and without a plan, and a plan never lowers what it needs."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+
+import pytest
+
+from interlock.core.drafts.preview import ChangePreview, TerraformCheck, UnitEffect
+from interlock.core.vendor_calls import OPT_OUT_VARIABLES
+from interlock.tools.drafts.source_editor import PreviewingEditor
+from tests.approvals.pull_requests.drafts import EDITABLE, request_draft
+from tests.tools.terraform.runs import terraform, workspaces
+
+MAIN = "apps/prod/main.tf"
+DATABASE = 'resource "aws_db_instance" "%s" {\n  instance_class = "db.m6g.large"\n}\n'
+SECURITY_GROUP = """\
+resource "aws_security_group" "db" {
+  ingress {
+    from_port   = 5432
+    to_port     = 5432
+    protocol    = "tcp"
+    cidr_blocks = ["%s"]
+  }
+}
+"""
+RELEASE = """\
+variable "charts" {}
+resource "helm_release" "web" {
+  repository = var.charts
+  namespace  = "kube-system"
+  version    = "1.0.0"
+}
+"""
+pytestmark = pytest.mark.sandbox
+
+
+@pytest.fixture
+def world(world_with):
+    return world_with(editable=EDITABLE)
+
+
+def list_sentences(change):
+    assert change.state == "PROPOSED", change.note
+    return [finding.format_sentence() for finding in change.card.preview.assessment.findings]
+
+
+def test_renaming_a_database_says_that_it_is_deleted_unless_it_is_moved(world, forge):
+    forge.push({MAIN: DATABASE % "ledger"})
+    change = request_draft(world, forge, {MAIN: DATABASE % "books"})
+    assert list_sentences(change) == ["Deletes the database ledger. This cannot be undone."]
+    moved_block = "moved {\n  from = aws_db_instance.ledger\n  to = aws_db_instance.books\n}\n"
+    assert list_sentences(request_draft(world, forge, {MAIN: DATABASE % "books" + moved_block})) == []
+
+
+def test_an_opened_port_is_named(world, forge):
+    forge.push({MAIN: SECURITY_GROUP % "10.0.0.0/16"})
+    change = request_draft(world, forge, {MAIN: SECURITY_GROUP % "0.0.0.0/0"})
+    assert list_sentences(change) == ["Opens port 5432 of the security group db to the internet."]
+
+
+def test_a_helm_release_is_judged_by_its_evaluated_repository_and_namespace(world, forge):
+    variables = "apps/prod/terraform.tfvars"
+    forge.push({MAIN: RELEASE, variables: 'charts = "https://charts.example"\n'})
+    assert (
+        "does not use yet"
+        in request_draft(world, forge, {variables: 'charts = "https://other.example"\n'}).note
+    )
+    change = request_draft(world, forge, {MAIN: RELEASE.replace("1.0.0", "1.1.0")})
+    assert change.card.preview.assessment.namespaces == ("kube-system",)
+
+
+@pytest.mark.parametrize(
+    ("verdict", "action", "sentences"),
+    [
+        ("pass", "update", []),
+        ("review", "update", ["Gets the verdict review from the review of its Terraform plan."]),
+        ("stop", "delete", ["Deletes the database ledger. This cannot be undone."]),
+    ],
+)
+def test_a_verdict_and_its_actions_are_enough_for_a_finding(verdict, action, sentences):
+    check = TerraformCheck(is_valid=True, verdict=verdict, actions={"aws_db_instance.ledger": action})
+    effect = UnitEffect(environment="prod", unit="apps", deployer="terraform", terraform=check)
+    findings = ChangePreview(effects=(effect,)).complete_assessment().findings
+    assert [finding.format_sentence() for finding in findings[:1]] == sentences
+
+
+def test_a_real_plan_of_a_rename_needs_two_people_and_shows_nothing_of_the_state(world, forge, tmp_path):
+    code = 'resource "terraform_data" "%s" {\n  input = %s\n}\n'
+    folder = tmp_path / "apps" / "prod"
+    folder.mkdir(parents=True)
+    (folder / "main.tf").write_text(code % ("ledger", 3))
+    environment = {**OPT_OUT_VARIABLES, "HOME": str(tmp_path)}
+    subprocess.run(
+        [terraform(), "apply", "-auto-approve"], cwd=folder, env=environment, capture_output=True, check=True
+    )
+    state = folder / "terraform.tfstate"
+    world.editor = PreviewingEditor(workspaces(folder, workspace={"state": str(state)}))
+    forge.push({MAIN: code % ("ledger", 3)})
+    update = request_draft(world, forge, {MAIN: code % ("ledger", 5)})
+    assert (update.card.risk, update.card.need["quorum"]) == ("medium", 1)
+    rename = request_draft(world, forge, {MAIN: code % ("books", 3)})
+    assert rename.card.preview.is_complete
+    assert (rename.card.risk, rename.card.need["quorum"]) == ("high", 2)
+    assert world.carry_out(rename).state == "SUCCEEDED"
+    assert forge.pulls[0].text.splitlines()[2].startswith("- Deletes the data ledger and creates a new one")
+    resource_id = json.loads(state.read_text())["resources"][0]["instances"][0]["attributes"]["id"]
+    assert resource_id not in rename.card.render_text() + forge.pulls[0].text

@@ -1,0 +1,94 @@
+"""Reads the changed manifests that no target renders, so that they are assessed all the same.
+
+Somebody may apply them by hand or through a tool that Interlock does not know. They remain gaps of the preview.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from posixpath import basename, dirname
+
+from interlock.core.clusters.objects import JsonView
+from interlock.core.errors import BadInput
+from interlock.tools.drafts.preview.differences import compare_evaluations
+from interlock.tools.drafts.preview.files import ChangedFile
+from interlock.tools.drafts.preview.targets import ChangedEvaluator, TargetPair
+from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.edits.deliveries import join_repository_path
+from interlock.tools.knowledge.drift.manifests import parse_manifests
+from interlock.tools.values.basis.environments import split_environment
+from interlock.tools.values.basis.layers import read_yaml_layer
+from interlock.tools.values.basis.model import Evaluation, Files
+from interlock.tools.values.kubernetes.kustomize import Overlay
+from interlock.tools.values.kubernetes.objects import list_object_settings, name_objects
+
+_DEFINITION_KIND = "CustomResourceDefinition"
+"""Renderings leave this kind out."""
+
+
+def list_loose_units(
+    evaluator: ChangedEvaluator, changes: Sequence[ChangedFile], units: Sequence[UnitComparison]
+) -> list[UnitComparison]:
+    """Return one unit for each such file. Of a rendered file it has only the definitions of custom resources."""
+    rendered_paths = {
+        path
+        for unit in units
+        if unit.before.manifests or unit.after.manifests
+        for path in unit.pair.changed_paths
+    }
+    loose_units = [
+        _compare_file(evaluator, file.path, is_rendered=file.path in rendered_paths)
+        for file in changes
+        if file.path.endswith((".yaml", ".yml", ".json"))
+    ]
+    loose_units = [unit for unit in loose_units if unit.differences]
+    if not loose_units:
+        return []
+    patch_paths = {*_iter_patch_paths(evaluator.base.files), *_iter_patch_paths(evaluator.files)}
+    return [unit for unit in loose_units if unit.pair.changed_paths.isdisjoint(patch_paths)]
+
+
+def _compare_file(evaluator: ChangedEvaluator, path: str, *, is_rendered: bool) -> UnitComparison:
+    environment, _ = split_environment(dirname(path))
+    paths = frozenset({path})
+    target = Overlay(
+        deployer="manifests",
+        environment=environment,
+        unit=path,
+        folder=dirname(path),
+        paths=paths,
+        resources=(path,),
+    )
+    before = _read_objects(evaluator.base.files, path, is_rendered=is_rendered)
+    after = _read_objects(evaluator.files, path, is_rendered=is_rendered)
+    differences = compare_evaluations(before, after) if before.is_complete and after.is_complete else []
+    return UnitComparison(TargetPair(target, target, target, paths), before, after, differences)
+
+
+def _read_objects(files: Files, path: str, *, is_rendered: bool) -> Evaluation:
+    """Return the objects of a file. The result is incomplete for a template."""
+    text = files.get(path, b"").decode(errors="replace")
+    if is_rendered and _DEFINITION_KIND not in text:
+        return Evaluation()
+    manifests, problem = parse_manifests(path, text)
+    if problem or ("{{" in text and "templates" in path.split("/")):
+        return Evaluation(is_complete=False)
+    if is_rendered:
+        manifests = [manifest for manifest in manifests if manifest.kind == _DEFINITION_KIND]
+    objects = name_objects(
+        [manifest for manifest in manifests if manifest.api_group != "kustomize.config.k8s.io"]
+    )
+    return Evaluation(settings=tuple(list_object_settings(objects, lambda *_: ())), manifests=objects)
+
+
+def _iter_patch_paths(files: Files) -> Iterator[str]:
+    """Yield the files that Kustomize applies as patches. They look like objects, but are only parts of them."""
+    for path, content in files.items():
+        if not basename(path).lower().startswith("kustomization") or b"patches" not in content:
+            continue
+        with suppress(BadInput):  # the evaluation reports a broken file
+            kustomization = JsonView(read_yaml_layer(files, path).values)
+            names = list(kustomization.get_string_list("patchesStrategicMerge"))
+            names += [patch.get_text("path") for patch in kustomization.get_children("patches")]
+            yield from (join_repository_path(dirname(path), name) for name in names)

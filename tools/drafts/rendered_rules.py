@@ -1,0 +1,87 @@
+"""Decides what no drafted pull request may do to the rendered objects and evaluated arguments.
+
+Threat: a patch, a value or a variable adds a hook or a source of code that no single file spells out. Mechanism:
+each unit is compared with itself before the change, and with what the repository's files name. Out of scope:
+what is not rendered, which is a gap of the preview.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from functools import cached_property
+
+from interlock.core.clusters.objects import JsonView
+from interlock.tools.drafts.preview import TreeComparison
+from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.edits.code_sources import (
+    KnownSources,
+    iter_chart_sources,
+    iter_object_sources,
+    iter_tree_sources,
+)
+from interlock.tools.edits.draft_rules import describe_new_source
+from interlock.tools.edits.guarded_content import Section, describe_hook_program, load_documents
+from interlock.tools.terraform.plan.changes import strip_instance_keys
+from interlock.tools.values.basis.model import Evaluation
+from interlock.tools.values.kubernetes.helm import HelmRelease
+
+_HELM_RELEASE_PATTERN = re.compile(r"(?:module\.[\w-]+\.)*helm_release\.[\w-]+")
+
+
+def list_rendered_refusals(comparison: TreeComparison) -> list[str]:
+    """Return a reason for each unit that gains a source of code, or whose hooks run something else."""
+    rules = _RenderedRules(comparison)
+    return [f"{unit.label}: {reason}" for unit in comparison.units if (reason := rules.find_refusal(unit))]
+
+
+class _RenderedRules:
+    def __init__(self, comparison: TreeComparison) -> None:
+        self._comparison = comparison
+
+    def find_refusal(self, unit: UnitComparison) -> str:
+        new_sources = set(_iter_sources(unit.after)) - set(_iter_sources(unit.before))
+        if unknown_sources := [source for source in new_sources if source not in self._known_sources]:
+            return describe_new_source(min(unknown_sources))
+        return "it adds or changes a hook" if self._has_new_hook(unit) else ""
+
+    def _has_new_hook(self, unit: UnitComparison) -> bool:
+        new_programs = _collect_hook_programs(unit.after) - _collect_hook_programs(unit.before)
+        if not new_programs or unit.pair.before:
+            return bool(new_programs)
+        # A new environment gets the hooks that its chart or base has already.
+        if isinstance(unit.pair.target, HelmRelease):
+            return any("templates" in path.split("/") for path in unit.pair.changed_paths)
+        return not new_programs <= self._declared_programs
+
+    @cached_property
+    def _known_sources(self) -> KnownSources:
+        rendered_sources = (
+            source for unit in self._comparison.units for source in _iter_sources(unit.before)
+        )
+        return KnownSources((*iter_tree_sources(self._comparison.old_files), *rendered_sources))
+
+    @cached_property
+    def _declared_programs(self) -> set[str]:
+        contents = (content for content in self._comparison.old_files.values() if b"/hook" in content)
+        documents = (
+            document for content in contents for document in load_documents(content.decode(errors="replace"))
+        )
+        return set(map(describe_hook_program, documents))
+
+
+def _collect_hook_programs(evaluation: Evaluation) -> set[str]:
+    programs = (
+        describe_hook_program(JsonView(manifest.document)) for manifest in evaluation.manifests.values()
+    )
+    return set(filter(None, programs))
+
+
+def _iter_sources(evaluation: Evaluation) -> Iterator[Section]:
+    for manifest in evaluation.manifests.values():
+        yield from iter_object_sources(JsonView(manifest.document))
+    for setting in evaluation.settings:
+        if setting.key not in ("repository", "chart") or not isinstance(setting.value, str):
+            continue
+        if _HELM_RELEASE_PATTERN.fullmatch(strip_instance_keys(setting.subject)):
+            yield from iter_chart_sources(**{setting.key: setting.value})

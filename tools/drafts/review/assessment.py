@@ -1,0 +1,157 @@
+"""Assesses the units of a change, for approvers and for reviews alike.
+
+Guarantee: all rendered objects count, however few of their differences a preview shows. What an unknown value
+keeps from being judged is a gap. The texts are not redacted again.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from interlock.core.assessment.cluster import ClusterChange, name_object
+from interlock.core.assessment.live_objects import LiveObjects
+from interlock.core.assessment.model import ChangeAssessment, ChangeFinding
+from interlock.core.assessment.objects import Check, assess_cluster_change
+from interlock.core.clusters.own_objects import has_own_labels
+from interlock.core.formats.placeholders import is_known
+from interlock.core.text.wording import format_name_list
+from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.drafts.review.rendered_objects import (
+    PlacedUnit,
+    group_by_environment,
+    join_units,
+    split_rival_units,
+)
+from interlock.tools.drafts.review.terraform import iter_terraform_namespaces, list_terraform_findings
+from interlock.tools.values.basis.unknowns import format_placeholders, restore_personal_markers
+from interlock.tools.values.kubernetes.objects import remove_name_hash
+
+_JUDGED_FIELD_PATTERN = re.compile(
+    r"(?:^|\.)(?:securityContext|image|replicas|m(?:in|ax)Replicas|serviceAccount(?:Name)?|host(?:Network|PID|IPC|Path)"
+    r"|secret(?:Name|Ref|KeyRef)|selector|(?:pod|namespace)Selector|ipBlock|roleRef|subjects|verbs|webhooks|suspend"
+    r"|loadBalancerSourceRanges)(?:$|[.\[])|^spec\.type$"
+)
+"""The fields whose values decide whether a change is a harm."""
+
+
+@dataclass(frozen=True)
+class AssessedUnits:
+    """The assessment, and what could not be assessed."""
+
+    assessment: ChangeAssessment
+    gaps: tuple[str, ...]
+
+
+def assess_units_offline(units: Sequence[UnitComparison], namespace: str = "") -> AssessedUnits:
+    """Assess from the files alone, so that the result is the same when the change is executed.
+
+    `namespace` is for the objects to which neither they nor their unit give one.
+    """
+    placed_units = [
+        PlacedUnit.from_comparison(unit, namespace or "default") for unit in units if not unit.error
+    ]
+    changes = [
+        join_units(part, LiveObjects())
+        for group in group_by_environment(placed_units)
+        for part in split_rival_units(group)
+    ]
+    assessed_units = assess_units(units, changes)
+    own_harms = ChangeAssessment.from_findings(
+        harm for change in changes for harm in _iter_own_objects(change)
+    )
+    return replace(assessed_units, assessment=assessed_units.assessment + own_harms)
+
+
+def assess_units(
+    units: Sequence[UnitComparison], changes: Sequence[ClusterChange], extra_checks: Sequence[Check] = ()
+) -> AssessedUnits:
+    """Assess the Terraform code of the units, and the `changes` that their objects make to clusters."""
+    findings = [finding for unit in units for finding in list_terraform_findings(unit)]
+    namespaces = {namespace for unit in units for namespace in _iter_unrendered_namespaces(unit)}
+    for change in changes:
+        assessment = assess_cluster_change(change, extra_checks)
+        superseded_subjects = _collect_superseded_subjects(change)
+        findings += [
+            finding
+            for finding in assessment.findings
+            if finding.rule != "removed" or finding.subject not in superseded_subjects
+        ]
+        namespaces.update(assessment.namespaces)
+    findings = [
+        finding.model_copy(update={"text": restore_personal_markers(finding.text)}) for finding in findings
+    ]
+    gaps = [*_iter_unknown_harms(findings), *(gap for unit in units for gap in _iter_unknown_fields(unit))]
+    return AssessedUnits(
+        assessment=ChangeAssessment.from_findings(
+            filter(_is_finding_known, findings),
+            # An unknown namespace can be any.
+            (namespace if is_known(namespace) else "" for namespace in namespaces),
+        ),
+        gaps=tuple(dict.fromkeys(map(format_placeholders, gaps))),
+    )
+
+
+def _iter_own_objects(change: ClusterChange) -> Iterator[ChangeFinding]:
+    for ref, before, after in change.iter_versions():
+        if has_own_labels(before) or has_own_labels(after):
+            yield ChangeFinding(
+                rule="protected",
+                level="review",
+                subject=str(ref),
+                text=f"Changes {name_object(ref)}, which is a part of Interlock.",
+                environment=change.find_environment(ref),
+            )
+
+
+def _collect_superseded_subjects(change: ClusterChange) -> set[str]:
+    """Return the objects of a Kustomize generator that only get another hash in their name."""
+    new_names = {
+        (ref.kind, ref.namespace, remove_name_hash(ref.name))
+        for ref in change.refs
+        if ref in change.after.rendered
+    }
+    return {
+        str(ref) for ref in change.refs if (ref.kind, ref.namespace, remove_name_hash(ref.name)) in new_names
+    }
+
+
+def _is_finding_known(finding: ChangeFinding) -> bool:
+    return is_known(finding.subject + finding.text)
+
+
+def _iter_unknown_harms(findings: Iterable[ChangeFinding]) -> Iterator[str]:
+    for finding in findings:
+        if finding.is_harm and not _is_finding_known(finding):
+            yield f"{finding.rule} for {finding.subject}: a value is unknown before deployment"
+
+
+def _iter_unknown_fields(unit: UnitComparison) -> Iterator[str]:
+    """Yield a gap for each object in which a judged field becomes unknown."""
+    old_values = {(setting.subject, setting.key): setting.value for setting in unit.before.settings}
+    keys_by_subject: dict[str, list[str]] = {}
+    for setting in unit.after.settings:
+        if setting.subject not in unit.after.manifests or is_known(setting.value):
+            continue
+        is_changed = old_values.get((setting.subject, setting.key)) != setting.value
+        if is_changed and _JUDGED_FIELD_PATTERN.search(setting.key):
+            keys_by_subject.setdefault(setting.subject, []).append(setting.key)
+    for subject, keys in keys_by_subject.items():
+        yield f"{format_name_list(keys)} of {subject}: a value is unknown before deployment"
+
+
+def _iter_unrendered_namespaces(unit: UnitComparison) -> Iterator[str]:
+    """Yield the namespaces that a unit changes although no placed object says so."""
+    yield from iter_terraform_namespaces(unit)
+    if unit.gap:
+        targets = (unit.pair.before, unit.pair.after)
+        yield from (target.namespace for target in targets if target and target.namespace)
+    old_manifests = unit.before.manifests
+    new_manifests = unit.after.manifests
+    for subject, manifest in {**old_manifests, **new_manifests}.items():
+        documents = [
+            side[subject].document if subject in side else None for side in (old_manifests, new_manifests)
+        ]
+        if not is_known(manifest.namespace) and documents[0] != documents[1]:
+            yield manifest.namespace
