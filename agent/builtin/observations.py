@@ -5,9 +5,6 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import datetime
 
-from pydantic import JsonValue
-
-from interlock.agent.answers.offers import Command
 from interlock.agent.builtin.model import (
     ParsedQuestion,
     PreviousAnswer,
@@ -22,7 +19,8 @@ from interlock.agent.charts.marks import label_activity, select_suspect_activity
 from interlock.agent.context.comparison import SubjectComparison
 from interlock.agent.context.names import CONTROLLER_KINDS, parse_object_ref
 from interlock.agent.context.reader import Reader
-from interlock.agent.context.suspects import parse_symptom_start_time
+from interlock.agent.context.suspect_change import read_suspect_sources, suggest_rollback
+from interlock.agent.context.suspects import is_only_logged_warning, parse_symptom_start_time
 from interlock.agent.question.vocabulary import ACTIONS
 from interlock.core.text.wording import format_name_list, format_time_of_day, truncate_words_with_ellipsis
 from interlock.tools.compare.headline import describe_difference, list_derived_values
@@ -66,6 +64,7 @@ def _name_suspect_of_harm(
     finding = _lead_with_comparison(replace(reply, subjects=(problem.subject,)), comparison)
     if not finding.leads_with_finding:
         return reply
+    finding = _cite_suspect_sources(finding, comparison)
     if not question.reports_symptom:
         statements = (describe_problem(situation.problems[0], situation.now), *finding.statements[1:])
         finding = replace(finding, statements=statements, diagnosis_id=reply.diagnosis_id)
@@ -75,6 +74,23 @@ def _name_suspect_of_harm(
         other_problems = describe_unrelated_problems(situation.problems[1:])
         return replace(finding, statements=drop_none_statements(*finding.statements[:2], other_problems))
     return finding
+
+
+def name_suspect_of_alert(reply: Reply, situation: Situation, reader: Reader) -> Reply:
+    """Lead with the comparison if it finds harm in the alert's workload, and the checks only that or a warning."""
+    problem = situation.problems[0].problem
+    comparison = SubjectComparison(reader, problem.subject.namespace)
+    is_unexplained = problem.check == COMPARISON_CHECK_ID or is_only_logged_warning(problem)
+    if not (is_unexplained and comparison.finds_harm_in(problem.subject)):
+        return reply
+    return _cite_suspect_sources(_lead_with_comparison(reply, comparison), comparison)
+
+
+def _cite_suspect_sources(reply: Reply, comparison: SubjectComparison) -> Reply:
+    sources = read_suspect_sources(_find_suspect(comparison), comparison)
+    return replace(
+        reply, parts=sources.build_parts(), sections=(*reply.sections, Section("Sources", sources.facts))
+    )
 
 
 def _advise_rollback(finding: Reply) -> Statement:
@@ -138,7 +154,7 @@ def _lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
         reply = replace(
             reply,
             subjects=tuple(dict.fromkeys((*reply.subjects, suspect.workload))),
-            suggested_actions=_suggest_rollback(suspect, comparison.reader),
+            suggested_actions=suggest_rollback(suspect, comparison.reader),
         )
     else:
         statements.append(Statement("No change near that time stands out, so I cannot tell the cause."))
@@ -161,29 +177,9 @@ def _lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
 
 
 def _find_suspect(comparison: SubjectComparison) -> Activity | None:
-    """Return the change that the chart marks as the suspect, if it came before the onset."""
-    onset = comparison.report.onset
+    """Return the change that the chart marks as the suspect, if it came before the symptom."""
     activity = select_suspect_activity(comparison.activities)
-    return activity if activity and onset and activity.at <= onset else None
-
-
-def _suggest_rollback(suspect: Activity, reader: Reader) -> tuple[Command, ...]:
-    """Return the rollback of the suspect, if it is its workload's newest rollout."""
-    if suspect.kind != "rollout" or suspect.change is None:
-        return ()
-    target = suspect.subject
-    revisions = sorted(
-        filter(None, (rollout.change.revision for rollout in reader.list_rollout_revisions(target)))
-    )
-    if len(revisions) < 2 or revisions[-1] != suspect.change.revision:
-        return ()
-    arguments: dict[str, JsonValue] = {
-        "kind": target.kind,
-        "namespace": target.namespace,
-        "name": target.name,
-        "revision": revisions[-2],
-    }
-    return (Command("rollout-undo", target, arguments),)
+    return activity if activity and comparison.precedes_symptom(activity.at) else None
 
 
 def add_metric_candidates(reply: Reply, situation: Situation, sources: Sources) -> Reply:

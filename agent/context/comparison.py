@@ -9,7 +9,7 @@ from datetime import datetime
 from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.reader import Reader
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
+from interlock.core.clusters.objects import JsonView, ObjectRef
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.compare.model import ComparisonReport, Observation
 from interlock.tools.dependencies.activity import Activity
@@ -71,6 +71,20 @@ class SubjectComparison:
     @property
     def activities(self) -> list[Activity]:
         return self.dependencies.parse_data(DependencyReport).activities
+
+    def precedes_symptom(self, moment: datetime) -> bool:
+        """Return whether a moment lies before the onset, or before the start of the strongest difference.
+
+        The onset can be the last line of work that stopped, which is earlier than what stopped it.
+        """
+        difference = self.report.find_strongest_difference()
+        start_times = (self.report.onset, difference.at if difference else None)
+        return any(moment <= start_time for start_time in start_times if start_time)
+
+    def finds_harm_in(self, workload: ObjectRef) -> bool:
+        """Return whether the strongest difference is a lasting harm in this workload."""
+        difference = self.report.find_strongest_difference()
+        return difference is not None and difference.is_current_harm and difference.workload == workload
 
     def list_observations(self, *sections: str) -> list[Observation]:
         """Return the observations of these sections, in the order of the report."""

@@ -35,16 +35,26 @@ def format_suggestion_reason(
 
     It starts with the strongest difference of the newest cited comparison that concerns `target`.
     """
+    difference = find_cited_difference(reply, evidence, target, cluster)
+    if difference is None:
+        return reply.suggestion_reason
+    symptom = describe_difference_kind(difference)
+    workload_name = _name_workload(difference.workload, target)
+    return f"The comparison shows {symptom} in {workload_name}. {reply.suggestion_reason}"
+
+
+def find_cited_difference(
+    reply: CheckedReply, evidence: EvidenceList, target: ObjectRef, cluster: str
+) -> Difference | None:
+    """Return the strongest difference of the newest cited comparison that concerns `target`."""
     cited_ids = {evidence_id for claim in reply.claims for evidence_id in claim.evidence}
     for display_id, entry in reversed(evidence.list_with_display_ids()):
         is_same_cluster = (entry.args.get("cluster") or cluster) == cluster
         if entry.tool != "compare" or display_id not in cited_ids or not is_same_cluster:
             continue
         if difference := _find_related_difference(entry.parse_data(ComparisonReport), target, reply.brief):
-            symptom = describe_difference_kind(difference)
-            workload_name = _name_workload(difference.workload, target)
-            return f"The comparison shows {symptom} in {workload_name}. {reply.suggestion_reason}"
-    return reply.suggestion_reason
+            return difference
+    return None
 
 
 def _find_related_difference(report: ComparisonReport, target: ObjectRef, brief: str) -> Difference | None:

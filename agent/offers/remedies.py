@@ -14,7 +14,12 @@ from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.offers import PULL_REQUEST, Command, Offer, describe_change_request
 from interlock.agent.offers.owners import GitOwnershipChecker
-from interlock.agent.offers.reasons import format_diagnosis_reason, format_suggestion_reason
+from interlock.agent.offers.reasons import (
+    find_cited_difference,
+    format_diagnosis_reason,
+    format_suggestion_reason,
+)
+from interlock.agent.offers.symptoms import measure_difference
 from interlock.approvals.actions.pull_request import build_pull_request_args
 from interlock.approvals.registry import find_action
 from interlock.core.clusters.objects import KubeObject
@@ -83,8 +88,23 @@ def build_offers_for_reply(
         except InterlockError as error:
             refusals.append(f"not offered: {error.message}")
         else:
+            if not offer.subjects:
+                offer = _add_measured_symptom(offer, candidate, reply, evidence, tool_runner)
             offers.setdefault(f"{offer.label} {candidate.command.target}", offer)
     return list(offers.values()), refusals if requested_candidates else []
+
+
+def _add_measured_symptom(
+    offer: Offer, candidate: _Candidate, reply: CheckedReply, evidence: EvidenceList, tool_runner: ToolRunner
+) -> Offer:
+    """Let the follow-up judge the offer by the harm that a comparison found in the target's namespace."""
+    target = candidate.command.target
+    difference = find_cited_difference(reply, evidence, target, candidate.cluster)
+    if difference is None or difference.workload.namespace != target.namespace:
+        return offer
+    return offer.model_copy(
+        update={"measured": measure_difference(difference, candidate.cluster, tool_runner)}
+    )
 
 
 def build_field_revert_command(change: Change) -> Command | None:

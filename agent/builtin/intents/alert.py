@@ -15,6 +15,7 @@ from interlock.agent.builtin.intents.cause import build_diagnosis_reply, fetch_p
 from interlock.agent.builtin.intents.cloud import describe_cloud_resource
 from interlock.agent.builtin.intents.knowledge import fetch_runbook_section
 from interlock.agent.builtin.model import Reply, Statement, build_cannot_tell_reply, drop_none_statements
+from interlock.agent.builtin.observations import name_suspect_of_alert
 from interlock.agent.builtin.situation import Situation, Sources
 from interlock.agent.context.cloud import get_alert_resource
 from interlock.agent.context.diagnosis import CitedProblem, Diagnosis
@@ -72,7 +73,8 @@ def diagnose_alert(alert_fields: Mapping[str, JsonValue], sources: Sources) -> R
     )
     reply = build_alert_triage_reply(alert, situation)
     if problems and reply.diagnosis_id:
-        return replace(reply, sections=fetch_problem_background_sections(situation, reader))
+        reply = replace(reply, sections=fetch_problem_background_sections(situation, reader))
+        return name_suspect_of_alert(reply, situation, reader)
     # If no problem explains the alert, the alert's own runbook is the best next step.
     has_runbook = any("book" in key.lower() for member in alert.self_and_firing_alerts for key in member.tags)
     if has_runbook or not situation.is_matched:

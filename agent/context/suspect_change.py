@@ -1,0 +1,123 @@
+"""Reads what belongs to a suspect rollout: the commit that made it, the team's runbook, and its rollback."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import timedelta
+
+from pydantic import JsonValue
+
+from interlock.agent.answers.offers import Command
+from interlock.agent.answers.parts import Sentences
+from interlock.agent.context.calls import Fact
+from interlock.agent.context.comparison import SubjectComparison
+from interlock.agent.context.reader import Reader
+from interlock.agent.context.search import parse_file_excerpts
+from interlock.core.clock import parse_time
+from interlock.tools.compare.model import Difference
+from interlock.tools.dependencies.activity import Activity
+from interlock.tools.diagnose.causes.rollouts import contains_whole_value
+from interlock.tools.knowledge.history_report import SHORT_SHA_LENGTH, CommitEntry, HistoryReport
+from interlock.tools.knowledge.library import shipped_folder
+
+_MAX_COMMIT_AGE = timedelta(days=7)
+
+
+@dataclass(frozen=True)
+class SuspectSources:
+    """The commit and the runbook of a suspect. Each is None if nothing fits."""
+
+    commit: Fact | None = None
+    runbook: Fact | None = None
+
+    @property
+    def facts(self) -> tuple[Fact, ...]:
+        return tuple(filter(None, (self.commit, self.runbook)))
+
+    def build_parts(self) -> tuple[Sentences, ...]:
+        """Return a paragraph of the short answer for each fact."""
+        return tuple(
+            Sentences(title=title, evidence=fact.evidence, sentences=(f"{fact.text}.",))
+            for title, fact in (("Commit", self.commit), ("Runbook", self.runbook))
+            if fact
+        )
+
+
+def read_suspect_sources(suspect: Activity | None, comparison: SubjectComparison) -> SuspectSources:
+    difference = comparison.report.find_strongest_difference()
+    if suspect is None or difference is None:
+        return SuspectSources()
+    reader = comparison.reader
+    return SuspectSources(_find_commit(suspect, reader), _find_team_runbook(suspect, difference, reader))
+
+
+def suggest_rollback(suspect: Activity, reader: Reader) -> tuple[Command, ...]:
+    """Return the rollback of the suspect, if it is its workload's newest rollout."""
+    if suspect.kind != "rollout" or suspect.change is None:
+        return ()
+    target = suspect.subject
+    revisions = sorted(
+        filter(None, (rollout.change.revision for rollout in reader.list_rollout_revisions(target)))
+    )
+    if len(revisions) < 2 or revisions[-1] != suspect.change.revision:
+        return ()
+    arguments: dict[str, JsonValue] = {
+        "kind": target.kind,
+        "namespace": target.namespace,
+        "name": target.name,
+        "revision": revisions[-2],
+    }
+    return (Command("rollout-undo", target, arguments),)
+
+
+def _find_commit(suspect: Activity, reader: Reader) -> Fact | None:
+    """Return the newest commit before the rollout that writes its new value into a file of the workload's name."""
+    field = suspect.change.fields[0] if suspect.change and suspect.change.fields else None
+    if (
+        field is None
+        or not (field.known and field.new)
+        or not _is_named_in_code(suspect.subject.name, reader)
+    ):
+        return None
+    # Code often has the tag of an image alone.
+    new_value = field.new.rpartition(":")[2] if field.path.endswith(".image") else field.new
+    since = suspect.at - _MAX_COMMIT_AGE
+    call = reader.calls.call_tool("iac_history", query=new_value, since=f"{since:%Y-%m-%d}")
+    commits = HistoryReport.model_validate(call.evidence.data).commits if call.evidence else []
+    for commit in commits:
+        path = _find_edited_path(commit, new_value, suspect.subject.name)
+        if path and parse_time(commit.merged_at or commit.when) <= suspect.at:
+            sha = commit.sha[:SHORT_SHA_LENGTH]
+            return call.build_fact(
+                f"{sha} by {commit.author}, “{commit.subject}”, sets {new_value} in {path}"
+            )
+    return None
+
+
+def _is_named_in_code(workload_name: str, reader: Reader) -> bool:
+    """Ask the index, because searching the history takes much longer."""
+    return bool(parse_file_excerpts(reader.calls.call_tool("iac_search", query=workload_name, limit=3)))
+
+
+def _find_edited_path(commit: CommitEntry, new_value: str, workload_name: str) -> str:
+    for hunk in commit.hunks:
+        path_names = {segment.partition(".")[0] for segment in hunk.path.split("/")}
+        if hunk.sign == "+" and contains_whole_value(hunk.text, new_value) and workload_name in path_names:
+            return hunk.path
+    return ""
+
+
+def _find_team_runbook(suspect: Activity, difference: Difference, reader: Reader) -> Fact | None:
+    """Return the team's best page that names both the workload and the value that rose in its logs."""
+    symptom_value = difference.shift.value if difference.shift else ""
+    workload_name = difference.workload.name
+    if not symptom_value:
+        return None
+    query = f"{workload_name} {symptom_value} {suspect.subject.name}"
+    call = reader.calls.call_tool("runbook_search", query=query, limit=3)
+    for page in parse_file_excerpts(call):
+        page_text = "\n".join(line.text for line in page.lines)
+        names_symptom = all(contains_whole_value(page_text, name) for name in (symptom_value, workload_name))
+        if names_symptom and page.folder != str(shipped_folder()):
+            return call.build_fact(f"{page.path} is about {symptom_value} in {workload_name}")
+    return None
