@@ -20,10 +20,9 @@ unexport PYTHONDONTWRITEBYTECODE
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
 
-demo: $(VENV)/base.done embedder ## Set up, then explain a recorded incident: no cluster, no keys, no Docker
-	@printf '\n%s\n' 'This is a recording of a real cluster in which every pod is Ready.'
-	@printf '%s\n' 'To ask more: $(BIN)/interlock chat --replay issuer_declines' 'In a browser: $(BIN)/interlock serve --demo --open' ''
-	@$(BIN)/interlock ask --demo 'why are all payments in wisteria declined?'
+demo: $(VENV)/base.done embedder ## Set up, then start the demo anew: no cluster, no keys, no Docker
+	@echo
+	@$(BIN)/interlock ask --reset-demo 'why are all payments in wisteria declined?'
 
 test: $(VENV)/dev.done embedder ## The quick tests: no root, no servers, nothing installed outside .venv and the cache
 	$(PYTEST) -n $(or $(WORKERS),auto) -m 'not system and not prove'

@@ -49,6 +49,7 @@ if TYPE_CHECKING:
     from langchain_core.language_models import BaseChatModel
 
     from interlock.index.search import Hit
+    from interlock.replay.demo.cluster import DemoCluster
 
 __all__ = ["Alert", "Health", "Question", "Runtime", "open_cluster", "open_runtime"]
 
@@ -97,7 +98,7 @@ class Runtime(Services):
 
         Raises BadInput if there is no replay, or if its alert is missing, unreadable or invalid.
         """
-        replay = self.replay
+        replay = self.recording
         if replay is None or replay.alert is None:
             message = "this replay holds no alert" if replay else "no alert was given"
             raise BadInput(message, hint="name an alert file: interlock triage alert.json")
@@ -228,12 +229,13 @@ def open_runtime(
     environment: Mapping[str, str],
     model: Callable[[], BaseChatModel] | None = None,
     middleware: Sequence[AgentMiddleware] = (),
+    demo: DemoCluster | None = None,
 ) -> Iterator[Runtime]:
     """Open a `Runtime`, and close it when the context ends.
 
     `principal` is the user for questions that name none. `replay` is a replay folder that then supplies all
     data, including the time. `cluster_url` is the address of a cluster API, used without credentials.
-    `knowledge` lists additional folders to search.
+    `knowledge` lists additional folders to search. `demo` is the demo's cluster, which supplies the time.
 
     `state_dir` holds Interlock's database if the settings name none. `cache_dir` holds the indexes between
     runs. `environment` supplies the model keys and $KUBECONFIG. `model` creates a chat model that replaces
@@ -265,7 +267,7 @@ def open_runtime(
                 redactor=redactor,
                 policy=policy,
                 budgets=authority.budgets,
-                clock=loaded_replay.clock if loaded_replay else SystemClock(),
+                clock=demo or (loaded_replay.clock if loaded_replay else SystemClock()),
                 knowledge=open_knowledge_base(
                     settings,
                     loaded_replay,
@@ -279,6 +281,7 @@ def open_runtime(
                 cache_dir=cache_dir,
                 model=model,
                 middleware=middleware,
+                demo=demo,
             )
             with closing(runtime):
                 yield runtime

@@ -9,6 +9,8 @@ the agent nor a language model.
 
 from __future__ import annotations
 
+import hashlib
+import logging
 import threading
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -30,6 +32,7 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
+from interlock.core.identity.links import MISSING_ADDRESS_HINT, IdentityLinks
 from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy.access import audit_access_lists
@@ -40,6 +43,8 @@ from interlock.core.settings import Settings
 from interlock.core.store import Store
 
 if TYPE_CHECKING:
+    from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
     from interlock.approvals.clusters.connector import ConfiguredConnector, ObjectRelationsFactory
     from interlock.approvals.execution.executor import Executor
     from interlock.approvals.forges.reads import ForgeRepository
@@ -92,6 +97,18 @@ def resolve_signing_key_path(approvals_settings: ApprovalsSettings, state_dir: P
     return Path(approvals_settings.key) if approvals_settings.key else state_dir / SIGNING_KEY_FILENAME
 
 
+def _derive_demo_key(stored_key: Ed25519PrivateKey) -> Ed25519PrivateKey:
+    """Derive the key of the demo, in which anybody can play the approver.
+
+    Threat: the demo's database, key file and settings are copied to an installation with a real cluster.
+    Guarantee: that installation loads another key from the same file, so it rejects every demo signature.
+    """
+    from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+    seed = hashlib.sha256(b"interlock-demo-v1\n" + stored_key.private_bytes_raw()).digest()
+    return Ed25519PrivateKey.from_private_bytes(seed)
+
+
 def open_approval_services(
     settings: Settings,
     *,
@@ -104,6 +121,7 @@ def open_approval_services(
     state_dir: Path,
     recordings: Mapping[str, Callable[[], ClusterReads]] | None = None,
     can_decide: bool,
+    is_demo: bool = False,
     searches_code: bool = True,
     notifiers: Sequence[Notifier] = (),
     editor: SourceEditor | None = None,
@@ -118,7 +136,8 @@ def open_approval_services(
 
     `store` holds the changes, and `audit` is the audit log. `clock` must be the machine's clock, even during
     a replay. `redactor` cleans the text that people see. `environment` supplies credentials. `state_dir`
-    holds the signing key if the settings name none. `recordings` maps cluster names to replays.
+    holds the signing key if the settings name none. `recordings` maps cluster names to replays. With `is_demo`,
+    decisions are signed with a key that only the demo accepts.
 
     `relations_factory` tells actions which objects depend on each other. `searches_code` says whether it also
     looks in the configured code; if not, the card (the summary that approvers review) says so. `notifiers`
@@ -161,7 +180,11 @@ def open_approval_services(
     from interlock.core.audit.keys import load_or_create_signing_key
 
     audit_access_lists(settings.get_section(PolicySettings).access, audit, "approvals")
-    signer = Signer(load_or_create_signing_key(resolve_signing_key_path(approvals_settings, state_dir)))
+    if settings.get_section(PolicySettings).access.approve and not approvals_settings.solo:
+        for problem in IdentityLinks(store, clock, identity_map).describe_missing_addresses():
+            logging.getLogger(__name__).warning("%s: %s", problem, MISSING_ADDRESS_HINT)
+    signing_key = load_or_create_signing_key(resolve_signing_key_path(approvals_settings, state_dir))
+    signer = Signer(_derive_demo_key(signing_key) if is_demo else signing_key)
     repositories = create_repository_readers(approvals_settings.forges, environment)
 
     def resolve_forge_write_endpoint(forge_name: str) -> ForgeEndpoint:

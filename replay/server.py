@@ -2,7 +2,7 @@
 
 Threat: a page in the user's browser that calls a server on localhost (DNS rebinding), or another machine on
 the network. Mechanism: the server binds only loopback addresses, and answers only requests whose Host header
-is loopback. There are no write operations.
+is loopback. Only the demo takes writes, and keeps them in its own folder.
 
 `kube_api/api.py` builds the responses.
 """
@@ -11,7 +11,8 @@ from __future__ import annotations
 
 import ipaddress
 import threading
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import TracebackType
 from urllib.parse import parse_qsl, urlsplit
@@ -23,15 +24,18 @@ from interlock.replay.manifest import Replay
 
 POLL_SECONDS = 0.05
 MAX_BODY_BYTES = 1_000_000
+Responder = Callable[[str, str, Mapping[str, str], str, bytes], Response]
+"""Answers a request, given its method, path, query, Accept header and body."""
 
 
 class ReplayServer:
     """An HTTP server for a replay. It stops when `stop()` is called or when the `with` block ends."""
 
-    def __init__(self, state: ReplayState, host: str = "127.0.0.1", port: int = 0) -> None:
+    def __init__(
+        self, state: ReplayState, host: str = "127.0.0.1", port: int = 0, *, respond: Responder | None = None
+    ) -> None:
         self.state = state
-
-        self._http = bind_loopback_listener(state, host, port)
+        self._http = bind_loopback_listener(respond or partial(handle_api_request, state), host, port)
         self._thread: threading.Thread | None = None
 
     @property
@@ -93,8 +97,8 @@ class Listener(ThreadingHTTPServer):
     block_on_close = False
     request_queue_size = 64
 
-    def __init__(self, address: tuple[str, int], state: ReplayState) -> None:
-        self.state = state
+    def __init__(self, address: tuple[str, int], respond: Responder) -> None:
+        self.respond = respond
         self.stopping = threading.Event()
         super().__init__(address, _Handler)
 
@@ -102,7 +106,7 @@ class Listener(ThreadingHTTPServer):
         """Ignore any error in a request, because a client that disconnects is not worth reporting."""
 
 
-def bind_loopback_listener(state: ReplayState, host: str, port: int) -> Listener:
+def bind_loopback_listener(respond: Responder, host: str, port: int) -> Listener:
     """Bind a listener to a loopback address and port.
 
     Raises BadInput if the host is neither `localhost` nor an IPv4 loopback address, or if the port is not
@@ -112,7 +116,7 @@ def bind_loopback_listener(state: ReplayState, host: str, port: int) -> Listener
     if not _is_loopback_host(address) or ":" in address:
         raise BadInput(f"a replay is served on loopback only, not on {host}", hint="use 127.0.0.1")
     try:
-        return Listener((address, port), state)
+        return Listener((address, port), respond)
     except (OSError, OverflowError) as error:
         raise BadInput(
             f"cannot listen on {host}:{port}: {error}", hint="choose another port, or 0 for any"
@@ -148,9 +152,7 @@ class _Handler(BaseHTTPRequestHandler):
         body = self._read_request_body()
         url = urlsplit(self.path)
         query = dict(reversed(parse_qsl(url.query, keep_blank_values=True)))
-        return handle_api_request(
-            self.server.state, self.command, url.path, query, self.headers.get("Accept", ""), body
-        )
+        return self.server.respond(self.command, url.path, query, self.headers.get("Accept", ""), body)
 
     def _read_request_body(self) -> bytes:
         length = self.headers.get("Content-Length", "0")

@@ -52,6 +52,7 @@ if TYPE_CHECKING:
     from interlock.approvals.bootstrap import Approvals
     from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
     from interlock.index.code.snapshots import CodeSnapshot
+    from interlock.replay.demo.cluster import DemoCluster
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -60,7 +61,7 @@ class Services:
 
     `principal` is the user for questions that name none. `audit` uses the machine's clock even on a replay,
     because it records when a user asked. `store_problem` says why the store cannot be used, and is '' if the
-    store works.
+    store works. `demo` is set in the demo, whose settings name it as their only cluster.
     """
 
     settings: Settings
@@ -81,6 +82,12 @@ class Services:
     model: Callable[[], BaseChatModel] | None = None
     source_types: tuple[Callable[[Services], SourceInterface], ...] = ()
     middleware: Sequence[AgentMiddleware] = ()
+    demo: DemoCluster | None = None
+
+    @property
+    def recording(self) -> Replay | None:
+        """The replay, or the demo's incident. It may have an alert and a suggested question."""
+        return self.demo.recording.incident if self.demo else self.replay
 
     @property
     def limits(self) -> AgentSettings:
@@ -253,6 +260,7 @@ def _open_approval_components(services: Services) -> Approvals | None:
         find_sources=find_sources,
         map_restricted_repositories=map_repositories,
         can_decide=not approvals_settings.split,
+        is_demo=services.demo is not None,
         editor=PreviewingEditor(
             open_terraform_workspaces(services.settings, services.environment, services.store)
         ),

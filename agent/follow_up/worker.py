@@ -93,6 +93,14 @@ class FollowUpWorker:
         jobs.run_leased_job(job, lambda: self._take_second_look(job), LEASE_DURATION, stop_signal)
         return True
 
+    def end_follow_up(self, change: Change, progress: Progress) -> None:
+        """Store the last progress of a change that is not checked, and tell its conversation."""
+        with self._runtime.store.write() as connection:
+            self._follow_ups.create_follow_up(connection, change.id)
+            self._follow_ups.save(connection, change.id, progress, ended=True)
+            if change.conversation:
+                self._publish_change(connection, replace(change, follow_up=progress.to_follow_up()))
+
     def _take_second_look(self, job: Job) -> None:
         change = self._client.get_redacted_change(job.name.partition(":")[2])
         investigate_again(self._runtime, self._follower.resolve_requester_principal(change), change)

@@ -60,6 +60,7 @@ class LogOptions:
     since: datetime | None = None
     limit: int | None = None
     timestamps: bool = False
+    until: datetime | None = None
 
 
 def find_container_log(
@@ -144,8 +145,10 @@ def read_log(log: LogFile, options: LogOptions) -> Iterator[bytes]:
     """Return the requested part of a log in chunks.
 
     The options are applied in the same order as by the kubelet: `tail`, then `since`, then the byte limit.
-    `since` and `timestamps` are ignored if the log has no timestamps.
+    `until` is applied before them. `since`, `until` and `timestamps` are ignored if the log has no timestamps.
     """
+    if options.until and log.has_timestamps:
+        log = replace(log, end=_find_offset_after(log, options.until))
     start = log.start if options.tail is None else _find_tail_start_offset(log, options.tail)
     chunks = (
         _batch_lines_into_chunks(_apply_since_and_timestamp_options(_iter_log_lines(log, start), options))
@@ -153,6 +156,17 @@ def read_log(log: LogFile, options: LogOptions) -> Iterator[bytes]:
         else _iter_log_blocks(log, start)
     )
     return chunks if options.limit is None else _truncate_chunks_to_limit(chunks, options.limit)
+
+
+def _find_offset_after(log: LogFile, moment: datetime) -> int:
+    """Return the offset of the first line that is later than `moment`, or the end of the log."""
+    offset = log.start
+    for line in _iter_log_lines(log, log.start):
+        timestamp_match = _TIMESTAMP_PATTERN.match(line)
+        if timestamp_match and _parse_matched_timestamp(timestamp_match) > moment:
+            break
+        offset += len(line)
+    return offset
 
 
 def _find_tail_start_offset(log: LogFile, line_count: int) -> int:
@@ -189,7 +203,10 @@ def _iter_log_blocks(log: LogFile, start: int) -> Iterator[bytes]:
 def _iter_log_lines(log: LogFile, start: int) -> Iterator[bytes]:
     with log.path.open("rb") as file:
         file.seek(start)
-        yield from file
+        remaining_bytes = log.end - start
+        while remaining_bytes > 0 and (line := file.readline()):
+            remaining_bytes -= len(line)
+            yield line
 
 
 def _apply_since_and_timestamp_options(lines: Iterator[bytes], options: LogOptions) -> Iterator[bytes]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import cached_property
 from typing import Any, cast
@@ -64,10 +64,16 @@ INTERACTIVE_SUBRESOURCES = {"exec", "attach", "portforward", "proxy"}
 
 @dataclass(frozen=True)
 class ReplayState:
-    """An opened recording and its current time. Every response is computed from this state alone."""
+    """An opened recording and its current time. Every response is computed from this state alone.
+
+    `written_objects` replace recorded ones, by resource and `namespace/name`; None hides an object. Log lines
+    after `logs_end_at` are hidden.
+    """
 
     dump: Dump
     now: datetime
+    written_objects: Mapping[str, Mapping[str, Json | None]] = field(default_factory=dict)
+    logs_end_at: datetime | None = None
 
     @classmethod
     def from_replay(cls, replay: Replay) -> ReplayState:
@@ -190,7 +196,7 @@ def _handle_resource_request(
         return _serve_subresource(state, kind, target, query)
     accepted = negotiate_representation(accept, frozenset({"table", "partial"}))
     if target.name and not (target.watch or is_query_flag_set(query, "watch")):
-        return _serve_single_object(state, kind, _require_named_object(state, kind, target), query, accepted)
+        return _serve_single_object(state, kind, require_named_object(state, kind, target), query, accepted)
     return _serve_list_or_watch(state, kind, target, query, accepted)
 
 
@@ -206,7 +212,15 @@ def _require_recorded_objects(state: ReplayState, kind: Kind, namespace: str | N
     objects = state.dump.get_recorded_objects(kind, scope)
     if objects is None:
         raise build_not_recorded_error(_format_not_recorded_message(state, kind, scope), kind)
-    return objects
+    written_objects = state.written_objects.get(kind.qualified_name)
+    if not written_objects:
+        return objects
+    current_objects = [
+        kube_object
+        for kube_object in {**objects.by_key, **written_objects}.values()
+        if kube_object and (not scope or kube_object["metadata"].get("namespace") == scope)
+    ]
+    return ObjectList.from_items(current_objects, objects.resource_version)
 
 
 def _is_namespace_possibly_present(state: ReplayState, namespace: str) -> bool:
@@ -236,7 +250,7 @@ def _format_not_recorded_message(state: ReplayState, kind: Kind, namespace: str 
     return f"{kind.qualified_name}{namespace_suffix} were not recorded{f': {reason}' if reason else recorded_suffix}"
 
 
-def _require_named_object(state: ReplayState, kind: Kind, target: ResourcePath) -> Json:
+def require_named_object(state: ReplayState, kind: Kind, target: ResourcePath) -> Json:
     if kind.namespaced != (target.namespace is not None):
         raise build_unknown_resource_error()
     key = f"{target.namespace}/{target.name}" if kind.namespaced else target.name
@@ -382,7 +396,7 @@ def _serve_subresource(
         raise build_unknown_resource_error()
     if target.subresource == "log" and kind.key == ("", "pods"):
         return _serve_pod_log(state, kind, target, query)
-    obj = _require_named_object(state, kind, target)
+    obj = require_named_object(state, kind, target)
     match target.subresource:
         case "status":
             return build_json_response(obj)
@@ -396,10 +410,10 @@ def _serve_pod_log(
 ) -> Response:
     from interlock.replay.kube_api.logs import parse_log_options, serve_pod_log  # many runs never read a log
 
-    log_options = parse_log_options(target.name, query, state.now)
+    log_options = replace(parse_log_options(target.name, query, state.now), until=state.logs_end_at)
     refusals = state.dump.recording_metadata.log_refusals if state.dump.recording_metadata else {}
     return serve_pod_log(
-        state.dump.folder, _require_named_object(state, kind, target), query, log_options, refusals
+        state.dump.folder, require_named_object(state, kind, target), query, log_options, refusals
     )
 
 

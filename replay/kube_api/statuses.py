@@ -18,6 +18,7 @@ REASONS_BY_CODE = {
     404: "NotFound",
     405: "MethodNotAllowed",
     406: "NotAcceptable",
+    409: "Conflict",
     413: "RequestEntityTooLarge",
     422: "Invalid",
     500: "InternalError",

@@ -4,6 +4,7 @@ service.
 Threat: anyone with access to the terminal makes a decision. Mechanism: the approver proves their identity
 with a token from the identity provider, which holds the time of a recent login. Guarantee: the local user
 cannot decide without that proof unless `approvals.solo` allows it, and every audit record then shows this.
+In the demo, a role stands in for the login.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from urllib.parse import quote
 
 import click
 
+from interlock.core.clock import SystemClock
 from interlock.core.errors import (
     BadInput,
     InterlockError,
@@ -26,6 +28,7 @@ from interlock.core.errors import (
     Unreachable,
 )
 from interlock.surfaces.cli.changes import load_change_document, require_approvals, resolve_current_user
+from interlock.surfaces.demo.roles import DEMO_LOGIN
 
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
@@ -87,6 +90,10 @@ class LocalApprovals:
         self._token = token
         self.solo = solo
 
+    @property
+    def needs_token(self) -> bool:
+        return not (self.solo or self._runtime.demo)
+
     def decide_change(self, id: str, digest: str, verdict: Verdict, reason: str) -> Document:
         """Approve or deny a change. Once it has all its approvals, execute it at once, in the foreground."""
         decided_change = self._workflow.submit_decision(
@@ -95,6 +102,10 @@ class LocalApprovals:
         if decided_change.state == "APPROVED":
             click.echo("- approved; carrying it out and looking at its effect", err=True)
             execute_change_interruptibly(self._approvals, id)
+            if self._runtime.demo:
+                from interlock.surfaces.demo.follow_up import DemoFollowUpWorker
+
+                DemoFollowUpWorker(self._runtime).follow_changes()
         return load_change_document(self._runtime, id)
 
     def revoke_change(self, id: str, reason: str) -> Document:
@@ -126,6 +137,8 @@ class LocalApprovals:
     def _authenticate_approver(self, hint: str = "use --token-file FILE, or the page") -> Approver:
         from interlock.approvals.state.decisions import Approver
 
+        if self._runtime.demo:
+            return Approver(resolve_current_user(self._runtime), SystemClock().now(), DEMO_LOGIN, "cli")
         if not self._token:
             if not self.solo:
                 raise NeedsDecision("this takes a login, not the user of this machine", hint=hint)
@@ -141,7 +154,6 @@ class LocalApprovals:
 
 def verify_id_token(runtime: Runtime, token: str) -> Claims:
     """Return the claims of a login's ID token, and store its address, by which a second account is recognised."""
-    from interlock.core.clock import SystemClock
     from interlock.core.http.outbound import OutboundClient
     from interlock.core.identity.last_signins import LastSignIns
     from interlock.core.identity.oidc import Issuer

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
@@ -26,6 +26,7 @@ from interlock.core.settings.load import resolve_state_dir
 from interlock.core.store import Store, open_configured_store
 from interlock.core.store.retention import Retention
 from interlock.surfaces.cli.options import load_cli_settings
+from interlock.surfaces.demo.folder import DemoFolder
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -128,11 +129,17 @@ class AuditSession:
 
 
 @contextmanager
-def open_audit_session(config: Path | None) -> Iterator[AuditSession]:
-    """Open the audit log that the settings specify, and close its store afterwards."""
-    settings, directory = load_cli_settings(config), resolve_state_dir(os.environ)
-    store = open_configured_store(settings, directory)
-    try:
+def open_audit_session(config: Path | None, *, demo: bool = False) -> Iterator[AuditSession]:
+    """Open the audit log that the settings specify, or that of the demo, and close its store afterwards."""
+    with ExitStack() as stack:
+        if demo:
+            demo_folder = DemoFolder.from_environment(os.environ)
+            stack.enter_context(demo_folder.use())
+            settings = Settings({})
+            directory = demo_folder.state_dir
+        else:
+            settings = load_cli_settings(config)
+            directory = resolve_state_dir(os.environ)
+        store = open_configured_store(settings, directory)
+        stack.callback(store.close)
         yield AuditSession(_AuditResources(settings, store, directory))
-    finally:
-        store.close()

@@ -26,6 +26,7 @@ from interlock.surfaces.cli.changes import (
     load_change_document,
     print_change,
 )
+from interlock.surfaces.cli.demo import print_recovery_reports
 from interlock.surfaces.cli.inputs import read_file_or_stdin
 
 if TYPE_CHECKING:
@@ -65,7 +66,7 @@ def submit_approval_decision(
     with runtime_options.open_runtime() as runtime:
         change = load_change_document(runtime, id)
         backend = select_approval_backend(runtime, token)
-        if not token and not (isinstance(backend, LocalApprovals) and backend.solo):
+        if not token and not (isinstance(backend, LocalApprovals) and not backend.needs_token):
             print_change(change, as_json=as_json)
             raise _build_login_required_error(change, verdict)
         full_digest = _confirm_proposal_digest(
@@ -75,8 +76,15 @@ def submit_approval_decision(
             raise BadInput(
                 "say why: --reason '...'", hint="it is written to the audit log with your decision"
             )
-        decided_change = backend.decide_change(id, full_digest, verdict, reason)
-    print_change(decided_change, as_json=as_json)
+        try:
+            decided_change = backend.decide_change(id, full_digest, verdict, reason)
+        except PolicyDenied as error:
+            if runtime.demo and error.rule == "own-request":
+                error.hint = "somebody else decides; in the demo, add --as approver"
+            raise
+        print_change(decided_change, as_json=as_json)
+        if runtime.demo and not as_json:
+            print_recovery_reports(runtime, id)
     return (
         EXIT_DONE
         if verdict == "deny" and decided_change["state"] == "DENIED"

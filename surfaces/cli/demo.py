@@ -1,91 +1,78 @@
-"""Runs the demo: a recording with approvals enabled, apart from the user's settings and state."""
+"""Prints the demo's story in the terminal: the first request, the way on, and the measured recovery."""
 
 from __future__ import annotations
 
-import os
-from collections.abc import Iterator
-from contextlib import contextmanager
+import shlex
+import shutil
+import sys
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
-from interlock.core.errors import BadInput
-from interlock.surfaces.cli.options import RuntimeOptions, open_replay_folder
+from interlock.surfaces.cli.terminal_text import print_wrapped
+from interlock.surfaces.demo.roles import APPROVER
 
 if TYPE_CHECKING:
-    from pydantic import JsonValue
-
     from interlock.agent.runtime import Runtime
+    from interlock.approvals.state.changes import Change
 
-DEMO_RECORDING = "issuer_declines"
+RECORDING_NOTICE = "Demo: the cluster is a recording of a real one, and nothing here reaches yours."
+OTHER_COMMANDS = {
+    "A runbook": "ask --demo 'how do I void authorisations?'",
+    "Logs": "logs --demo acquirer -n wisteria --grep approved --limit 5",
+    "Terraform": "review --demo",
+    "An IDE": "mcp install --demo --client vscode",
+    "A browser": "serve --demo --open",
+}
 
 
-def print_demo_answer(source: RuntimeOptions, question: str, *, full: bool, shows_charts: bool) -> None:
-    """Answer a question about the recording, and request the first fix that the answer offers."""
-    from interlock.agent.answers.answer import parse_stored_answer
-    from interlock.surfaces.cli.answer_layout import lay_out_answer
-    from interlock.surfaces.cli.offers import request_and_print_offer
-    from interlock.surfaces.cli.terminal_text import print_wrapped
-    from interlock.surfaces.cli.view import show_progress_until_answer
-
-    with open_demo_runtime(source, {}) as runtime:
-        print_wrapped(f"> {question}", bold=True)
+def print_demo_question(runtime: Runtime, question: str) -> None:
+    """Say that the cluster is a recording, and print its alert while that fires, and the question."""
+    if runtime.demo:
+        print_wrapped(RECORDING_NOTICE, dim=True)
+        if not runtime.demo.state_file.read().is_fixed:
+            alert = runtime.recorded_alert()
+            print_wrapped(f"Alert {alert.name}: {alert.summary}", colour="red")
         click.echo()
-        answer = parse_stored_answer(show_progress_until_answer(runtime.ask(question), lists_steps=False))
-        click.echo("\n".join(lay_out_answer(answer, full=full, shows_charts=shows_charts)))
-        if answer.offers:
+    print_wrapped(f"> {question}", bold=True)
+    click.echo()
+
+
+def print_approval_command(change: Change) -> None:
+    """Print the command with which the user approves a proposal in the second role."""
+    print_wrapped(f"You asked for it, so you are refused unless you add --as {APPROVER}:")
+    arguments = f"{change.id} --digest {change.digest[:12]} --reason 'fits the runbook' --as {APPROVER}"
+    click.echo(f"  {format_program_name()} approve --demo {arguments}")
+
+
+def print_other_commands() -> None:
+    click.echo("\nAlso try:")
+    for title, arguments in OTHER_COMMANDS.items():
+        click.echo(f"  {title:<10} {format_program_name()} {arguments}")
+
+
+def print_recovery_reports(runtime: Runtime, change_id: str) -> None:
+    """Print what the follow-up measured, with its chart, and the command that checks the audit log."""
+    from interlock.agent.answers.answer import parse_stored_answer
+    from interlock.agent.follow_up.report import list_follow_up_turns
+    from interlock.surfaces.cli.answer_layout import lay_out_chart
+
+    for turn in list_follow_up_turns(runtime, change_id):
+        answer = parse_stored_answer(turn.answer)
+        for chart in answer.charts:
             click.echo()
-            request_and_print_offer(runtime, runtime.continue_last()[-1].number, 0, is_stored=False)
+            print_wrapped(answer.brief)
+            click.echo("\n".join(["", *lay_out_chart(chart)]))
+    click.echo()
+    print_wrapped(RECORDING_NOTICE, dim=True)
+    click.echo(f"Check the record: {format_program_name()} audit verify --demo")
 
 
-def triage_demo_alerts(runtime: Runtime) -> None:
-    """Deliver the recording's alerts as a webhook would, and triage them. The demo has no language model."""
-    from interlock.agent.incidents.client import IncidentClient
-    from interlock.surfaces.alerts.background import create_incident_worker
-
-    if runtime.replay is None or runtime.replay.alert is None:
-        return
-    try:
-        alert = runtime.recorded_alert()
-    except BadInput as error:
-        click.echo(f"warning: the recording's alert is not triaged: {error.message}", err=True)
-        return
-    click.echo("triaging the recording's alert for the Incidents page", err=True)
-    client = IncidentClient(runtime)
-    intake = client.receive_alerts(alert.members or (alert,), runtime.principal)
-    worker = create_incident_worker(runtime, client)
-    for _ in intake.incidents:
-        worker.run_next_due_job()
-
-
-@contextmanager
-def open_demo_runtime(source: RuntimeOptions, flags: dict[str, JsonValue]) -> Iterator[Runtime]:
-    """Open a recording with changes enabled, in a temporary state folder.
-
-    It has none of the user's settings or environment, so it has no cluster and no credential to write with.
-    """
-    from tempfile import TemporaryDirectory
-
-    from interlock.agent.runtime import open_runtime
-    from interlock.core.identity import local_principal
-    from interlock.core.settings import Settings
-    from interlock.core.settings.load import resolve_cache_dir
-
-    if source.config or source.cluster_url or source.knowledge:
-        raise BadInput(
-            "--demo reads only a recording", hint="leave out --config, --cluster-url and --knowledge"
-        )
-    with (
-        TemporaryDirectory(prefix="interlock-demo-") as state_dir,
-        open_replay_folder(source.replay or DEMO_RECORDING) as replay_dir,
-        open_runtime(
-            Settings({**flags, "approvals": {"enabled": True, "solo": True}}),
-            principal=local_principal(),
-            replay=replay_dir,
-            state_dir=Path(state_dir),
-            cache_dir=resolve_cache_dir(os.environ),
-            environment={},
-        ) as runtime,
-    ):
-        yield runtime
+def format_program_name() -> str:
+    """Return the command that starts this program from the user's shell."""
+    program = Path(sys.argv[0])
+    program_on_path = shutil.which("interlock")
+    if program.name != "interlock" or (program_on_path and Path(program_on_path).samefile(program)):
+        return "interlock"
+    return shlex.quote(sys.argv[0])

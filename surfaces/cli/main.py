@@ -25,7 +25,19 @@ from interlock.surfaces.cli.options import is_interactive_terminal
 
 ENTRY_POINT_GROUP = "interlock.commands"
 EXIT_INTERRUPTED = 130
-_CHAT_OPTIONS = frozenset({"--replay", "--config", "--cluster", "--cluster-url", "--knowledge", "--continue"})
+_CHAT_OPTIONS = frozenset(
+    {
+        "--demo",
+        "--reset-demo",
+        "--model",
+        "--replay",
+        "--config",
+        "--cluster",
+        "--cluster-url",
+        "--knowledge",
+        "--continue",
+    }
+)
 _QUESTION_WORDS = frozenset(
     {"why", "what", "which", "when", "where", "who", "how", "is", "are", "does", "did"}
 )

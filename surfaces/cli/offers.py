@@ -41,6 +41,8 @@ def prompt_for_offered_change(runtime: Runtime, answer: Mapping[str, JsonValue])
     if not turns or parse_answer_offers(turns[-1].answer) != offers:
         for offer in offers:
             command = format_request_command({"action": offer.action, "args": offer.args})
+            if runtime.demo:
+                command = f"{command} --demo"
             click.echo(escape_invisible_chars(f"{offer.label}: {command}", multiline=False))
         return
     if (offer_index := _prompt_for_offer_index(offers)) is not None:
@@ -52,12 +54,14 @@ def request_and_print_offer(
 ) -> None:
     """Request an offer of a stored turn as the user of this terminal, and print the change.
 
-    `is_stored` is false in the demo, whose database is gone before another command could show the change.
+    `is_stored` is false for `--demo --replay`, whose database is gone before another command could show the change.
     """
     from interlock.agent.offers.requests import request_offered_change
+    from interlock.approvals.state.card_findings import format_finding
     from interlock.core.identity.display_names import load_display_names
-    from interlock.surfaces.change_summary import format_finding, summarize_request
+    from interlock.surfaces.change_summary import summarize_request
     from interlock.surfaces.cli.changes import load_change_document, resolve_current_user
+    from interlock.surfaces.cli.demo import print_approval_command
     from interlock.surfaces.cli.terminal_text import print_wrapped
 
     person = resolve_current_user(runtime)
@@ -78,6 +82,10 @@ def request_and_print_offer(
             print_wrapped(
                 "Nothing was changed. The proposal waits until a person approves exactly this diff."
             )
+        return
+    if runtime.demo:
+        if change.state == "PROPOSED":
+            print_approval_command(change)
         return
     if change.state in ("REQUESTED", "PROPOSED"):
         link = load_change_document(runtime, change.id)["link"]

@@ -88,15 +88,28 @@ def add_chart_option(command: Callable[P, R]) -> Callable[P, R]:
 
 @dataclass(frozen=True)
 class RuntimeOptions:
-    """The command-line options that select the settings file and the data sources of a command."""
+    """The command-line options that select the settings file and the data sources of a command.
+
+    `demo_role` is the role in which the user acts in the demo, and '' outside it.
+    """
 
     config: Path | None
     replay: str | None
     cluster_url: str | None
     knowledge: tuple[Path, ...]
+    demo_role: str = ""
+    model: str = ""
 
     def open_runtime(self, flags: Mapping[str, JsonValue] | None = None) -> AbstractContextManager[Runtime]:
         """Open the runtime for these options. `flags` are settings that override all others."""
+        if self.model:
+            flags = {**(flags or {}), "agent": {"model": self.model}}
+        if self.demo_role and self.replay:
+            return _open_replay_as_demo(self.replay, flags or {})
+        if self.demo_role:
+            from interlock.surfaces.demo.runtime import open_demo_runtime
+
+            return open_demo_runtime(flags, role=self.demo_role)
         return open_cli_runtime(
             config=self.config,
             replay=self.replay,
@@ -122,9 +135,12 @@ def add_data_source_options(command: Callable[..., R]) -> Callable[..., R]:
         replay: str | None,
         cluster_url: str | None,
         knowledge: tuple[Path, ...],
+        demo_role: str = "",
+        model: str = "",
         **other_options: object,
     ) -> R:
-        return command(*args, source=RuntimeOptions(config, replay, cluster_url, knowledge), **other_options)
+        source = RuntimeOptions(config, replay, cluster_url, knowledge, demo_role=demo_role, model=model)
+        return command(*args, source=source, **other_options)
 
     decorated: Callable[..., R] = add_replay_option(call_with_runtime_options)
     decorated = click.option(
@@ -140,6 +156,62 @@ def add_data_source_options(command: Callable[..., R]) -> Callable[..., R]:
         help="An additional folder of runbooks or infrastructure code to search (repeatable).",
     )(decorated)
     return add_config_option(decorated)
+
+
+def add_demo_flags(command: Callable[..., R]) -> Callable[..., R]:
+    """Add `--demo` and `--reset-demo` to a command, which receives `demo`."""
+
+    @wraps(command)
+    def call_after_reset(*args: object, demo: bool, reset_demo: bool, **other_options: object) -> R:
+        if (demo or reset_demo) and any(map(other_options.get, ("config", "cluster_url", "knowledge"))):
+            raise BadInput(
+                "--demo reads only a recording", hint="leave out --config, --cluster-url and --knowledge"
+            )
+        if reset_demo:
+            from interlock.surfaces.demo.folder import DemoFolder
+
+            DemoFolder.from_environment(os.environ).reset()
+        return command(*args, demo=demo or reset_demo, **other_options)
+
+    decorated = click.option("--reset-demo", is_flag=True, help="Like --demo, but start the demo anew.")(
+        call_after_reset
+    )
+    help_text = "Use the demo: a recorded incident with its own state. Your settings and data are not used."
+    return click.option("--demo", is_flag=True, help=help_text)(decorated)
+
+
+def add_source_and_demo_options(command: Callable[..., R]) -> Callable[..., R]:
+    """Add the options of `add_data_source_options` and the demo's flags. The command receives `source`."""
+    with_source = add_data_source_options(command)
+
+    @wraps(with_source)
+    def call_with_demo_role(*args: object, demo: bool, **other_options: object) -> R:
+        role = other_options.pop("demo_role", None)
+        if role and not demo:
+            raise BadInput("--as is a role of the demo", hint="add --demo, or sign in with --token-file FILE")
+        return with_source(*args, demo_role=(role or "requester") if demo else "", **other_options)
+
+    return add_demo_flags(call_with_demo_role)
+
+
+def add_demo_role_option(command: Callable[P, R]) -> Callable[P, R]:
+    """Add `--as ROLE` to a command that has `add_source_and_demo_options`."""
+    return click.option(
+        "--as",
+        "demo_role",
+        type=click.Choice(["requester", "approver"]),
+        help="With --demo: the role in which you act (default: requester).",
+    )(command)
+
+
+def add_model_option(command: Callable[P, R]) -> Callable[P, R]:
+    """Add `--model` to a command that receives `source`."""
+    return click.option(
+        "--model",
+        default="",
+        metavar="PROVIDER:NAME",
+        help="The language model to use (default: agent.model).",
+    )(command)
 
 
 def add_cluster_option(command: Callable[P, R]) -> Callable[P, R]:
@@ -211,6 +283,31 @@ def open_cli_runtime(
             state_dir=resolve_state_dir(os.environ),
             cache_dir=resolve_cache_dir(os.environ),
             environment=os.environ,
+        ) as runtime,
+    ):
+        yield runtime
+
+
+@contextmanager
+def _open_replay_as_demo(replay: str, flags: Mapping[str, JsonValue]) -> Iterator[Runtime]:
+    """Open another recording in a temporary state folder. Its proposals can be requested, but never run."""
+    from tempfile import TemporaryDirectory
+
+    from interlock.agent.runtime import open_runtime
+    from interlock.core.identity import local_principal
+    from interlock.core.settings import Settings
+    from interlock.core.settings.load import resolve_cache_dir
+
+    with (
+        TemporaryDirectory(prefix="interlock-demo-") as state_dir,
+        open_replay_folder(replay) as replay_dir,
+        open_runtime(
+            Settings({**flags, "approvals": {"enabled": True, "solo": True}}),
+            principal=local_principal(),
+            replay=replay_dir,
+            state_dir=Path(state_dir),
+            cache_dir=resolve_cache_dir(os.environ),
+            environment=os.environ if "agent" in flags else {},
         ) as runtime,
     ):
         yield runtime

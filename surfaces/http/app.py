@@ -31,6 +31,8 @@ from interlock.core.policy.settings import PolicySettings
 from interlock.core.store.settings import StoreSettings
 from interlock.surfaces.alerts.api import AlertsApi
 from interlock.surfaces.alerts.background import create_incident_worker
+from interlock.surfaces.demo.follow_up import DemoFollowUpWorker
+from interlock.surfaces.demo.web_roles import add_demo_roles, build_role_router
 from interlock.surfaces.follow_ups import create_follow_up_worker
 from interlock.surfaces.http.api import Api
 from interlock.surfaces.http.auth.authn import Authenticator
@@ -52,7 +54,7 @@ from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.chat.incident_routes import IncidentPages
 from interlock.surfaces.http.pages.chat.offers import OfferRoutes
 from interlock.surfaces.http.pages.chat.routes import ChatPages
-from interlock.surfaces.http.pages.navigation import build_site_with_replay_label
+from interlock.surfaces.http.pages.navigation import DEMO_SITE, build_site_with_replay_label
 from interlock.surfaces.http.pages.routes import ChangePages
 from interlock.surfaces.http.pages.service.routes import ServicePages
 from interlock.surfaces.http.pages.sign_in import SignInPages
@@ -129,6 +131,7 @@ def create_app(
         access=access,
         directory=build_scim_directory(runtime.settings, clock),
     )
+    auth = add_demo_roles(auth) if runtime.demo else auth
     authenticator, signins = auth.authenticator, auth.signins
     _record_settings_in_audit_log(runtime, settings)
     approvals = runtime.approvals
@@ -147,7 +150,7 @@ def create_app(
         SourceRefresh(runtime.knowledge),
         ClusterWatches(runtime),
         incident_worker,
-        *filter(None, [create_follow_up_worker(runtime)]),
+        *filter(None, [DemoFollowUpWorker(runtime) if runtime.demo else create_follow_up_worker(runtime)]),
     ]
 
     @asynccontextmanager
@@ -197,7 +200,7 @@ def create_app(
         questions,
         backends.change_client,
         auth,
-        build_site_with_replay_label(runtime.replay),
+        DEMO_SITE if runtime.demo else build_site_with_replay_label(runtime.replay),
         settings.links,
     )
     _add_page_routes(app, chat, backends, incidents)
@@ -229,6 +232,8 @@ def _add_page_routes(
     app.include_router(FeedbackRoutes(chat).build_router())
     app.include_router(ServicePages(chat).build_router())
     app.include_router(SignInPages(auth, site).build_router())
+    if site.is_demo:
+        app.include_router(build_role_router())
     if auth.login_router:
         app.include_router(auth.login_router)
 

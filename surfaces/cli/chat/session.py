@@ -69,7 +69,7 @@ class ChatSession:
         model = (
             f"model {runtime.limits.model}" if runtime.limits.model else "built-in model (no language model)"
         )
-        if runtime.replay:
+        if runtime.recording:
             print_wrapped(f"Recorded cluster · {model}", dim=True)
         elif cluster := self._cluster or runtime.clusters.default:
             print_wrapped(f"Cluster {cluster} · {model}", dim=True)

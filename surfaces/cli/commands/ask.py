@@ -11,9 +11,10 @@ from interlock.surfaces.cli.options import (
     RuntimeOptions,
     add_chart_option,
     add_cluster_option,
-    add_data_source_options,
     add_full_option,
     add_json_option,
+    add_model_option,
+    add_source_and_demo_options,
 )
 
 if TYPE_CHECKING:
@@ -41,18 +42,14 @@ if TYPE_CHECKING:
     help="Attach a text file or screenshot as evidence; `-` waits for standard input to end. Piped text is attached without this.",
 )
 @click.option(
-    "--demo",
-    is_flag=True,
-    help="Ask about a recorded incident and request its fix. Ignores your settings and saves nothing.",
-)
-@click.option(
     "--patch",
     "prints_patch",
     is_flag=True,
     help="Print the last draft of your last conversation, for `git apply`.",
 )
 @add_cluster_option
-@add_data_source_options
+@add_source_and_demo_options
+@add_model_option
 @add_full_option
 @add_chart_option
 @add_json_option
@@ -60,7 +57,6 @@ def ask(
     question: tuple[str, ...],
     continued: bool,
     input_path: str | None,
-    demo: bool,
     prints_patch: bool,
     cluster: str,
     source: RuntimeOptions,
@@ -74,25 +70,15 @@ def ask(
     """
     text = " ".join(question).strip()
     if prints_patch:
-        if text or demo or as_json:
+        if text or as_json:
             raise BadInput(
-                "--patch takes no question, --demo or --json",
+                "--patch takes no question or --json",
                 hint="ask for the change first, and read its preview",
             )
         _print_last_patch(source)
         return
     if not text:
         raise BadInput("the question is empty", hint="interlock ask 'what is wrong in namespace shop?'")
-    if demo:
-        from interlock.surfaces.cli.demo import print_demo_answer
-
-        if continued or input_path or cluster or as_json:
-            raise BadInput(
-                "--demo answers one question as text",
-                hint="leave out --continue, --input, --cluster and --json",
-            )
-        print_demo_answer(source, text, full=full, shows_charts=chart is not False)
-        return
     from interlock.agent.answers.answer import parse_stored_answer
     from interlock.agent.question.model import Question
     from interlock.surfaces.cli.evidence_view import parse_evidence_request, print_evidence
@@ -103,6 +89,9 @@ def ask(
         if not as_json and (evidence_request := parse_evidence_request(text)):
             answers = [parse_stored_answer(turn.answer) for turn in runtime.continue_last()]
             print_evidence(runtime, answers, evidence_request)
+            return
+        if source.demo_role and not (continued or input_path or cluster or as_json):
+            _tell_demo_story(runtime, text, full=full, shows_charts=chart is not False)
             return
         user_question = Question(
             text, runtime.principal, cluster=cluster, quotes=read_question_input(input_path, text)
@@ -120,6 +109,27 @@ def ask(
             from interlock.surfaces.cli.offers import prompt_for_offered_change
 
             prompt_for_offered_change(runtime, answer)
+
+
+def _tell_demo_story(runtime: Runtime, question: str, *, full: bool, shows_charts: bool) -> None:
+    """Answer a question, and request the first fix that the answer offers. It never waits for input."""
+    from interlock.agent.answers.answer import parse_stored_answer
+    from interlock.surfaces.cli.answer_layout import lay_out_answer
+    from interlock.surfaces.cli.demo import print_demo_question, print_other_commands
+    from interlock.surfaces.cli.offers import request_and_print_offer
+    from interlock.surfaces.cli.view import show_progress_until_answer
+
+    print_demo_question(runtime, question)
+    answer = parse_stored_answer(show_progress_until_answer(runtime.ask(question), lists_steps=False))
+    click.echo("\n".join(lay_out_answer(answer, full=full, shows_charts=shows_charts)))
+    if not answer.offers:
+        return
+    click.echo()
+    request_and_print_offer(
+        runtime, runtime.continue_last()[-1].number, 0, is_stored=runtime.demo is not None
+    )
+    if runtime.demo:
+        print_other_commands()
 
 
 def _print_last_patch(source: RuntimeOptions) -> None:

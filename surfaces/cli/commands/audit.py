@@ -14,7 +14,7 @@ import click
 from interlock.core.errors import BadInput, InterlockError, NotFound
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.identity import local_principal
-from interlock.surfaces.cli.options import add_config_option, add_json_option
+from interlock.surfaces.cli.options import add_config_option, add_demo_flags, add_json_option
 
 if TYPE_CHECKING:
     from interlock.core.audit import Record
@@ -117,13 +117,14 @@ def audit() -> None:
     metavar="FILE",
     help="Verify checkpoints with this key instead of the one stored next to the database.",
 )
+@add_demo_flags
 @add_config_option
 @add_json_option
-def verify(config: Path | None, as_json: bool, public_key: Path | None) -> None:
+def verify(config: Path | None, demo: bool, as_json: bool, public_key: Path | None) -> None:
     """Verify the hash chain against the signed checkpoints; exit code 1 if verification fails."""
     from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with open_audit_session(config, demo=demo) as session:
         verification, problems = session.verify_against_checkpoints(public_key)
     for problem in problems:
         click.echo(format_unread(problem), err=True)
@@ -152,14 +153,15 @@ def verify(config: Path | None, as_json: bool, public_key: Path | None) -> None:
 
 @audit.command(epilog="\b\nExample:\n  interlock audit tail -n 5 --json")
 @click.option("-n", "count", default=20, show_default=True, help="Number of records.")
+@add_demo_flags
 @add_config_option
 @add_json_option
-def tail(count: int, config: Path | None, as_json: bool) -> None:
+def tail(count: int, config: Path | None, demo: bool, as_json: bool) -> None:
     """Print the newest audit records."""
     from interlock.core.audit.review import read_latest_audit_records
     from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with open_audit_session(config, demo=demo) as session:
         records = read_latest_audit_records(session.log, count, reader=local_principal().id)
     for audit_record in records:
         click.echo(_format_audit_record(audit_record, as_json=as_json))
@@ -169,12 +171,13 @@ def tail(count: int, config: Path | None, as_json: bool) -> None:
 
 @audit.command(epilog="\b\nExample:\n  interlock audit show 17")
 @click.argument("seq", type=click.IntRange(min=1))
+@add_demo_flags
 @add_config_option
-def show(seq: int, config: Path | None) -> None:
+def show(seq: int, config: Path | None, demo: bool) -> None:
     """Print one audit record in full."""
     from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with open_audit_session(config, demo=demo) as session:
         audit_record = next(session.log.since(seq - 1, most=1), None)
         if audit_record is None or audit_record.seq != seq:
             raise NotFound(f"there is no record {seq}")
@@ -198,13 +201,16 @@ def show(seq: int, config: Path | None) -> None:
     metavar="FILE",
     help="File to write; it must not exist yet.",
 )
+@add_demo_flags
 @add_config_option
-def export(form: Format, since: int, names: bool, output: Path | None, config: Path | None) -> None:
+def export(
+    form: Format, since: int, names: bool, output: Path | None, config: Path | None, demo: bool
+) -> None:
     """Export the audit log as JSON lines, OCSF or CEF, one record per line."""
     from interlock.core.audit.formats import format_audit_record
     from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with open_audit_session(config, demo=demo) as session:
         if output is not None and output.exists():
             raise BadInput(f"{output} exists", hint="name a new file")
         count = 0
@@ -228,12 +234,13 @@ def export(form: Format, since: int, names: bool, output: Path | None, config: P
 
 
 @audit.command(epilog="\b\nExample:\n  interlock audit checkpoint")
+@add_demo_flags
 @add_config_option
-def checkpoint(config: Path | None) -> None:
+def checkpoint(config: Path | None, demo: bool) -> None:
     """Write a signed checkpoint of the audit log to every configured location."""
     from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with open_audit_session(config, demo=demo) as session:
         signed_checkpoint = session.write_signed_checkpoint()
     click.echo(
         f"sealed {signed_checkpoint.size} records, head {signed_checkpoint.head[:16]}, key {signed_checkpoint.key}"

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.surfaces.cli.duration import DurationInMinutes
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 from interlock.surfaces.cli.reports import print_report
 from interlock.surfaces.cli.workload_names import print_name_suggestions
 
@@ -38,7 +38,7 @@ _ROLLOUT_WINDOW = timedelta(minutes=15)
 @click.option(
     "--all", "lists_all", is_flag=True, help="Also list the ReplicaSet scaling steps of each rollout."
 )
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def changes(
     name: str, namespace: str, since: float, lists_all: bool, source: RuntimeOptions, as_json: bool

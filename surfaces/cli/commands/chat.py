@@ -8,7 +8,8 @@ from interlock.core.errors import BadInput
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
     add_cluster_option,
-    add_data_source_options,
+    add_model_option,
+    add_source_and_demo_options,
     is_interactive_terminal,
 )
 
@@ -18,7 +19,8 @@ from interlock.surfaces.cli.options import (
 )
 @click.option("--continue", "continued", is_flag=True, help="Continue your last conversation.")
 @add_cluster_option
-@add_data_source_options
+@add_source_and_demo_options
+@add_model_option
 def chat(continued: bool, cluster: str, source: RuntimeOptions) -> None:
     """Open a conversation (the default on a terminal).
 

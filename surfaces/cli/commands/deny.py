@@ -6,9 +6,10 @@ import click
 
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
-    add_data_source_options,
     add_decision_options,
+    add_demo_role_option,
     add_json_option,
+    add_source_and_demo_options,
 )
 
 
@@ -19,7 +20,8 @@ from interlock.surfaces.cli.options import (
 )
 @click.argument("change_id", metavar="ID")
 @add_decision_options
-@add_data_source_options
+@add_source_and_demo_options
+@add_demo_role_option
 @add_json_option
 def deny(
     change_id: str,

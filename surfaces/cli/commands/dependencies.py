@@ -7,7 +7,7 @@ import math
 import click
 
 from interlock.surfaces.cli.duration import DurationInMinutes
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 from interlock.surfaces.cli.reports import print_report
 from interlock.surfaces.cli.workload_names import suggest_names_if_not_found
 
@@ -30,7 +30,7 @@ from interlock.surfaces.cli.workload_names import suggest_names_if_not_found
     show_default=True,
     help="How far back from --at or from now: 30m, 2h; at most 7d.",
 )
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def dependencies(
     name: str, namespace: str, at: str, since: float, source: RuntimeOptions, as_json: bool

@@ -8,8 +8,8 @@ import click
 
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
-    add_data_source_options,
     add_json_option,
+    add_source_and_demo_options,
     add_token_file_option,
 )
 
@@ -19,7 +19,7 @@ from interlock.surfaces.cli.options import (
     "--reason", required=True, help="Reason for the halt; it is shown to everyone who requests a change."
 )
 @add_token_file_option
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def halt(reason: str, token_file: str | None, source: RuntimeOptions, as_json: bool) -> None:
     """Halt all changes until `interlock resume`.

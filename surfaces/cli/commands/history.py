@@ -8,7 +8,7 @@ import click
 
 from interlock.approvals.state.states import OPEN_STATES, STATES
 from interlock.core.text.invisible_chars import escape_invisible_chars
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 
 @click.command(
@@ -16,7 +16,7 @@ from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_optio
 )
 @click.argument("change_id", metavar="[ID]", required=False)
 @click.option("--limit", type=click.IntRange(1, 500), default=50, show_default=True)
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def history(change_id: str | None, limit: int, source: RuntimeOptions, as_json: bool) -> None:
     """Show every step of one change, or list the most recently finished changes.

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 if TYPE_CHECKING:
     from interlock.agent.alerts.alert import AlertStatus
@@ -24,7 +24,7 @@ INCIDENT_STATES: tuple[AlertStatus, ...] = ("firing", "resolved")
 )
 @click.option("--state", type=click.Choice(INCIDENT_STATES), help="Only incidents in this state.")
 @click.option("--limit", type=click.IntRange(1, 500), default=20, show_default=True)
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 @click.pass_context
 def incidents(
@@ -51,7 +51,7 @@ def incidents(
 
 @incidents.command(epilog="\b\nExample:\n  interlock incidents show inc_1f0c9a52")
 @click.argument("id")
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def show(id: str, source: RuntimeOptions, as_json: bool) -> None:
     """Show one incident: the brief, its alerts and its timeline."""
@@ -70,7 +70,7 @@ def show(id: str, source: RuntimeOptions, as_json: bool) -> None:
 )
 @click.argument("id")
 @click.argument("text")
-@add_data_source_options
+@add_source_and_demo_options
 def fixed(id: str, text: str, source: RuntimeOptions) -> None:
     """Record what fixed an incident. The note is shown when a similar incident occurs."""
     from interlock.agent.incidents.client import IncidentClient

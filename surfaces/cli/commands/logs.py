@@ -14,7 +14,7 @@ import click
 
 from interlock.core.errors import Unreachable
 from interlock.surfaces.cli.duration import DurationInMinutes
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 from interlock.surfaces.cli.workload_names import print_name_suggestions
 
 if TYPE_CHECKING:
@@ -91,7 +91,7 @@ _EXIT_INCOMPLETE = 6
 )
 @click.option("-f", "--follow", is_flag=True, help="Print new lines until Ctrl-C.")
 @click.option("-t", "--timestamps", is_flag=True, help="Print the time of each line.")
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def logs(
     workload: str,

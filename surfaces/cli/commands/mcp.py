@@ -15,9 +15,16 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.core.errors import BadInput, InterlockError
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, open_cli_runtime
+from interlock.surfaces.cli.options import (
+    RuntimeOptions,
+    add_model_option,
+    add_source_and_demo_options,
+    open_cli_runtime,
+)
 
 if TYPE_CHECKING:
+    from pydantic import JsonValue
+
     from interlock.core.settings import Settings
     from interlock.surfaces.mcp.local.handshake import ClientStreams
     from interlock.surfaces.mcp.local.session import LocalSession
@@ -56,7 +63,8 @@ _toolset_option = click.option(
     help="Use only the harmless settings of ./interlock.yaml until `interlock config trust`. In a clone, this always applies.",
 )
 @_toolset_option
-@add_data_source_options
+@add_source_and_demo_options
+@add_model_option
 @click.pass_context
 def mcp(
     context: click.Context, require_trust: bool, toolsets: tuple[str, ...], source: RuntimeOptions
@@ -85,7 +93,7 @@ def mcp(
         raise
     replies = None
     if not sys.stdin.isatty():  # a person should see a mistake in the settings without sending a message
-        replies = derive_replies(settings, toolsets, is_replay=bool(source.replay))
+        replies = derive_replies(settings, toolsets, is_replay=bool(source.replay or source.demo_role))
     streams = ClientStreams.from_standard_streams()
     pending_lines = answer_handshake(streams, replies) if replies else []
 
@@ -122,7 +130,13 @@ def _remove_unset_variables() -> None:
 def _load_settings(source: RuntimeOptions, *, trusts_folder: bool = False) -> Settings:
     from interlock.core.settings import load_settings
 
-    settings = load_settings(source.config, trusts_current_folder=trusts_folder)
+    flags: dict[str, JsonValue] = {"agent": {"model": source.model}} if source.model else {}
+    if source.demo_role:
+        from interlock.surfaces.demo.folder import DemoFolder
+        from interlock.surfaces.demo.runtime import build_demo_settings
+
+        return build_demo_settings(flags, DemoFolder.from_environment(os.environ))
+    settings = load_settings(source.config, flags=flags or None, trusts_current_folder=trusts_folder)
     for note in settings.notes:
         click.echo(f"note: {note}", err=True)
     return settings
@@ -132,6 +146,8 @@ def _open_session(settings: Settings, source: RuntimeOptions, toolsets: tuple[st
     from interlock.surfaces.mcp.local.recording import save_plugin_tools
     from interlock.surfaces.mcp.local.session import LocalSession
 
+    if source.demo_role:
+        return LocalSession(settings, lambda *_: source.open_runtime(), toolsets=toolsets, is_replay=True)
     if not source.replay:
         save_plugin_tools(settings)
     return LocalSession(
@@ -169,7 +185,8 @@ def _open_session(settings: Settings, source: RuntimeOptions, toolsets: tuple[st
 )
 @click.option("--wsl", is_flag=True, help="The client runs on Windows and starts Interlock in WSL.")
 @_toolset_option
-@add_data_source_options
+@add_source_and_demo_options
+@add_model_option
 def install(
     client: str,
     url: str,
@@ -227,6 +244,8 @@ def _list_variables(source: RuntimeOptions) -> list[str]:
     from interlock.core.settings_files import locate_settings
     from interlock.surfaces.mcp.variables import list_needed_variables
 
+    if source.demo_role:
+        return list_needed_variables([{"agent": {"model": source.model}}] if source.model else [], os.environ)
     location = locate_settings(source.config, os.environ, trusts_current_folder=False)
     if location.untrusted_path:
         click.echo(
@@ -268,8 +287,11 @@ def _build_source_arguments(source: RuntimeOptions) -> list[str]:
         "--config": str(source.config.resolve()) if source.config else "",
         "--replay": str(Path(replay).resolve()) if Path(replay).is_dir() and replay else replay,
         "--cluster-url": source.cluster_url or "",
+        "--model": source.model,
     }
     arguments = [part for name, value in option_values.items() if value for part in (name, value)]
+    if source.demo_role:
+        arguments.append("--demo")
     return [
         *arguments,
         *(part for folder in source.knowledge for part in ("--knowledge", str(folder.resolve()))),

@@ -11,8 +11,8 @@ from interlock.agent.question.note_request import NoteRequest
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
     add_cluster_option,
-    add_data_source_options,
     add_json_option,
+    add_source_and_demo_options,
 )
 
 if TYPE_CHECKING:
@@ -35,7 +35,7 @@ def notes() -> None:
 @notes.command("list", epilog="\b\nExample:\n  interlock notes list ledger --json")
 @click.argument("words", nargs=-1)
 @click.option("--limit", type=click.IntRange(1, 100_000), default=20, show_default=True)
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def list_notes(words: tuple[str, ...], limit: int, source: RuntimeOptions, as_json: bool) -> None:
     """List the newest notes that you may see, or those that match WORDS."""
@@ -66,7 +66,7 @@ def list_notes(words: tuple[str, ...], limit: int, source: RuntimeOptions, as_js
 @_add_subject_option
 @_add_days_option
 @add_cluster_option
-@add_data_source_options
+@add_source_and_demo_options
 def add_note(
     text: tuple[str, ...], subject: str, days: int | None, cluster: str, source: RuntimeOptions
 ) -> None:
@@ -81,7 +81,7 @@ def add_note(
 @click.argument("text", nargs=-1)
 @_add_subject_option
 @_add_days_option
-@add_data_source_options
+@add_source_and_demo_options
 def edit_note(
     note_id: str, text: tuple[str, ...], subject: str, days: int | None, source: RuntimeOptions
 ) -> None:
@@ -93,7 +93,7 @@ def edit_note(
 
 @notes.command("delete", epilog="\b\nExample:\n  interlock notes delete note_1f0c9a52b7e4")
 @click.argument("note_id", metavar="ID")
-@add_data_source_options
+@add_source_and_demo_options
 def delete_note(note_id: str, source: RuntimeOptions) -> None:
     """Delete a note."""
     _propose_and_confirm(source, NoteRequest("delete", note_id=note_id))
@@ -101,7 +101,7 @@ def delete_note(note_id: str, source: RuntimeOptions) -> None:
 
 @notes.command("confirm", epilog="\b\nExample:\n  interlock notes confirm")
 @click.argument("conversation", default="")
-@add_data_source_options
+@add_source_and_demo_options
 def confirm_proposal(conversation: str, source: RuntimeOptions) -> None:
     """Confirm the note that CONVERSATION, or your last one, proposes."""
     with source.open_runtime() as runtime:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.core.errors import BadInput
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 from interlock.surfaces.cli.workload_names import print_name_suggestions
 
 if TYPE_CHECKING:
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     default="",
     help="The object's namespace (default: the namespace that has an object of this name).",
 )
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def owner(
     target: str,

@@ -6,12 +6,12 @@ import json
 
 import click
 
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 
 @click.command(epilog="\b\nExample:\n  interlock postmortem inc_1f0c9a52 > postmortem.md")
 @click.argument("id")
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def postmortem(id: str, source: RuntimeOptions, as_json: bool) -> None:
     """Write an incident's postmortem from stored data: impact, timeline, cause, who did what, and links.

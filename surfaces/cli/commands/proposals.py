@@ -9,7 +9,7 @@ import click
 
 from interlock.approvals.state.states import STATES, State
 from interlock.surfaces.cli.command_groups import summarize_command
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 PENDING_STATES: tuple[State, ...] = ("REQUESTED", "PROPOSED", "APPROVED", "CLAIMED", "OUTCOME_UNKNOWN")
 
@@ -57,7 +57,7 @@ class ProposalCommands(click.Group):
     help="Only changes in this state (repeatable; default: all pending changes).",
 )
 @click.option("--limit", type=click.IntRange(1, 500), default=50, show_default=True)
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 @click.pass_context
 def proposals(
@@ -68,7 +68,9 @@ def proposals(
     Without a subcommand, list the pending changes that you may see, the newest first.
     """
     if context.invoked_subcommand:
-        given_options = [name for name in ("config", "replay", "cluster_url") if getattr(source, name)]
+        given_options = [
+            name for name in ("config", "replay", "cluster_url", "demo_role") if getattr(source, name)
+        ]
         if given_options or as_json:
             raise click.UsageError(f"Put the options after `{context.invoked_subcommand}`.")
         return

@@ -12,8 +12,8 @@ import click
 from interlock.core.errors import BadInput, Unreachable
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
-    add_data_source_options,
     add_json_option,
+    add_source_and_demo_options,
     add_token_file_option,
 )
 
@@ -56,7 +56,7 @@ if TYPE_CHECKING:
     "--cause", default="", help="With --pull-request: a reason that every reader of the repository can see."
 )
 @add_token_file_option
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def request(
     action: str,

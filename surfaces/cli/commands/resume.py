@@ -8,8 +8,9 @@ import click
 
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
-    add_data_source_options,
+    add_demo_role_option,
     add_json_option,
+    add_source_and_demo_options,
     add_token_file_option,
 )
 
@@ -19,7 +20,8 @@ from interlock.surfaces.cli.options import (
 )
 @click.option("--reason", required=True, help="Your reason; it is written to the audit log.")
 @add_token_file_option
-@add_data_source_options
+@add_source_and_demo_options
+@add_demo_role_option
 @add_json_option
 def resume(reason: str, token_file: str | None, source: RuntimeOptions, as_json: bool) -> None:
     """Resume changes after a halt.

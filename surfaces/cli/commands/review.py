@@ -19,8 +19,8 @@ from interlock.core.errors import NeedsDecision
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
     add_cluster_option,
-    add_data_source_options,
     add_json_option,
+    add_source_and_demo_options,
 )
 
 if TYPE_CHECKING:
@@ -34,6 +34,7 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
 @click.command(
     epilog="\b\nExamples:\n"
     "  terraform plan -out=plan.bin && terraform show -json plan.bin | interlock review\n"
+    "  interlock review --demo              (the saved plan of the demo)\n"
     "  interlock review plan.json --code infra/prod\n"
     "  interlock review plan.json --markdown > comment.md\n"
     "  interlock review plan.json --fail-on stop\n"
@@ -98,7 +99,7 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     help="Exit with 5 on a verdict of `stop` or `review` (or worse), or on the id of a rule (repeatable).",
 )
 @add_cluster_option
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def review(
     plan: str,
@@ -130,6 +131,14 @@ def review(
     from interlock.tools.terraform.report.text import render_review_text
     from interlock.tools.terraform.review.conditions import match_fail_conditions, parse_fail_conditions
 
+    if source.demo_role:
+        from interlock.surfaces.demo.folder import DemoFolder
+
+        if any((plan, work_tree, pull_request, workspace, code)):
+            raise click.UsageError("--demo reviews the demo's saved plan: name nothing else to review.")
+        demo_folder = DemoFolder.from_environment(os.environ)
+        click.get_current_context().with_resource(demo_folder.use())
+        plan = str(demo_folder.saved_plan)
     is_range = bool(_RANGE_PATTERN.fullmatch(plan)) and not Path(plan).exists()
     if is_range or work_tree or pull_request:
         from interlock.surfaces.cli.change_review import print_change_review

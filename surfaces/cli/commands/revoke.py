@@ -6,8 +6,8 @@ import click
 
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
-    add_data_source_options,
     add_json_option,
+    add_source_and_demo_options,
     add_token_file_option,
 )
 
@@ -20,7 +20,7 @@ from interlock.surfaces.cli.options import (
 @click.argument("change_id", metavar="ID")
 @click.option("--reason", required=True, help="Your reason; it is written to the audit log.")
 @add_token_file_option
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def revoke(
     change_id: str, reason: str, token_file: str | None, source: RuntimeOptions, as_json: bool

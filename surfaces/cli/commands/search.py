@@ -15,7 +15,7 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.text.invisible_chars import escape_control_chars
 from interlock.core.text.wording import shorten_with_ellipsis
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 if TYPE_CHECKING:
     from pydantic import JsonValue
@@ -41,7 +41,7 @@ MAX_BATCH_BYTES = 200_000_000
     type=click.Path(path_type=Path, exists=True, dir_okay=False),
     help="Read JSON lines {id, query}; write {id, hits}.",
 )
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def search(
     query: str | None,

@@ -10,9 +10,8 @@ from typing import TYPE_CHECKING
 
 import click
 
-from interlock.core.errors import StoreFailed
-from interlock.surfaces.cli.demo import open_demo_runtime, triage_demo_alerts
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options
+from interlock.core.errors import BadInput, StoreFailed
+from interlock.surfaces.cli.options import RuntimeOptions, add_model_option, add_source_and_demo_options
 
 if TYPE_CHECKING:
     from pydantic import JsonValue
@@ -37,19 +36,13 @@ if TYPE_CHECKING:
     is_flag=True,
     help="Print a token for this run, and admit anyone who has it, even without TLS.",
 )
-@click.option(
-    "--demo",
-    is_flag=True,
-    help="Serve a recorded incident, on which you can request a change and rehearse its approval. "
-    "It ignores your settings and keeps nothing.",
-)
-@add_data_source_options
+@add_source_and_demo_options
+@add_model_option
 def serve(
     host: str | None,
     port: int | None,
     opens: bool,
     new_token: bool,
-    demo: bool,
     source: RuntimeOptions,
 ) -> int:
     """Serve the web chat and the HTTP API.
@@ -71,7 +64,7 @@ def serve(
     limit_retained_memory(os.environ)
     token = secrets.token_urlsafe(32) if new_token else ""
     flags = _build_admin_token_settings(token) if token else {}
-    with open_demo_runtime(source, flags) if demo else source.open_runtime(flags or None) as runtime:
+    with source.open_runtime(flags or None) as runtime:
         if runtime.store_problem:
             hint = "a service needs a working database: see store.url and INTERLOCK_STATE_DIR, and `interlock store migrate`"
             raise StoreFailed(runtime.store_problem, hint=hint)
@@ -89,8 +82,8 @@ def serve(
             config = build_service_uvicorn_config(create_app(runtime, settings), settings)
             _log_configuration_warnings(runtime)
             load_question_code(runtime)
-            if demo:
-                triage_demo_alerts(runtime)
+            if source.demo_role:
+                _triage_demo_alert(runtime)
             gc.freeze()  # otherwise each full collection scans the loaded modules
 
             def announce_chat_address(address: str) -> None:
@@ -100,6 +93,18 @@ def serve(
                     _open_chat_in_browser(address)
 
             return run_server(config, settings, log_status, on_ready=announce_chat_address)
+
+
+def _triage_demo_alert(runtime: Runtime) -> None:
+    from interlock.surfaces.demo.alerts import has_alert_to_triage, triage_recorded_alert
+
+    if not has_alert_to_triage(runtime):
+        return
+    _print_to_stderr("triaging the recording's alert for the Incidents page")
+    try:
+        triage_recorded_alert(runtime)
+    except BadInput as error:
+        _print_to_stderr(f"warning: the recording's alert is not triaged: {error.message}")
 
 
 def _build_admin_token_settings(token: str) -> dict[str, JsonValue]:

@@ -6,8 +6,9 @@ import click
 
 from interlock.surfaces.cli.options import (
     RuntimeOptions,
-    add_data_source_options,
+    add_demo_role_option,
     add_json_option,
+    add_source_and_demo_options,
     add_token_file_option,
 )
 
@@ -23,7 +24,8 @@ from interlock.surfaces.cli.options import (
 )
 @click.option("--reason", required=True, help="What you saw; it is written to the audit log.")
 @add_token_file_option
-@add_data_source_options
+@add_source_and_demo_options
+@add_demo_role_option
 @add_json_option
 def settle(
     change_id: str, applied: bool, reason: str, token_file: str | None, source: RuntimeOptions, as_json: bool

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import click
 
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 
 @click.command(
     epilog="\b\nExamples:\n  interlock show chg-0123456789ab\n  interlock show chg-0123456789ab --json"
 )
 @click.argument("change_id", metavar="ID")
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def show(change_id: str, source: RuntimeOptions, as_json: bool) -> None:
     """Show a change: exactly what it would do, who requested it, who decided, and the outcome."""

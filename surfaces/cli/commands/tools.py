@@ -7,7 +7,7 @@ import json
 import click
 
 from interlock.core.errors import UnknownName
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 _UNKNOWN_MCP_TOOL_HINT = (
     "tools of other MCP servers exist once accepted, and not beside a replay: interlock mcp-servers list"
@@ -47,7 +47,7 @@ def list_tools(as_json: bool) -> None:
 )
 @click.argument("name")
 @click.argument("arguments", nargs=-1, metavar="[KEY=VALUE]...")
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def call(
     name: str,

@@ -12,9 +12,10 @@ from interlock.surfaces.cli.options import (
     RuntimeOptions,
     add_chart_option,
     add_cluster_option,
-    add_data_source_options,
     add_full_option,
     add_json_option,
+    add_model_option,
+    add_source_and_demo_options,
 )
 
 if TYPE_CHECKING:
@@ -34,7 +35,8 @@ MAX_LISTED_ALERTS = 20
     "--pick", type=click.IntRange(min=1), metavar="N", help="Which alert to triage if the input has several."
 )
 @add_cluster_option
-@add_data_source_options
+@add_source_and_demo_options
+@add_model_option
 @add_full_option
 @add_chart_option
 @add_json_option

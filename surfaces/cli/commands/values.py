@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.core.errors import BadInput
-from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
+from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
 if TYPE_CHECKING:
     from pydantic import JsonValue
@@ -35,7 +35,7 @@ _MAX_SECONDS = 300
 @click.option("--diff", is_flag=True, help="Show only what differs between the environments.")
 @click.option("--live-cluster", default="", metavar="NAME", help="Read live values from this cluster.")
 @click.option("--offset", default=0, type=click.IntRange(min=0), help="Skip this many settings.")
-@add_data_source_options
+@add_source_and_demo_options
 @add_json_option
 def values(
     setting: str,

@@ -28,9 +28,13 @@ class Csrf:
     def __init__(self, key: bytes) -> None:
         self._key = hmac.digest(key, b"interlock-csrf", "sha256")
 
+    def read_session(self, request: Request) -> str:
+        """Return the text that identifies the request's session, or '' if it has none."""
+        return request.cookies.get(SESSION_COOKIE, "")
+
     def create_token(self, request: Request, subject: str) -> str:
         """Create this session's token for one subject. Return '' if there is no session."""
-        cookie = request.cookies.get(SESSION_COOKIE, "")
+        cookie = self.read_session(request)
         if not cookie:
             return ""
         message = hashlib.sha256(cookie.encode()).digest() + subject.encode()

@@ -17,7 +17,7 @@ from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
 from interlock.surfaces.change_summary import summarize_impact
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
-from interlock.surfaces.http.pages.layout import render_section
+from interlock.surfaces.http.pages.layout import render_demo_role_switch, render_section
 from interlock.surfaces.http.pages.navigation import Site
 from interlock.surfaces.http.pages.rehearsal import render_rehearsal_form
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
@@ -99,6 +99,8 @@ def _iter_decision_elements(change: Change, view: ChangePageView) -> Iterator[Ht
         return
     if view.no_form_reason or not view.csrf:
         yield render_tag("p", view.no_form_reason or "Sign in to decide.")
+        if view.site.is_demo:
+            yield render_demo_role_switch(view.viewer_id, back=f"/changes/{quote(change.id)}")
         if view.sign_in_url:
             yield render_tag("p", render_tag("a", "Sign in to decide", href=view.sign_in_url))
         return

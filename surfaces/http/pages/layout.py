@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import re
 
+from interlock.surfaces.demo.roles import APPROVER, REQUESTER, build_role_principal
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Child, Html, join_html, render_tag
-from interlock.surfaces.http.pages.navigation import SIGN_OUT_PATH, NavigationItem, Site
+from interlock.surfaces.http.pages.navigation import DEMO_ROLE_PATH, SIGN_OUT_PATH, NavigationItem, Site
 from interlock.surfaces.http.pages.style import CHAT_SCRIPT, LOCAL_TIMES_SCRIPT, STYLE
 
 STREAM_MARKER = Html("\0")
@@ -67,7 +68,7 @@ def render_page(
     body_element = render_tag(
         "body",
         _render_page_header(site, viewer_id, current_nav_item),
-        _render_recording_banner(site.recording_label) if site.recording_label else None,
+        _render_recording_banner(site, viewer_id) if site.recording_label else None,
         sidebar,
         render_tag("main", main_heading, *body, id="main", tabindex="-1", class_=main_class),
     )
@@ -120,11 +121,27 @@ def _render_page_header(site: Site, viewer_id: str | None, current_nav_item: Nav
     )
 
 
-def _render_recording_banner(description: str) -> Html:
+def render_demo_role_switch(viewer_id: str, back: str = "") -> Html:
+    """Render the button that takes the demo's other role. It leads to `back`, or to where that role works."""
+    is_approver = viewer_id == build_role_principal(APPROVER).id
+    other_role = REQUESTER if is_approver else APPROVER
+    return render_tag(
+        "form",
+        render_tag("input", type="hidden", name="role", value=other_role),
+        render_tag("input", type="hidden", name="back", value=back or ("/" if is_approver else "/changes")),
+        render_tag("button", f"Continue as demo {other_role}", type="submit"),
+        method="post",
+        action=DEMO_ROLE_PATH,
+        class_="single",
+    )
+
+
+def _render_recording_banner(site: Site, viewer_id: str | None) -> Html:
     return render_tag(
         "aside",
-        description,
+        site.recording_label,
         render_tag("span", ": nothing here reaches a cluster"),
+        render_demo_role_switch(viewer_id) if site.is_demo and viewer_id else None,
         class_="recording",
         aria_label="Recording",
     )

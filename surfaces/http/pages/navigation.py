@@ -30,6 +30,7 @@ DEFAULT_NAV_ITEMS = (CHAT_NAV, INCIDENTS_NAV, CHANGES_NAV, KNOWLEDGE_NAV)
 OPERATOR_NAV_ITEMS = (HEALTH_NAV, AUDIT_NAV)
 """The additional navigation entries for users who may open the operator pages."""
 SIGN_OUT_PATH = "/sign-out"
+DEMO_ROLE_PATH = "/demo/role"
 APPROVALS_NAV_ITEMS = (CHANGES_NAV,)
 """The navigation entries of `interlock approvals`."""
 
@@ -46,6 +47,10 @@ class Site:
     recording_label: str = ""
     can_sign_out: bool = False
     names: DisplayNames = field(default_factory=DisplayNames)
+    is_demo: bool = False
+
+
+DEMO_SITE = Site(DEFAULT_NAV_ITEMS, "Demo on a recorded cluster", is_demo=True)
 
 
 def build_site_with_replay_label(replay: Replay | None) -> Site:

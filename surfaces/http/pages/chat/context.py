@@ -193,8 +193,8 @@ class ChatContext:
         """Return the reference time for a page: the recording's time during a replay, else the time of the
         turn, else the current time.
         """
-        if self.runtime.replay:
-            return self.runtime.replay.now
+        if self.runtime.recording:
+            return self.runtime.clock.now()
         return parse_time(turn.at) if turn and turn.at else SystemClock().now()
 
     def _load_evidence_data(self, reader: Principal, evidence: Shown) -> JsonView:

@@ -47,7 +47,7 @@ _TONE_BY_SEVERITY = {"critical": "bad", "error": "bad", "high": "bad", "page": "
 _MAX_MARKED_ALERTS = 4
 _MAX_SUMMARY_LENGTH = 200
 _NO_ALERTS_MESSAGE = "No alert has come in. Alertmanager, Grafana and PagerDuty bring them by webhook:"
-_ALERT_DEMO_COMMAND = "interlock serve --demo --replay demo --open"
+_ALERT_DEMO_COMMAND = "interlock serve --demo --open"
 _CREATE_TOKEN_COMMAND = "interlock token create svc:alertmanager --scope alerts --days 365 > interlock.token"  # noqa: S105 - not a credential
 
 
@@ -75,7 +75,7 @@ class IncidentPages:
             sections = (
                 self._render_filtered_incidents(incidents, list_filter)
                 if incidents
-                else _render_alert_setup_help(is_recording=self._context.runtime.replay is not None)
+                else _render_alert_setup_help(is_recording=self._context.runtime.recording is not None)
             )
             return self._build_page_response(caller, "Incidents", *sections)
 

@@ -281,7 +281,7 @@ class ChatPages:
             overviews = self._problem_cache.get_fleet_problems(caller.principal, clusters)
             return render_fleet_problems(overviews, conversation, self._context.now()).markup
         overview = self._problem_cache.get_problems(caller.principal)
-        replay = self._context.runtime.replay
+        replay = self._context.runtime.recording
         return render_current_problems(
             overview, conversation, self._context.now(), replay.question if replay else ""
         ).markup

@@ -1,0 +1,4 @@
+now: 2026-12-29T13:25:15Z
+cluster: cluster
+alert: alert.json
+question: why are all payments in wisteria declined?

@@ -1,0 +1,112 @@
+"""Follows the demo's changes. The real follow-up measures the recorded recovery, without waiting between checks.
+
+Guarantee: only the change that made the recorded fix is measured. Every other change gets no verdict.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING
+
+from interlock.agent.follow_up.jobs import start_change_follow_up
+from interlock.agent.follow_up.recovery import add_sample
+from interlock.agent.follow_up.worker import POLL_SECONDS, FollowUpWorker
+from interlock.approvals.state.follow_ups import FollowUpStore, Progress
+from interlock.core.clock import SystemClock
+from interlock.core.messaging.leased_jobs import JobLoop
+from interlock.surfaces.demo.alerts import resolve_recorded_alert
+from interlock.surfaces.demo.folder import DemoFolder
+
+if TYPE_CHECKING:
+    from interlock.agent.runtime import Runtime
+    from interlock.approvals.state.changes import Change
+
+NO_RECOVERY_TEXT = (
+    "The cluster is a recording, and it holds nothing that follows this change. So nothing is measured, and no "
+    "recovery is shown. Only the rollback of acquirer alone was recorded; --reset-demo starts anew."
+)
+_CHECK_INTERVAL = timedelta(seconds=15)
+_TIME_BEFORE_FIX = timedelta(minutes=2)
+_MAX_CHANGES = 500
+
+
+class DemoFollowUpWorker:
+    """Stands in for the worker that follows changes in real time."""
+
+    def __init__(self, runtime: Runtime) -> None:
+        assert runtime.demo and runtime.approvals
+        self._runtime = runtime
+        self._cluster = runtime.demo
+        self._client = runtime.approvals.change_client
+        self._follow_ups = FollowUpStore(runtime.store, SystemClock())
+        self._worker = FollowUpWorker(runtime, self._client, runtime.demo)
+        self._followed_ids: set[str] = set()
+        self._loop = JobLoop(
+            "demo-follow-ups", self.follow_changes, thread_count=1, pause_seconds=POLL_SECONDS
+        )
+
+    def start(self) -> None:
+        self._loop.start()
+
+    def stop(self) -> None:
+        self._loop.stop()
+
+    def follow_changes(self, worker_name: str = "once") -> bool:
+        """Follow each executed change to its end. Return False, because no work is left afterwards."""
+        with DemoFolder(self._runtime.state_dir.parent).lock("follow-up"):
+            changes = self._client.list_visible_changes(
+                self._runtime.principal, states=("SUCCEEDED", "FAILED"), limit=_MAX_CHANGES
+            )
+            new_changes = [change for change in changes if change.id not in self._followed_ids]
+            fixes = [change for change in new_changes if self._cluster.is_fixed_by(change.digest)]
+            for change in new_changes:
+                if change not in fixes:
+                    self._end_without_verdict(change)
+            for change in fixes:
+                self._play_recovery(change, worker_name)
+            self._followed_ids.update(change.id for change in new_changes)
+        return False
+
+    def _end_without_verdict(self, change: Change) -> None:
+        progress, _ = self._follow_ups.get(change.id)
+        if not progress.milestones and change.outcome and change.outcome.changed:
+            progress = progress.copy_with_milestone("unknown", self._cluster.now(), NO_RECOVERY_TEXT)
+            self._worker.end_follow_up(change, progress)
+
+    def _play_recovery(self, change: Change, worker_name: str) -> None:
+        """Run each check at its time in the recording. After an interruption, continue behind the last sample."""
+        recording = self._cluster.recording
+        progress, _ = self._follow_ups.get(change.id)
+        if not progress.milestones:
+            self._sample_before_fix(change, progress)
+        elif not progress.waiting:
+            return
+        start = max(progress.sampled_at or recording.fix.fixed_at, recording.fix.fixed_at)
+        for moment in _iter_check_times(start + _CHECK_INTERVAL, recording.recovery.now):
+            with self._cluster.rewind_to(moment):
+                if moment >= recording.fix.alert_resolved_at:
+                    resolve_recorded_alert(self._runtime, recording.fix.alert_resolved_at)
+                if not self._follow_ups.get(change.id)[0].milestones:
+                    start_change_follow_up(self._runtime.store, change.id, clock=self._cluster)
+                while self._worker.run_next_due_job(worker_name):
+                    pass
+
+    def _sample_before_fix(self, change: Change, progress: Progress) -> None:
+        """Take the samples that the follow-up takes while a change waits for its approval."""
+        _, symptom = self._follow_ups.get(change.id)
+        if symptom is None or symptom.measured is None or progress.samples:
+            return
+        fixed_at = self._cluster.recording.fix.fixed_at
+        for moment in _iter_check_times(fixed_at - _TIME_BEFORE_FIX, fixed_at):
+            with self._cluster.rewind_to(moment):
+                tool_runner = self._runtime.calls(self._runtime.principal, change.conversation)
+                progress = add_sample(progress, symptom.measured, tool_runner, moment)
+        with self._runtime.store.write() as connection:
+            self._follow_ups.save(connection, change.id, progress, ended=False)
+
+
+def _iter_check_times(start: datetime, end: datetime) -> Iterator[datetime]:
+    while start <= end:
+        yield start
+        start += _CHECK_INTERVAL

@@ -1,0 +1,68 @@
+"""Lets a browser play either role of the demo. A cookie names the role, and stands in for a login.
+
+Threat: somebody uses this to approve a real change. Mechanism: only the demo's runtime gets these classes, and
+its decisions are signed with a key that nothing else accepts.
+"""
+
+from __future__ import annotations
+
+import secrets
+from dataclasses import replace
+
+from fastapi import APIRouter, Request
+from fastapi.responses import RedirectResponse, Response
+from typing_extensions import override
+
+from interlock.core.clock import SystemClock
+from interlock.surfaces.demo.roles import APPROVER, DEMO_LOGIN, REQUESTER, build_role_principal
+from interlock.surfaces.http.auth.authn import Authenticator, Caller
+from interlock.surfaces.http.auth.csrf import Csrf
+from interlock.surfaces.http.auth.login import sanitize_return_path
+from interlock.surfaces.http.auth.sessions import Session
+from interlock.surfaces.http.auth.setup import AuthSetup
+from interlock.surfaces.http.pages.navigation import DEMO_ROLE_PATH
+from interlock.surfaces.http.pages.responses import read_form
+
+_ROLE_COOKIE = "interlock_demo_role"
+
+
+def add_demo_roles(auth: AuthSetup) -> AuthSetup:
+    """Return the setup in which everybody whom `auth` admits acts in a role."""
+    return replace(auth, authenticator=_RoleAuthenticator(auth), csrf=_RoleCsrf(secrets.token_bytes(32)))
+
+
+def build_role_router() -> APIRouter:
+    router = APIRouter(include_in_schema=False)
+    router.add_api_route(DEMO_ROLE_PATH, _switch_role, methods=["POST"])
+    return router
+
+
+async def _switch_role(request: Request) -> Response:
+    form = await read_form(request)
+    role = APPROVER if form.get("role") == APPROVER else REQUESTER
+    response = RedirectResponse(sanitize_return_path(form.get("back", "/")), 303)
+    response.set_cookie(_ROLE_COOKIE, role, httponly=True, samesite="lax")
+    return response
+
+
+def _read_role(request: Request) -> str:
+    return APPROVER if request.cookies.get(_ROLE_COOKIE) == APPROVER else REQUESTER
+
+
+class _RoleAuthenticator(Authenticator):
+    def __init__(self, auth: AuthSetup) -> None:
+        self._auth = auth
+
+    @override
+    def authenticate_request(self, request: Request) -> Caller:
+        caller = self._auth.authenticator.authenticate_request(request)
+        role = _read_role(request)
+        identity = self._auth.people.resolve_principal(build_role_principal(role, caller.principal.surface))
+        login = Session(role, (), auth_time=int(SystemClock().now().timestamp()), acr=DEMO_LOGIN)
+        return Caller(identity, caller.scopes, login)
+
+
+class _RoleCsrf(Csrf):
+    @override
+    def read_session(self, request: Request) -> str:
+        return _read_role(request)
