@@ -9,13 +9,13 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import pairwise
 
 from interlock.approvals.state.card import Card
 from interlock.core.drafts.preview import ChangePreview, FileDiff, UnitEffect
 from interlock.core.text.excerpts import shorten_equal_parts, shorten_middle
-from interlock.core.text.wording import format_count, format_name_list
+from interlock.core.text.wording import format_name_list
 from interlock.surfaces.change_differences import Difference, parse_diff_line, reveal_spaces
 
 _VALUE_LENGTHS = (1_500, 500, 160)
@@ -24,6 +24,7 @@ _MAX_GROUPS = 16
 _OMISSION_LENGTH = 60
 _ROUTINE_KEYS = ("metadata.labels", "metadata.annotations", "metadata.name", "metadata.ownerReferences")
 _ROUTINE_PATHS = ("apiVersion", "kind", "Job")
+_PROGRAM_PATH_PATTERN = re.compile(r"\]\.(?:image$|command\[|args\[)")
 _VARIABLE_PART_PATTERN = re.compile(r"\d+")
 
 
@@ -35,12 +36,20 @@ class _Group:
     differences: list[Difference] = field(default_factory=list)
 
 
-def format_difference_lines(card: Card, *, max_length: int, max_count: int | None = None) -> list[str]:
-    """Return the headings and the bullets, in about `max_length` characters and at most `max_count` bullets."""
-    groups = _group_draft(card.preview) if card.preview else _group_diff(card)
-    groups = _merge_last_groups(groups)
+def format_difference_lines(card: Card, *, max_length: int, only_programs: bool = False) -> list[str]:
+    """Return the headings and the bullets, in `max_length` characters.
+
+    With `only_programs`, fields other than images, commands and their arguments are only counted.
+    """
+    groups = _merge_last_groups(_group_draft(card.preview) if card.preview else _group_diff(card))
+    heading_length = min(_MAX_HEADING_LENGTH, max_length // max(len(groups), 1) - _OMISSION_LENGTH)
+    groups = [replace(group, heading=shorten_middle(group.heading, heading_length)) for group in groups]
     harmed_names = {_get_last_name(finding.subject) for finding in card.findings if finding.is_harm}
-    positions = _rank_differences(groups, harmed_names)[:max_count]
+    positions = [
+        (group_index, index)
+        for group_index, index in _rank_differences(groups, harmed_names)
+        if not only_programs or _PROGRAM_PATH_PATTERN.search(groups[group_index].differences[index].path)
+    ]
     room = max_length - sum(len(group.heading) + _OMISSION_LENGTH for group in groups)
     bullets: dict[tuple[int, int], str] = {}
     for value_length in _VALUE_LENGTHS:
@@ -118,7 +127,7 @@ def _group_diff(card: Card) -> list[_Group]:
     groups = [_Group()]
     for line in card.diff:
         if line in card.steps:
-            groups.append(_Group(shorten_middle(line, _MAX_HEADING_LENGTH)))
+            groups.append(_Group(line))
         else:
             groups[-1].differences.append(parse_diff_line(line))
     return [group for group in groups if group.heading or group.differences]
@@ -136,7 +145,7 @@ def _group_effects(preview: ChangePreview) -> list[_Group]:
             environments_by_difference.setdefault(difference, {})[effect.environment] = None
     groups: dict[tuple[str, ...], _Group] = {}
     for difference, environments in environments_by_difference.items():
-        heading = shorten_middle(f"{format_name_list([*environments], 8)}:", _MAX_HEADING_LENGTH)
+        heading = f"{format_name_list([*environments], 8)}:"
         groups.setdefault(tuple(environments), _Group(heading)).differences.append(difference)
     return list(groups.values())
 
@@ -161,7 +170,7 @@ def _group_file(file: FileDiff) -> _Group:
     differences = [
         Difference(f"{line[0]} {_quote_spaces(line[1:])}") for line in lines if line[:1] in {*"+-"}
     ]
-    return _Group(shorten_middle(f"{file.operation} {file.path}", _MAX_HEADING_LENGTH), differences)
+    return _Group(f"{file.operation} {file.path}", differences)
 
 
 def _quote_spaces(text: str) -> str:
@@ -181,5 +190,5 @@ def _merge_last_groups(groups: list[_Group]) -> list[_Group]:
         for group in last_groups
         for difference in group.differences or [Difference("")]
     ]
-    heading = f"{format_count(len(last_groups), 'other')} (environments and files):"
+    heading = f"{len(last_groups)} more environments and files:"
     return [*groups[: _MAX_GROUPS - 1], _Group(heading, differences)]

@@ -11,7 +11,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from interlock.agent.answers.offers import list_request_steps
+from interlock.approvals.edits.arguments import get_kind_name
 from interlock.approvals.state.card import Card
+from interlock.approvals.state.card_findings import format_finding, merge_equal_findings
 from interlock.approvals.state.changes import Change
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.objects import JsonView
@@ -25,11 +27,11 @@ if TYPE_CHECKING:
     from interlock.agent.team.notes.model import Note
 
 MAX_MESSAGE_LENGTH = 8_500
-MAX_SHOWN_NOTES = 3
+_MAX_NOTES = 3
 _MAX_LEAD_LENGTH = 1_000
 _MAX_LINE_LENGTH = 300
 _MAX_FINDINGS = 6
-_MAX_WARNINGS = 4
+_MAX_WARNINGS = 8
 _ACTIONS_THAT_SET_VALUES = frozenset(
     (
         *("annotate", "label", "hpa-limits", "patch-object", "pull-request", "pull-request-undo"),
@@ -37,7 +39,7 @@ _ACTIONS_THAT_SET_VALUES = frozenset(
     )
 )
 """A headline quotes the first difference of these. The phrase of any other action says more than its diff."""
-_MAX_DIFFERENCES_BY_ACTION = {"cronjob-run": 8, "delete-job": 8}
+_ACTIONS_ON_WHOLE_JOBS = ("cronjob-run", "delete-job")
 """The requester chooses none of the many fields of these Jobs."""
 _PHRASE_BY_ACTION: Mapping[str, str] = {
     "argocd-sync": "sync {}",
@@ -131,24 +133,6 @@ def summarize_request(change: Change, names: DisplayNames) -> RequestSummary:
     )
 
 
-def merge_equal_findings(findings: Sequence[ChangeFinding]) -> tuple[ChangeFinding, ...]:
-    """Keep the first of the findings that read the same, with the environments of all of them."""
-    findings_by_sentence: dict[str, list[ChangeFinding]] = {}
-    for finding in findings:
-        findings_by_sentence.setdefault(finding.format_sentence(), []).append(finding)
-    merged_findings = []
-    for equal_findings in findings_by_sentence.values():
-        environments = dict.fromkeys(finding.environment for finding in equal_findings if finding.environment)
-        merged_findings.append(equal_findings[0].model_copy(update={"environment": ", ".join(environments)}))
-    return tuple(merged_findings)
-
-
-def format_finding(finding: ChangeFinding) -> str:
-    """Word a finding with the environments in which it occurs."""
-    sentence = finding.format_sentence()
-    return f"{sentence} (in {finding.environment})" if finding.environment else sentence
-
-
 def _list_differences(card: Card) -> tuple[Difference, ...]:
     if card.preview is None:
         return tuple(map(parse_diff_line, card.diff))
@@ -199,7 +183,7 @@ def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[No
     opening_lines += _list_first_lines(other_findings, limit=_MAX_FINDINGS, noun="finding")
     opening_lines.append(_fit_line(summary.sentence if summary.lead else summary.request_line))
     closing_lines = _list_first_lines(
-        [format_team_note(note, names) for note in notes], limit=MAX_SHOWN_NOTES, noun="team note"
+        [format_team_note(note, names) for note in notes], limit=_MAX_NOTES, noun="team note"
     )
     if summary.reason:
         reason = shorten_with_ellipsis(" ".join(summary.reason.split()), _MAX_LINE_LENGTH)
@@ -214,7 +198,7 @@ def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[No
     opening_lines += _list_first_lines(warnings, limit=_MAX_WARNINGS, noun="warning")
     room = MAX_MESSAGE_LENGTH - sum(len(line) + 1 for line in (*opening_lines, *closing_lines))
     difference_lines = format_difference_lines(
-        card, max_length=room, max_count=_MAX_DIFFERENCES_BY_ACTION.get(change.action)
+        card, max_length=room, only_programs=change.action in _ACTIONS_ON_WHOLE_JOBS
     )
     return [*opening_lines, *(" ".join(line.split()) for line in difference_lines), *closing_lines]
 
@@ -224,26 +208,25 @@ def format_team_note(note: Note, names: DisplayNames) -> str:
 
 
 def format_request_conditions(change: Change, names: DisplayNames) -> list[str]:
-    """Return the small print of a request: the target, the requesters with their stable ids, risk and quorum."""
+    """Return the small print of a request: the requesters with their stable ids, risk and quorum."""
     if not (card := change.card):
         return []
     requesters = ", ".join(map(names.format_name_with_id, card.requesters))
     lines = [
-        f"Target: {card.target}",
         f"Risk {card.risk}; needs {card.quorum}; expires {change.expires_at:%Y-%m-%d %H:%M} UTC",
         f"Requested by {requesters}{' (automation)' if card.automated else ''}",
     ]
     if card.radius:
-        lines.append(f"Touches: {summarize_impact(card.radius)}")
+        lines.append(f"Touches: {summarize_impact(card.radius, max_count=6, max_length=160)}")
     if card.owner:
         lines.append(f"Managed by {card.owner}")
     return lines
 
 
-def summarize_impact(radius: Sequence[str]) -> str:
+def summarize_impact(radius: Sequence[str], *, max_count: int = 3, max_length: int = 60) -> str:
     """Shorten what a change touches to one line, and count what is left out."""
-    summary = "; ".join(shorten_with_ellipsis(line, 60) for line in radius[:3])
-    return f"{summary}; and {len(radius) - 3} more" if radius[3:] else summary
+    summary = "; ".join(shorten_with_ellipsis(line, max_length) for line in radius[:max_count])
+    return f"{summary}; and {len(radius) - max_count} more" if radius[max_count:] else summary
 
 
 def _list_first_lines(texts: Sequence[str], *, limit: int, noun: str) -> list[str]:
@@ -291,5 +274,5 @@ def _describe_steps(change: Change) -> str:
 def _format_phrase(action: str, args: JsonView, name: str) -> str:
     if action not in _PHRASE_BY_ACTION:
         return f"{action} {name}"
-    kind = args.get_text("kind").partition(".")[0]
+    kind = get_kind_name(args.get_text("kind"))
     return _PHRASE_BY_ACTION[action].format(name, kind=kind)

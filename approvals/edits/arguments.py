@@ -13,33 +13,39 @@ from interlock.core.strict_model import StrictModel
 MAX_EDIT_CHARACTERS = 30_000
 """Size limit of an edit and of its difference, which an approver has to read."""
 _ALIASES_BY_RESOURCE = {
-    "configmaps": "configmap cm",
-    "cronjobs.batch": "cronjob cj",
-    "daemonsets.apps": "daemonset ds",
-    "deployments.apps": "deployment deploy",
-    "horizontalpodautoscalers.autoscaling": "horizontalpodautoscaler hpa",
-    "ingresses.networking.k8s.io": "ingress ing",
-    "jobs.batch": "job",
-    "limitranges": "limitrange",
-    "networkpolicies.networking.k8s.io": "networkpolicy netpol",
-    "nodes": "node",
-    "persistentvolumeclaims": "persistentvolumeclaim pvc",
-    "poddisruptionbudgets.policy": "poddisruptionbudget pdb",
-    "pods": "pod",
-    "replicasets.apps": "replicaset rs",
-    "resourcequotas": "resourcequota quota",
-    "rolebindings.rbac.authorization.k8s.io": "rolebinding",
-    "roles.rbac.authorization.k8s.io": "role",
-    "secrets": "secret",
-    "serviceaccounts": "serviceaccount sa",
-    "services": "service svc",
-    "statefulsets.apps": "statefulset sts",
+    "configmaps": "ConfigMap cm",
+    "cronjobs.batch": "CronJob cj",
+    "daemonsets.apps": "DaemonSet ds",
+    "deployments.apps": "Deployment deploy",
+    "horizontalpodautoscalers.autoscaling": "HorizontalPodAutoscaler hpa",
+    "ingresses.networking.k8s.io": "Ingress ing",
+    "jobs.batch": "Job",
+    "limitranges": "LimitRange",
+    "networkpolicies.networking.k8s.io": "NetworkPolicy netpol",
+    "nodes": "Node",
+    "persistentvolumeclaims": "PersistentVolumeClaim pvc",
+    "poddisruptionbudgets.policy": "PodDisruptionBudget pdb",
+    "pods": "Pod",
+    "replicasets.apps": "ReplicaSet rs",
+    "resourcequotas": "ResourceQuota quota",
+    "rolebindings.rbac.authorization.k8s.io": "RoleBinding",
+    "roles.rbac.authorization.k8s.io": "Role",
+    "secrets": "Secret",
+    "serviceaccounts": "ServiceAccount sa",
+    "services": "Service svc",
+    "statefulsets.apps": "StatefulSet sts",
 }
 _RESOURCE_BY_ALIAS = {
     alias: resource
     for resource, aliases in _ALIASES_BY_RESOURCE.items()
-    for alias in (*aliases.split(), resource.partition(".")[0])
+    for alias in (*aliases.lower().split(), resource.partition(".")[0])
 }
+
+
+def get_kind_name(kind: str) -> str:
+    """Return `NetworkPolicy` for any of its spellings. Of a kind without aliases, return the name as given."""
+    resource = _RESOURCE_BY_ALIAS.get(kind.lower(), kind.lower())
+    return _ALIASES_BY_RESOURCE.get(resource, kind).partition(" ")[0]
 
 
 def _require_reviewable_value(value: JsonValue) -> JsonValue:

@@ -7,7 +7,7 @@ contain the reason that the model or the requester gave for the request.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from functools import cache
 
@@ -17,9 +17,15 @@ from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.model import ArgsT, Preview
 from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
+from interlock.approvals.state.card_findings import (
+    format_finding,
+    list_warning_sentences,
+    merge_equal_findings,
+    redact_findings,
+)
 from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.approvals.state.proposal import Proposal, format_stored_time
-from interlock.core.assessment.model import ChangeFinding, sort_findings
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clock import parse_time
 from interlock.core.clusters.object_diff import escape_invisible_chars
 from interlock.core.drafts.preview import ChangePreview
@@ -88,7 +94,7 @@ class Card:
         return document
 
     def render_text(self) -> str:
-        """Render the card as plain text."""
+        """Render the card as plain text that starts with its findings."""
         flags = [
             label
             for label, applies in (
@@ -106,7 +112,7 @@ class Card:
             "touches": self.radius,
             # Programs read this text from `show --json`, so the released label stays.
             "kept by": (self.owner,) if self.owner else (),
-            "warnings": self.warnings,
+            "warnings": self.other_warnings,
             "undone by": (self.undone_by,),
             "asked by": self.requesters,
             "needs": (self.quorum,),
@@ -120,6 +126,7 @@ class Card:
         expiry_line = f"expires {parse_time(self.expires_at):%Y-%m-%d %H:%M} UTC"
         return "\n".join(
             [
+                *map(format_finding, merge_equal_findings(self.findings)),
                 *header_lines,
                 f"risk {self.risk}, preview: {self.source}, proposal {self.short_digest}",
                 *section_lines,
@@ -171,25 +178,6 @@ def build_approval_card(
             "channels": [*sorted(requirements.channels)],
         },
     )
-
-
-def redact_findings(findings: Iterable[ChangeFinding], redactor: Redactor) -> tuple[ChangeFinding, ...]:
-    """Return the findings, worst first, with every text redacted and on one line."""
-
-    def redact_finding(finding: ChangeFinding) -> ChangeFinding:
-        texts = {
-            name: " ".join(redactor.clean_text(escape_invisible_chars(getattr(finding, name))).splitlines())
-            for name in ("subject", "text", "environment", "cluster", "key")
-        }
-        return finding.model_copy(update=texts)
-
-    return sort_findings(map(redact_finding, findings))
-
-
-def list_warning_sentences(findings: Iterable[ChangeFinding]) -> tuple[str, ...]:
-    """Word the harms and the final effects, for clients that read only `warnings`."""
-    sentences = (finding.format_sentence() for finding in findings if finding.is_harm or finding.is_final)
-    return tuple(dict.fromkeys(sentences))
 
 
 def _describe_undo(action: Action[ArgsT], preview: Preview) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from interlock.approvals.framework.model import Preview, Risk, Target
-from interlock.approvals.state.card import list_warning_sentences, redact_findings
+from interlock.approvals.state.card_findings import list_warning_sentences, redact_findings
 from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.core.redaction import Redactor
 

@@ -212,20 +212,14 @@ def _format_argument_value(value: JsonValue) -> str:
 
 
 def _format_card(change: ChangeDocument) -> str:
-    """Return the findings, worst first, and then the rest of the card. Return '' if there is no card."""
-    from interlock.approvals.state.card import parse_stored_card
-    from interlock.surfaces.change_summary import format_finding, merge_equal_findings
-
-    if not change.get("card"):
-        return ""
-    try:
-        card = parse_stored_card(change["card"])
-    except ValueError:  # a service of a later version may send more fields
+    """Return the text of the card with people's names, or '' if there is no card."""
+    if not change.get("names") or not change["card"]:
         return str(change.get("text", ""))
-    sentences = "".join(f"{format_finding(finding)}\n" for finding in merge_equal_findings(card.findings))
+    from interlock.approvals.state.card import parse_stored_card
+
+    card = parse_stored_card(change["card"])
     requesters = tuple(_format_person(change, requester) for requester in card.requesters)
-    card_text = replace(card, warnings=card.other_warnings, requesters=requesters).render_text()
-    return f"{sentences}\n{card_text}" if sentences else card_text
+    return replace(card, requesters=requesters).render_text()
 
 
 def _format_person(change: ChangeDocument, person_id: str) -> str:

@@ -11,7 +11,8 @@ from hypothesis import strategies as st
 from interlock.approvals.edits.content import build_readable_diff
 from interlock.approvals.edits.manifests import build_starting_section
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.card import parse_stored_card, redact_findings
+from interlock.approvals.state.card import parse_stored_card
+from interlock.approvals.state.card_findings import redact_findings
 from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.discovery import ResourceType
@@ -171,12 +172,19 @@ def test_the_card_has_the_arguments_of_each_step(gate):
         (build_step("cronjob-run", name="settle"), "asks to run the CronJob settle now"),
         (build_step("rollout-restart", kind="Deployment", name="web"), "asks to restart web"),
         (build_step("delete-object", kind="ConfigMap", name="web"), "asks to delete ConfigMap web"),
+        (build_step("delete-object", kind="netpol", name="web"), "asks to delete NetworkPolicy web"),
         (build_scale_step(6), "asks to scale web: replicas 3 → 6"),
     ],
 )
 def test_without_a_finding_the_first_line_is_plain(gate, step, expected_line):
     change = replace_card(gate.request_action(step), findings=())
     assert format_request_lines(change, NAMES)[0].endswith(expected_line)
+
+
+def test_a_job_is_listed_by_what_it_runs(gate):
+    bullets = list_bullets(gate.request_action(build_step("cronjob-run", name="settle")))
+    assert bullets[0] == "• app: image (not set) → settle:1"
+    assert bullets[1].endswith("more, which the full preview shows")
 
 
 def test_the_headline_of_a_task_lists_its_parameters(change):

@@ -15,10 +15,11 @@ from pydantic import JsonValue
 
 from interlock.approvals.framework.action import CODE_NOT_CHECKED_NOTE
 from interlock.approvals.state.card import Card
+from interlock.approvals.state.card_findings import format_finding
 from interlock.approvals.state.changes import NOT_WORKING_NOTE, Change, Outcome
 from interlock.surfaces.change_differences import Difference
 from interlock.surfaces.change_json import format_request_command
-from interlock.surfaces.change_summary import RequestSummary, format_finding, summarize_request
+from interlock.surfaces.change_summary import RequestSummary, summarize_request
 from interlock.surfaces.http.pages.change_preview import render_change_preview
 from interlock.surfaces.http.pages.change_progress import is_in_progress, render_change_progress
 from interlock.surfaces.http.pages.forms import (
