@@ -15,9 +15,10 @@ from typing_extensions import override
 
 from interlock.approvals.actions import hpa_limits, rollout_undo, scale, set_image, set_resources
 from interlock.approvals.framework.action import Action
+from interlock.approvals.framework.assessment import assess_written_objects
 from interlock.approvals.framework.context import EMPTY_OBJECT, ActionContext, ObservedState
 from interlock.approvals.framework.errors import ApiStatusError, NothingToDo
-from interlock.approvals.framework.model import ActionArgs, Assessment, Preview, Risk, Target, UndoRequest
+from interlock.approvals.framework.model import ActionArgs, Preview, Risk, Target, UndoRequest
 from interlock.approvals.framework.permits import RESTARTED_AT_ANNOTATION
 from interlock.approvals.framework.pull_request_plan import (
     PlannedFile,
@@ -46,10 +47,7 @@ from interlock.approvals.framework.repositories import (
 )
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import predict_object_after_write
-from interlock.core.assessment.cluster import ClusterChange
-from interlock.core.assessment.live_objects import LiveObjects
 from interlock.core.assessment.model import ChangeFinding, sort_findings
-from interlock.core.assessment.objects import assess_cluster_change
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.object_diff import (
     Diff,
@@ -58,7 +56,7 @@ from interlock.core.clusters.object_diff import (
     diff_objects,
     escape_invisible_chars,
 )
-from interlock.core.clusters.objects import JsonView, KubeObject, build_ref
+from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.quantities import is_same_quantity
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
@@ -143,6 +141,7 @@ class _GitEditAction(PullRequestAction[A]):
         require_committable_path(edit.path)
         splices = tuple(_redact_splice(splice, forges) for splice in edit.splices)
         checks = (*edit.checks, *edit.gaps)
+        object_harms = _list_object_harms(live_state, changed_object, context)
         plan = PullRequestPlan(
             forge=repository.forge,
             repository=repository.name,
@@ -159,7 +158,7 @@ class _GitEditAction(PullRequestAction[A]):
                 cause=args.cause,
                 evidence=args.evidence,
                 checks=checks,
-                harms=sort_findings((*edit.findings, *_list_object_harms(live_state.object, changed_object))),
+                harms=sort_findings((*edit.findings, *object_harms)),
             ),
             warnings=edit.gaps,
             inputs=edit.inputs,
@@ -172,12 +171,6 @@ class _GitEditAction(PullRequestAction[A]):
     @override
     def build_display_diff(self, args: A, observed: ObservedState) -> Diff:
         return _compute_requested_diff(args, observed)
-
-    @override
-    def assess_preview(
-        self, args: A, observed: ObservedState, diff: Diff, context: ActionContext
-    ) -> Assessment:
-        return Assessment(findings=extract_pull_request_plan(observed).findings)
 
     @override
     def preview_with_dry_run(
@@ -293,21 +286,14 @@ def _predict_changed_object(args: ChangeInGit, live_state: ObservedState) -> Obj
     return predict_object_after_write(action.write(arguments, live_state), live_state.object.raw) or {}
 
 
-def _list_object_harms(before: KubeObject, after: Object) -> list[ChangeFinding]:
+def _list_object_harms(
+    live_state: ObservedState, changed_object: Object, context: ActionContext
+) -> list[ChangeFinding]:
     """Return the harms that the object alone shows. The text is signed, so no live figure may enter it."""
-    ref = build_ref(before)
-    versions = [
-        {key: value for key, value in version.items() if key != "status"} for version in (before.raw, after)
-    ]
-    if before.get_value("spec", "replicas") == JsonView(after).get_value("spec", "replicas"):
-        for version in versions:
-            spec = JsonView(version).get_child("spec").raw
-            version["spec"] = {key: value for key, value in spec.items() if key != "replicas"}
-    old_object, new_object = map(KubeObject, versions)
-    change = ClusterChange(
-        LiveObjects(), before={ref: old_object}, after={ref: new_object}, environments={ref: ""}
-    )
-    return [finding for finding in assess_cluster_change(change).findings if finding.is_harm]
+    versions = (live_state.object.raw, changed_object)
+    offline_context = replace(context, cluster_reader=None)
+    findings = assess_written_objects([versions], offline_context, live_state.related_objects).findings
+    return [finding for finding in findings if finding.is_harm and not finding.is_measured]
 
 
 def _compute_requested_diff(args: ChangeInGit, live_state: ObservedState) -> Diff:

@@ -56,6 +56,7 @@ from interlock.approvals.framework.repositories import (
 from interlock.approvals.framework.steps import ActionStep, RunContext, StepsAction
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import PullRequestWrite
+from interlock.core.assessment.model import sort_findings
 from interlock.core.clusters.object_diff import Diff, FieldChange
 from interlock.core.clusters.objects import JsonView
 from interlock.core.drafts.preview import AddressChange
@@ -155,8 +156,10 @@ class PullRequestAction(StepsAction[ArgsT]):
         closing_diff = Diff((FieldChange((f"[{plan.closes}]",), "open", "closed"),))
         diff = closing_diff if plan.closes else self.build_display_diff(args, observed) + Diff(line_changes)
         preview = self._build_preview(args, context, observed, None, diff, source=source)
+        findings = sort_findings((*plan.findings, *preview.assessment.findings))
         return replace(
             preview,
+            assessment=replace(preview.assessment, findings=findings),
             repository_change=plan.preview,
             quoted_repository=plan.repository,
             quoted_lines=line_changes,

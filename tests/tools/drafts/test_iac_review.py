@@ -202,3 +202,12 @@ def test_the_command_reviews_the_clone_with_its_new_files(tmp_path, repository, 
     )
     assert isinstance(result.exception, NeedsDecision)
     assert [file["path"] for file in json.loads(result.stdout)["preview"]["files"]] == ["new.md", PATH]
+
+
+def test_a_review_only_notes_a_removal_because_its_live_checks_say_what_breaks(runtime, repository):
+    edit = ("shop, name: api", "shop, name: api2")
+    draft = runtime.call_tool("iac_draft", {"title": "Rename", "edits": [build_edit(PATH, *edit)]})
+    (repository / PATH).write_text(MANIFESTS.replace(*edit))
+    for report, level in ((draft.parse_data(DraftReport), "review"), (review_change(runtime), "note")):
+        levels = {finding.rule: finding.level for finding in report.checks.findings}
+        assert levels == {"broken-call": "stop", "removed": level}

@@ -42,6 +42,11 @@ def test_the_plan_is_that_of_the_edited_code_and_only_of_this_commit(tmp_path: P
     result = attach_plan_review(EDIT, snapshot({"infra/prod/main.tf": CODE}), ROOT, held)
     assert (result.checks, result.gaps) == (("review of the plan of w, not refreshed: pass (1 update)",), ())
     assert (tmp_path / "main.tf").read_text() == CODE
+    name_start = CODE.index("web")
+    rename = TextFile(CODE, "utf-8").build_splice(name_start, name_start + len("web"), "api")
+    renaming_edit = CheckedEdit(FileEdit("infra/prod/main.tf", (rename,)), ())
+    reviewed_edit = attach_plan_review(renaming_edit, snapshot({"infra/prod/main.tf": CODE}), ROOT, held)
+    assert [finding.rule for finding in reviewed_edit.findings] == ["rename"]
     newer = snapshot({"infra/prod/main.tf": CODE, "infra/prod/more.tf": "locals {}\n"})
     assert attach_plan_review(EDIT, newer, ROOT, held).gaps == (
         "no plan was made: the workspace w holds other code than this commit",

@@ -14,6 +14,7 @@ from interlock.core.assessment.cluster import ClusterChange, name_object
 from interlock.core.assessment.live_objects import LiveObjects
 from interlock.core.assessment.model import ChangeAssessment, ChangeFinding
 from interlock.core.assessment.objects import Check, assess_cluster_change
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.own_objects import has_own_labels
 from interlock.core.formats.placeholders import is_known
 from interlock.core.text.wording import format_name_list
@@ -34,6 +35,11 @@ _JUDGED_FIELD_PATTERN = re.compile(
     r"|loadBalancerSourceRanges)(?:$|[.\[])|^spec\.type$"
 )
 """The fields whose values decide whether a change is a harm."""
+_DESTINATION_PATHS = (
+    ("spec", "destination", "namespace"),
+    ("spec", "template", "spec", "destination", "namespace"),
+    ("spec", "targetNamespace"),
+)
 
 
 @dataclass(frozen=True)
@@ -147,11 +153,17 @@ def _iter_unrendered_namespaces(unit: UnitComparison) -> Iterator[str]:
     if unit.gap:
         targets = (unit.pair.before, unit.pair.after)
         yield from (target.namespace for target in targets if target and target.namespace)
-    old_manifests = unit.before.manifests
-    new_manifests = unit.after.manifests
-    for subject, manifest in {**old_manifests, **new_manifests}.items():
-        documents = [
-            side[subject].document if subject in side else None for side in (old_manifests, new_manifests)
-        ]
-        if not is_known(manifest.namespace) and documents[0] != documents[1]:
-            yield manifest.namespace
+    old_documents = {subject: manifest.document for subject, manifest in unit.before.manifests.items()}
+    new_documents = {subject: manifest.document for subject, manifest in unit.after.manifests.items()}
+    for subject, document in (*old_documents.items(), *new_documents.items()):
+        if old_documents.get(subject) != new_documents.get(subject):
+            yield from _iter_reached_namespaces(KubeObject(document))
+
+
+def _iter_reached_namespaces(declaration: KubeObject) -> Iterator[str]:
+    """Yield where an object of Argo CD or Flux deploys to, and '' if that or its own namespace is open."""
+    if not is_known(declaration.namespace):
+        yield ""
+    for path in _DESTINATION_PATHS:
+        if namespace := declaration.get_text(*path):
+            yield "" if "{{" in namespace else namespace

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from posixpath import basename
 
+from interlock.core.assessment.model import sort_findings
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import report_gap
@@ -32,6 +33,9 @@ from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
 from interlock.tools.values.basis.unknowns import format_placeholders
 
+_LIVE_CHECKED_RULES = ("removed", "new-access")
+"""They make a draft high risk. A review only notes them, because the live checks say whether anything breaks."""
+
 
 def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeReview]:
     if args.pull_request and args.revisions:
@@ -57,7 +61,7 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         for file in comparison.changes:
             if address_change := file.find_address_change():
                 address_names.collect_names(address_change.summary)
-    checks = check_units(comparison.units, context, cluster)
+    checks = _lower_checked_findings(check_units(comparison.units, context, cluster))
     review = ChangeReview(
         title=commits.title,
         repository=repository.name,
@@ -88,6 +92,14 @@ def check_units(units: Sequence[UnitComparison], context: Context, cluster: str 
         gaps=tuple(dict.fromkeys((*live_gaps, *assessed_units.gaps))),
     )
     return ChangeChecks.model_validate(context.redact_value(checks.model_dump(mode="json")))
+
+
+def _lower_checked_findings(checks: ChangeChecks) -> ChangeChecks:
+    findings = []
+    for finding in checks.findings:
+        is_checked = bool(finding.cluster) and finding.rule in _LIVE_CHECKED_RULES
+        findings.append(finding.model_copy(update={"level": "note"}) if is_checked else finding)
+    return checks.model_copy(update={"findings": sort_findings(findings)})
 
 
 def _list_edited_settings(trees: ChangedTrees, base: ReviewBase | None) -> tuple[str, ...]:
