@@ -191,7 +191,6 @@ class ChangeClient(ChangeReader):
         typed_args = known_action.resolve_history_args(typed_args, find_version)
         all_ids = [principal.id, *(principal_id for principal_id in co_requester_ids if principal_id)]
         requester_ids = dict.fromkeys(map(effective_policy.resolve_canonical_id, all_ids))
-        effective_policy.require_linkable_ids(requester_ids)
         change_request = ChangeRequest(
             action=action,
             args=_dump_explicit_args(typed_args),

@@ -104,7 +104,9 @@ class ApprovalWorkflow:
             raise TransitionNotAllowed(row.state, "propose")
         try:
             request = parse_stored_request(row.request)
-            draft = self._proposal_builder.build_proposal(row, request, self._load_policy())
+            effective_policy = self._load_policy()
+            draft = self._proposal_builder.build_proposal(row, request, effective_policy)
+            effective_policy.require_linkable_ids(draft.proposal.requesters)
         except _REFUSAL_ERRORS as error:
             self._record_refusal(id, error)
             return self._reader.get_redacted_change(id)

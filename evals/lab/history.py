@@ -144,7 +144,9 @@ def _break_application(cluster: Cluster, settings: Path) -> str:
 
 def _restore_first_version(cluster: Cluster, settings: Path, url: str, provider: Any) -> JsonView:  # noqa: ANN401
     def post_as(person: str, path: str, body: dict[str, Any] | None) -> JsonView:
-        token = provider.token(sub=person, groups=["sre"], auth_time=int(time.time()))
+        token = provider.token(
+            sub=person, email=f"{person}@example.com", groups=["sre"], auth_time=int(time.time())
+        )
         headers = {"authorization": f"Bearer {token}", "content-type": "application/json"}
         request = urllib.request.Request(
             f"{url}/api/v1/{path}", json.dumps(body).encode() if body else None, headers

@@ -275,8 +275,14 @@ def _open_task_lab(cluster: Cluster) -> Iterator[TaskLab]:
         stack.callback(cluster.kubectl, "delete", "--ignore-not-found", "-f", "-", stdin=manifests)
         cluster.kubectl("apply", "-f", "-", stdin=manifests)
         access: dict[str, Any] = {"approve": [f"user:{name}" for name in _APPROVERS]}
+        people = {name: [name] for name in (_REQUESTER.id, *_APPROVERS)}
         settings = Settings(
-            {"approvals": section, "clusters": {"named": {"lab": reader}}, "policy": {"access": access}}
+            {
+                "approvals": section,
+                "clusters": {"named": {"lab": reader}},
+                "identity": {"people": people},
+                "policy": {"access": access},
+            }
         )
         runtime = stack.enter_context(
             open_runtime(

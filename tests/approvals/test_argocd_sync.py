@@ -181,7 +181,8 @@ def test_the_way_back_is_to_what_was_deployed_not_to_what_it_is_compared_with(
     then = {"revisions": [NEW, NEW]} if spec else {"revision": NEW}
     inverse = stage.apply("argocd-sync", stage.named(name="shop", **then)).intent.inverse
     back = {"revisions": [OLD, COMMITS["v2"]]} if spec else {"revision": OLD}
-    assert (inverse.action, inverse.args) == ("argocd-sync", stage.named(name="shop", prune=False, **back))
+    undo_args = stage.named(name="shop", prune=False, bound_to="Application-shop", **back)
+    assert (inverse.action, inverse.args) == ("argocd-sync", undo_args)
     stage.tick(0)
     assert synced(stage, inverse.args).state == "verified"
 

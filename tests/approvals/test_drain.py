@@ -96,7 +96,8 @@ def test_a_drained_node_is_empty_stamped_and_can_be_uncordoned(stage: Stage, nod
     assert found.state == "verified", stage.said(found)
 
     inverse = journal.intent.inverse
-    assert (inverse.action, inverse.args) == ("uncordon", {"cluster": "test", "name": node})
+    undo_args = {"cluster": "test", "name": node, "bound_to": stage.reads.get("nodes", node).uid}
+    assert (inverse.action, inverse.args) == ("uncordon", undo_args)
     assert "stay where they went" in inverse.reason
     back = stage.apply("uncordon", inverse.args)
     assert stage.verdict("uncordon", inverse.args, back).state == "verified"

@@ -87,10 +87,12 @@ def test_a_token_without_an_address_does_not_free_a_requester_to_approve(gate):
 
 def test_an_id_without_an_address_neither_requests_nor_approves_and_is_told_the_fix(gate):
     gate.sign_in("dan", preferred_username="dan")
-    for attempt in (lambda: gate.scale("dan"), lambda: gate.say("dan", gate.scale())):
-        with pytest.raises(PolicyDenied, match="oidc:dan has no e-mail address") as refusal:
-            attempt()
-        assert "identity.people" in refusal.value.hint
+    request = gate.scale("dan")
+    assert request.state == "DENIED"
+    assert "identity.people" in request.note
+    with pytest.raises(PolicyDenied, match="oidc:dan has no e-mail address") as refusal:
+        gate.say("dan", gate.scale())
+    assert "identity.people" in refusal.value.hint
 
 
 def test_the_start_up_log_names_the_ids_without_an_address(gate, caplog):

@@ -53,6 +53,7 @@ class Split:
     kube: Any
 
     def bearer(self, name: str, *groups: str, **claims: Any) -> dict[str, str]:
+        claims.setdefault("email", f"{name}@corp.example")
         token = self.provider.token(sub=name, groups=list(groups), auth_time=int(time.time()), **claims)
         return {"authorization": f"Bearer {token}"}
 
