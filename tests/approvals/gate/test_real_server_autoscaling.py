@@ -6,6 +6,7 @@ controller, which would need metrics. `python -m evals run prove-autoscaling` ru
 
 from __future__ import annotations
 
+import sys
 import threading
 import time
 from contextlib import closing, contextmanager
@@ -181,13 +182,15 @@ def test_ten_fixes_run_while_the_replicas_change_every_five_seconds(world):
             autoscaler.wait_for_next_count()
             change = execute_change(world, change, stable_seconds=6)
             states.append(change.state)
-            print(f"{kind:<14} while scaling    {change.state:<10} {change.note}")
+            sys.stdout.write(f"{kind:<14} while scaling    {change.state:<10} {change.note}\n")
         changes = [approve_fix(world, kind, number) for number, kind in enumerate(kinds, start=11)]
         roll(world.stage, "registry.example/app:second")
         for kind, change in zip(kinds, changes, strict=True):
             states.append(execute_change(world, change).state)
-            print(f"{kind:<14} after a release  {states[-1]}")
+            sys.stdout.write(f"{kind:<14} after a release  {states[-1]}\n")
     autoscaler.scale_workload()
-    print(f"{len(autoscaler.counts) - 1} writes to /scale in {time.monotonic() - started_at:.0f} s")
+    sys.stdout.write(
+        f"{len(autoscaler.counts) - 1} writes to /scale in {time.monotonic() - started_at:.0f} s\n"
+    )
     assert states == ["SUCCEEDED"] * 10 + ["STALE"] * 10
     assert not autoscaler.foreign_counts
