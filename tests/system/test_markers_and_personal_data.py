@@ -399,7 +399,7 @@ def test_a_review_finds_the_privilege_that_an_address_gains(installation):
     commit_files(installation.repository, {"r.yaml": header + BINDING})
     commit_files(installation.repository, {"r.yaml": f"{header}{BINDING}- name: {THIRD}\n"})
     report = installation.call_tool("iac_review", revisions="HEAD~1..HEAD")
-    assert installation.redact_text(f"gains cluster-admin for {THIRD}") in report
+    assert installation.redact_text(f"in the whole cluster to the subject {THIRD}") in report
 
 
 def test_a_review_stops_a_new_owner_in_terraform(installation):
