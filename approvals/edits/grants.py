@@ -14,7 +14,7 @@ from interlock.approvals.framework.permits import is_reserved_metadata_key
 from interlock.core.assessment.checks.control import is_gitops_setting
 from interlock.core.clusters.object_diff import Diff
 from interlock.core.clusters.objects import JsonView, KubeObject
-from interlock.core.clusters.pod_template import get_pod_template
+from interlock.core.clusters.own_objects import has_own_labels
 from interlock.core.errors import PolicyDenied
 
 LABELLED_KINDS = (
@@ -66,14 +66,10 @@ def require_granted_kind(verb: EditVerb, args: EditArgs, context: ActionContext)
 
 def reject_own_object(document: JsonView) -> None:
     """Raise PolicyDenied if the object or its pods are labelled as Interlock's own."""
-    for part in (document, document.get_child("spec", "jobTemplate"), get_pod_template(document)):
-        labels = part.get_string_map("metadata", "labels")
-        if labels.get("app.kubernetes.io/name") == "interlock" or any(
-            key.startswith("interlock.io/") for key in labels
-        ):
-            raise PolicyDenied(
-                "an edit never touches an object with Interlock's own labels", rule="edit-protected"
-            )
+    if has_own_labels(document):
+        raise PolicyDenied(
+            "an edit never touches an object with Interlock's own labels", rule="edit-protected"
+        )
 
 
 def reject_gitops_setting(document: KubeObject, settings: EditSettings) -> None:

@@ -64,6 +64,7 @@ from interlock.approvals.framework.writes import (
     send_write,
     stamp_write_with_digest,
 )
+from interlock.core.assessment.model import sort_findings
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.relations import ManagedBy
@@ -425,7 +426,8 @@ class Action(ABC, Generic[ArgsT]):
         assessment = self.assess_preview(args, observed, diff, context)
         if versions := self._find_object_versions(args, observed, diff):
             write_findings = assess_written_objects([versions], context, observed.related_objects)
-            assessment = replace(assessment, findings=write_findings.findings)
+            findings = sort_findings((*assessment.findings, *write_findings.findings))
+            assessment = replace(assessment, findings=findings)
             warnings += write_findings.warnings
         radius = self.compute_blast_radius(args, observed, context)
         all_warnings = (*assessment.reasons, *self.warnings(args, observed), *warnings)

@@ -204,7 +204,7 @@ def test_the_command_reviews_the_clone_with_its_new_files(tmp_path, repository, 
     assert [file["path"] for file in json.loads(result.stdout)["preview"]["files"]] == ["new.md", PATH]
 
 
-def test_a_review_only_notes_a_removal_because_its_live_checks_say_what_breaks(runtime, repository):
+def test_a_review_only_notes_a_removed_service_because_its_live_checks_say_what_breaks(runtime, repository):
     edit = ("shop, name: api", "shop, name: api2")
     draft = runtime.call_tool("iac_draft", {"title": "Rename", "edits": [build_edit(PATH, *edit)]})
     (repository / PATH).write_text(MANIFESTS.replace(*edit))

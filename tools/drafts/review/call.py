@@ -33,9 +33,6 @@ from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
 from interlock.tools.values.basis.unknowns import format_placeholders
 
-_LIVE_CHECKED_RULES = ("removed", "new-access")
-"""They make a draft high risk. A review only notes them, because the live checks say whether anything breaks."""
-
 
 def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeReview]:
     if args.pull_request and args.revisions:
@@ -61,7 +58,7 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         for file in comparison.changes:
             if address_change := file.find_address_change():
                 address_names.collect_names(address_change.summary)
-    checks = _lower_checked_findings(check_units(comparison.units, context, cluster))
+    checks = _lower_checked_removals(check_units(comparison.units, context, cluster))
     review = ChangeReview(
         title=commits.title,
         repository=repository.name,
@@ -94,10 +91,13 @@ def check_units(units: Sequence[UnitComparison], context: Context, cluster: str 
     return ChangeChecks.model_validate(context.redact_value(checks.model_dump(mode="json")))
 
 
-def _lower_checked_findings(checks: ChangeChecks) -> ChangeChecks:
+def _lower_checked_removals(checks: ChangeChecks) -> ChangeChecks:
+    """Make a Service's removal a note where the cluster was read. A caller or route that needs it is a finding."""
     findings = []
     for finding in checks.findings:
-        is_checked = bool(finding.cluster) and finding.rule in _LIVE_CHECKED_RULES
+        is_checked = (
+            bool(finding.cluster) and finding.rule == "removed" and finding.subject.startswith("Service ")
+        )
         findings.append(finding.model_copy(update={"level": "note"}) if is_checked else finding)
     return checks.model_copy(update={"findings": sort_findings(findings)})
 
