@@ -71,6 +71,13 @@ def _find_positions(view: FileView, old: str, edit: TextEdit) -> list[int]:
         )
     if edit.every:
         return positions
+    if edit.line and len(positions) == 1:
+        first_line = view.find_line_number(positions[0])
+        if not first_line <= edit.line <= first_line + old.rstrip("\n").count("\n"):
+            raise BadInput(
+                f"`old` occurs in {view.path} only at line {first_line}, not at line {edit.line}",
+                hint="read that line again, and correct `old` or `line`",
+            )
     selected_positions = positions
     if edit.line and len(positions) > 1:
         selected_positions = [
