@@ -16,7 +16,7 @@ class TextEdit(Args):
     """A replacement of exact text."""
 
     path: str = Field(max_length=MAX_PATH_CHARS, description="as iac_read shows it")
-    old: str = Field(min_length=1, description="short, without line numbers; iac_read omits blank lines")
+    old: str = Field(description="short, without line numbers; iac_read omits blank lines")
     new: str
     line: int = Field(0, ge=0, description="where `old` starts, if it occurs more than once")
     every: bool = Field(False, description="replace all occurrences")

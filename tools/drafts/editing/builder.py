@@ -37,7 +37,10 @@ class DraftBuilder:
             raise BadInput(f"a draft writes at most {MAX_DRAFT_CHARS:,} characters", hint="split the change")
 
     def add_file(self, path: str, text: str) -> None:
-        self.repository.require_new_path(path)
+        if self.repository.is_empty_file(path):
+            self.open_file(path)
+        else:
+            self.repository.require_new_path(path)
         if path in self._hunks:
             raise BadInput(f"{path} is added twice")
         self.change_file(path, [Hunk(start=0, end=0, text=text)])

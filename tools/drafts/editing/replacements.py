@@ -59,6 +59,10 @@ def _iter_respellings(
 
 
 def _find_positions(view: FileView, old: str, edit: TextEdit) -> list[int]:
+    if not old and view.text.strip():
+        raise BadInput(f"`old` is empty, but {view.path} is not empty", hint="quote the text to replace")
+    if not old:
+        return [0]
     positions = [match.start() for match in re.finditer(re.escape(old), view.text)]
     if not positions:
         for marker in ADDRESS_MARKER_PATTERN.findall(old):

@@ -63,6 +63,8 @@ class DraftRepository:
 
     def open_file(self, path: str) -> FileView:
         file = self._locate_file(path)
+        if self.is_empty_file(path):
+            return FileView(path, b"", b"")
         if self.to_source_path(path) not in self.texts:
             raise UnknownName(
                 "file",
@@ -74,6 +76,10 @@ class DraftRepository:
             return FileView(path, file.read_bytes(), self.texts[self.to_source_path(path)])
         except OSError as error:
             raise BadInput(f"{path} cannot be read: {error.strerror}") from None
+
+    def is_empty_file(self, path: str) -> bool:
+        file = self._locate_file(path)
+        return file.is_file() and file.stat().st_size == 0
 
     def require_new_path(self, path: str) -> None:
         file = self._locate_file(path)
