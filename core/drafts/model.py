@@ -130,6 +130,14 @@ def compute_file_digest(content: bytes | None) -> str:
     return "" if content is None else hashlib.sha256(content).hexdigest()
 
 
+def restore_line_ends(content: bytes | None, digest: str) -> bytes | None:
+    """Return an archive's file with LF line ends if that gives it the digest. `eol=crlf` converts archives too."""
+    if content is None:
+        return None
+    stored_content = content.replace(b"\r\n", b"\n")
+    return stored_content if compute_file_digest(stored_content) == digest else content
+
+
 def is_plain_path(path: str) -> bool:
     """Return whether a path is relative, has one spelling, and stays out of Git's own folder."""
     if len(path) > MAX_PATH_CHARS or not path.isprintable() or "\\" in path or '"' in path:

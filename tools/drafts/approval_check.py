@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import PurePosixPath
 from typing import TYPE_CHECKING
 
 from interlock.core.assessment.model import ChangeAssessment
-from interlock.core.drafts.model import Draft, apply_draft
+from interlock.core.drafts.model import Draft, apply_draft, restore_line_ends
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.errors import BadInput
 from interlock.core.policy.source_access import SourceFiles
@@ -47,6 +48,7 @@ def check_and_preview_draft(
 
     Raises BadInput if the draft does not apply, is refused or breaks something.
     """
+    snapshot = _restore_drafted_files(snapshot, draft)
     excluded_paths = {path for path in snapshot.files if _is_excluded(path, source_files)}
     for file in draft.files:
         if file.path in excluded_paths:
@@ -85,6 +87,14 @@ def check_and_preview_draft(
         # Naming those namespaces would quote the excluded files.
         assessment += ChangeAssessment(namespaces=("",))
     return preview.model_copy(update={"gaps": tuple(gaps), "assessment": assessment})
+
+
+def _restore_drafted_files(snapshot: Snapshot, draft: Draft) -> Snapshot:
+    files = dict(snapshot.files)
+    for file in draft.files:
+        if content := restore_line_ends(files.get(file.path), file.before_sha256):
+            files[file.path] = content
+    return replace(snapshot, files=files)
 
 
 def _require_no_refusal(refusals: Sequence[str]) -> None:

@@ -14,10 +14,13 @@ from interlock.core.drafts.model import is_plain_path
 from interlock.core.errors import BadInput, NotServed, UnknownName
 from interlock.index.git import repository_of
 from interlock.index.git.forge_links import find_local_clone
+from interlock.index.git.revisions import read_blobs
 from interlock.tools.drafts.editing.view import FileView
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.repositories import NamedSource
 from interlock.tools.values.lookup.trees import iter_source_trees
+
+MAX_FILE_BYTES = 2_000_000
 
 
 class DraftRepository:
@@ -73,9 +76,23 @@ class DraftRepository:
                 fallback_hint="a new file goes into `add`",
             )
         try:
-            return FileView(path, file.read_bytes(), self.texts[self.to_source_path(path)])
+            content = file.read_bytes()
         except OSError as error:
             raise BadInput(f"{path} cannot be read: {error.strerror}") from None
+        return FileView(path, self._restore_line_ends(path, content), self.texts[self.to_source_path(path)])
+
+    def _restore_line_ends(self, path: str, content: bytes) -> bytes:
+        """Undo the conversion of `core.autocrlf` and `eol=crlf`, because patches and commits apply to Git's form.
+
+        The committed file decides, since the settings of the person's Git are out of reach.
+        """
+        if self.git is None or b"\r\n" not in content:
+            return content
+        name = f"{self.git.commit}:{join(self.prefix, path)}"
+        committed_content = read_blobs(self.git, [name], MAX_FILE_BYTES).get(name)
+        if committed_content is None or b"\r\n" in committed_content:
+            return content
+        return content.replace(b"\r\n", b"\n")
 
     def is_empty_file(self, path: str) -> bool:
         file = self._locate_file(path)

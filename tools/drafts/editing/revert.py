@@ -17,10 +17,10 @@ from interlock.index.git.revisions import (
 )
 from interlock.tools.drafts.editing.builder import DraftBuilder
 from interlock.tools.drafts.editing.lines import list_line_changes, split_lines, transfer_change
+from interlock.tools.drafts.editing.repository import MAX_FILE_BYTES
 from interlock.tools.drafts.editing.view import FileView, decode_utf8
 from interlock.tools.drafts.preview.files import redact_file
 
-_MAX_FILE_BYTES = 2_000_000
 _MAX_CANDIDATES = 200
 _NUMBER_PATTERN = re.compile(r"(?i)(?:(?:PR|MR|pull request) ?)?[#!]?([0-9]{1,6})")
 _MERGE_MESSAGE = (
@@ -48,7 +48,7 @@ def add_revert(builder: DraftBuilder, name: str) -> None:
         raise BadInput(f"{name} changes files outside {repository.name}", hint="write the edits instead")
     if not 0 < len(blobs_by_path) <= MAX_DRAFT_FILES:
         raise BadInput(f"{name} changes {len(blobs_by_path)} files; a draft has 1 to {MAX_DRAFT_FILES}")
-    contents = read_blobs(git, [blob for blobs in blobs_by_path.values() for blob in blobs], _MAX_FILE_BYTES)
+    contents = read_blobs(git, [blob for blobs in blobs_by_path.values() for blob in blobs], MAX_FILE_BYTES)
     for path, (old_blob, new_blob) in blobs_by_path.items():
         if any(blob and blob not in contents for blob in (old_blob, new_blob)):
             raise BadInput(f"{path} is too large, or its earlier version is not in the clone")
