@@ -96,7 +96,9 @@ def test_an_incidents_page_requests_the_fix_and_the_page_of_a_failed_change_its_
             )
         assert "Request the undo" in page.get(there).text
         undo = page.post(f"{there}/undo").headers["location"]
-        assert page.get(f"/api/v1{undo}").json()["args"] == args
+        undo_args = page.get(f"/api/v1{undo}").json()["args"]
+        assert undo_args.pop("bound_to")
+        assert undo_args == args
         assert page.post(f"{there}/undo").headers["location"] == undo
 
 
