@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import datetime
 
+from interlock.agent.builtin.intents.knowledge import fetch_runbook_section
 from interlock.agent.builtin.model import (
     ParsedQuestion,
     PreviousAnswer,
@@ -88,9 +89,9 @@ def name_suspect_of_alert(reply: Reply, situation: Situation, reader: Reader) ->
 
 def _cite_suspect_sources(reply: Reply, comparison: SubjectComparison) -> Reply:
     sources = read_suspect_sources(_find_suspect(comparison), comparison)
-    return replace(
-        reply, parts=sources.build_parts(), sections=(*reply.sections, Section("Sources", sources.facts))
-    )
+    runbook = fetch_runbook_section(comparison.reader, sources.runbook_query)
+    sections = (*reply.sections, runbook, Section("Sources", sources.facts))
+    return replace(reply, parts=sources.build_parts(), sections=sections)
 
 
 def _advise_rollback(finding: Reply) -> Statement:

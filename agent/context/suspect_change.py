@@ -4,42 +4,56 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import timedelta
+from itertools import islice
 
 from pydantic import JsonValue
 
 from interlock.agent.answers.offers import Command
 from interlock.agent.answers.parts import Sentences
+from interlock.agent.citations.sentences import quote_evidence_line
 from interlock.agent.context.calls import Fact
 from interlock.agent.context.comparison import SubjectComparison
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import parse_file_excerpts
 from interlock.core.clock import parse_time
-from interlock.tools.compare.model import Difference
 from interlock.tools.dependencies.activity import Activity
 from interlock.tools.diagnose.causes.rollouts import contains_whole_value
-from interlock.tools.knowledge.history_report import SHORT_SHA_LENGTH, CommitEntry, HistoryReport
+from interlock.tools.knowledge.history_report import (
+    SHORT_SHA_LENGTH,
+    CommitEntry,
+    HistoryReport,
+    iter_commit_lines,
+)
 from interlock.tools.knowledge.library import shipped_folder
 
 _MAX_COMMIT_AGE = timedelta(days=7)
+_MAX_COMMIT_LINES = 6
+
+
+@dataclass(frozen=True)
+class _CitedSource:
+    """A sentence for the short answer, and the quotations that support it."""
+
+    title: str
+    sentence: str
+    facts: tuple[Fact, ...]
 
 
 @dataclass(frozen=True)
 class SuspectSources:
-    """The commit and the runbook of a suspect. Each is None if nothing fits."""
+    """The commit and the runbook of a suspect, if one fits. `runbook_query` finds that page."""
 
-    commit: Fact | None = None
-    runbook: Fact | None = None
+    sources: tuple[_CitedSource, ...] = ()
+    runbook_query: str = ""
 
     @property
     def facts(self) -> tuple[Fact, ...]:
-        return tuple(filter(None, (self.commit, self.runbook)))
+        return tuple(fact for source in self.sources for fact in source.facts)
 
     def build_parts(self) -> tuple[Sentences, ...]:
-        """Return a paragraph of the short answer for each fact."""
         return tuple(
-            Sentences(title=title, evidence=fact.evidence, sentences=(f"{fact.text}.",))
-            for title, fact in (("Commit", self.commit), ("Runbook", self.runbook))
-            if fact
+            Sentences(title=source.title, evidence=source.facts[0].evidence, sentences=(source.sentence,))
+            for source in self.sources
         )
 
 
@@ -48,7 +62,11 @@ def read_suspect_sources(suspect: Activity | None, comparison: SubjectComparison
     if suspect is None or difference is None:
         return SuspectSources()
     reader = comparison.reader
-    return SuspectSources(_find_commit(suspect, reader), _find_team_runbook(suspect, difference, reader))
+    commit = _find_commit(suspect, reader)
+    symptom_value = difference.shift.value if difference.shift else ""
+    query = f"{difference.workload.name} {symptom_value} {suspect.subject.name}"
+    runbook = _find_team_runbook(query, symptom_value, difference.workload.name, reader)
+    return SuspectSources(tuple(filter(None, (commit, runbook))), runbook_query=query if runbook else "")
 
 
 def suggest_rollback(suspect: Activity, reader: Reader) -> tuple[Command, ...]:
@@ -70,7 +88,7 @@ def suggest_rollback(suspect: Activity, reader: Reader) -> tuple[Command, ...]:
     return (Command("rollout-undo", target, arguments),)
 
 
-def _find_commit(suspect: Activity, reader: Reader) -> Fact | None:
+def _find_commit(suspect: Activity, reader: Reader) -> _CitedSource | None:
     """Return the newest commit before the rollout that writes its new value into a file of the workload's name."""
     field = suspect.change.fields[0] if suspect.change and suspect.change.fields else None
     if (
@@ -88,8 +106,10 @@ def _find_commit(suspect: Activity, reader: Reader) -> Fact | None:
         path = _find_edited_path(commit, new_value, suspect.subject.name)
         if path and parse_time(commit.merged_at or commit.when) <= suspect.at:
             sha = commit.sha[:SHORT_SHA_LENGTH]
-            return call.build_fact(
-                f"{sha} by {commit.author}, “{commit.subject}”, sets {new_value} in {path}"
+            sentence = f"{sha} by {commit.author}, “{commit.subject}”, sets {new_value} in {path}."
+            lines = islice(iter_commit_lines(commit), _MAX_COMMIT_LINES)
+            return _CitedSource(
+                "Commit", sentence, tuple(call.build_fact(quote_evidence_line(line)) for line in lines)
             )
     return None
 
@@ -107,17 +127,17 @@ def _find_edited_path(commit: CommitEntry, new_value: str, workload_name: str) -
     return ""
 
 
-def _find_team_runbook(suspect: Activity, difference: Difference, reader: Reader) -> Fact | None:
-    """Return the team's best page that names both the workload and the value that rose in its logs."""
-    symptom_value = difference.shift.value if difference.shift else ""
-    workload_name = difference.workload.name
+def _find_team_runbook(
+    query: str, symptom_value: str, workload_name: str, reader: Reader
+) -> _CitedSource | None:
+    """Return the best page if it is the team's, and names both the workload and the value that rose in its logs."""
     if not symptom_value:
         return None
-    query = f"{workload_name} {symptom_value} {suspect.subject.name}"
     call = reader.calls.call_tool("runbook_search", query=query, limit=3)
-    for page in parse_file_excerpts(call):
+    for page in parse_file_excerpts(call)[:1]:
         page_text = "\n".join(line.text for line in page.lines)
         names_symptom = all(contains_whole_value(page_text, name) for name in (symptom_value, workload_name))
         if names_symptom and page.folder != str(shipped_folder()):
-            return call.build_fact(f"{page.path} is about {symptom_value} in {workload_name}")
+            facts = tuple(line.fact for line in page.lines if contains_whole_value(line.text, symptom_value))
+            return _CitedSource("Runbook", f"{page.path} is about {symptom_value} in {workload_name}.", facts)
     return None

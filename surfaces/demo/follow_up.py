@@ -5,6 +5,7 @@ Guarantee: only the change that made the recorded fix is measured. Every other c
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
@@ -29,6 +30,8 @@ NO_RECOVERY_TEXT = (
 _CHECK_INTERVAL = timedelta(seconds=15)
 _TIME_BEFORE_FIX = timedelta(minutes=2)
 _MAX_CHANGES = 500
+_EXECUTION_POLLS = 100
+_EXECUTION_POLL_SECONDS = 0.1
 
 
 class DemoFollowUpWorker:
@@ -51,6 +54,14 @@ class DemoFollowUpWorker:
 
     def stop(self) -> None:
         self._loop.stop()
+
+    def finish_change(self, change_id: str) -> None:
+        """Wait briefly while a service executes the change, and follow it, so that its page shows the result."""
+        for _ in range(_EXECUTION_POLLS):
+            if self._client.get_redacted_change(change_id).state not in ("APPROVED", "CLAIMED"):
+                break
+            time.sleep(_EXECUTION_POLL_SECONDS)
+        self.follow_changes()
 
     def follow_changes(self, worker_name: str = "once") -> bool:
         """Follow each executed change to its end. Return False, because no work is left afterwards."""

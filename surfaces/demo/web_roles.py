@@ -11,8 +11,10 @@ from dataclasses import replace
 
 from fastapi import APIRouter, Request
 from fastapi.responses import RedirectResponse, Response
+from starlette.concurrency import run_in_threadpool
 from typing_extensions import override
 
+from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
 from interlock.surfaces.demo.roles import APPROVER, DEMO_LOGIN, REQUESTER, build_role_principal
 from interlock.surfaces.http.auth.authn import Authenticator, Caller
@@ -31,18 +33,27 @@ def add_demo_roles(auth: AuthSetup) -> AuthSetup:
     return replace(auth, authenticator=_RoleAuthenticator(auth), csrf=_RoleCsrf(secrets.token_bytes(32)))
 
 
-def build_role_router() -> APIRouter:
+def build_role_router(runtime: Runtime) -> APIRouter:
+    async def switch_role(request: Request) -> Response:
+        form = await read_form(request)
+        role = APPROVER if form.get("role") == APPROVER else REQUESTER
+        next_path = form.get("back") or await run_in_threadpool(_find_page_of_role, runtime, role)
+        response = RedirectResponse(sanitize_return_path(next_path), 303)
+        response.set_cookie(_ROLE_COOKIE, role, httponly=True, samesite="lax")
+        return response
+
     router = APIRouter(include_in_schema=False)
-    router.add_api_route(DEMO_ROLE_PATH, _switch_role, methods=["POST"])
+    router.add_api_route(DEMO_ROLE_PATH, switch_role, methods=["POST"])
     return router
 
 
-async def _switch_role(request: Request) -> Response:
-    form = await read_form(request)
-    role = APPROVER if form.get("role") == APPROVER else REQUESTER
-    response = RedirectResponse(sanitize_return_path(form.get("back", "/")), 303)
-    response.set_cookie(_ROLE_COOKIE, role, httponly=True, samesite="lax")
-    return response
+def _find_page_of_role(runtime: Runtime, role: str) -> str:
+    """Return the newest change for the approver, and its conversation for the requester."""
+    assert runtime.approvals
+    changes = runtime.approvals.change_client.list_visible_changes(runtime.principal, limit=1)
+    if role == APPROVER:
+        return f"/changes/{changes[0].id}" if changes else "/changes"
+    return f"/conversations/{changes[0].conversation}" if changes and changes[0].conversation else "/"
 
 
 def _read_role(request: Request) -> str:

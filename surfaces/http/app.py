@@ -224,7 +224,10 @@ def _add_page_routes(
 ) -> None:
     auth, site = chat.auth, chat.site
     list_notes = partial(list_notes_about_change, chat.runtime)
-    app.include_router(ChangePages(backends, auth, site, list_notes).build_router())
+    after_decision = DemoFollowUpWorker(chat.runtime).finish_change if chat.runtime.demo else None
+    app.include_router(
+        ChangePages(backends, auth, site, list_notes, after_decision=after_decision).build_router()
+    )
     app.include_router(ChatPages(chat, incidents).build_router())
     app.include_router(IncidentPages(chat, incidents).build_router())
     app.include_router(OfferRoutes(chat, incidents).build_router())
@@ -233,7 +236,7 @@ def _add_page_routes(
     app.include_router(ServicePages(chat).build_router())
     app.include_router(SignInPages(auth, site).build_router())
     if site.is_demo:
-        app.include_router(build_role_router())
+        app.include_router(build_role_router(chat.runtime))
     if auth.login_router:
         app.include_router(auth.login_router)
 

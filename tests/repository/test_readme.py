@@ -13,6 +13,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.browser.demo_story import play_story, serve_demo
+
 README = Path(__file__).resolve().parent.parent.parent / "README.md"
 COMMANDS = [line[2:] for line in README.read_text().splitlines() if line.startswith("$ ")]
 
@@ -69,12 +71,66 @@ def test_the_readme_names_the_test_command_that_ci_runs(repo_root: Path) -> None
     assert re.search(r"^make .*\btest$", (repo_root / ".ci" / "run").read_text(), re.MULTILINE)
 
 
+@pytest.fixture
+def demo_environment(environment, tmp_path):
+    """A new state folder, and a search path with neither Helm nor Terraform."""
+    programs = tmp_path / "bin"
+    programs.mkdir()
+    for program in filter(None, map(shutil.which, ("git", "bwrap"))):
+        (programs / Path(program).name).symlink_to(program)
+    return {**environment, "PATH": str(programs), "INTERLOCK_STATE_DIR": str(tmp_path / "state")}
+
+
 @pytest.mark.system
-def test_the_demo_runs_from_the_wheel(interlock, environment, repo_root, tmp_path):
+def test_the_demo_runs_from_the_wheel_from_the_alert_to_the_audit_record(
+    interlock, demo_environment, repo_root, tmp_path
+):
     assert "make demo" in COMMANDS
     demo = re.search(r"\$\(BIN\)/interlock (ask .*)", (repo_root / "Makefile").read_text())[1]
-    output = run_program([interlock, *shlex.split(demo)], environment, tmp_path)
-    assert "declined_issuer" in output and "3.6.0" in output
+    answer = run_program([interlock, *shlex.split(demo)], demo_environment, tmp_path)
+    for fact in (
+        "PaymentsDeclined",
+        "declined_issuer",
+        "Release acquirer 3.6.0",
+        "runbooks/payments-declined.md",
+    ):
+        assert fact in answer
+    assert len(answer.splitlines()) < 55
+
+    approve = shlex.split(next(line for line in answer.splitlines() if " approve --demo " in line))
+    refusal = subprocess.run(approve[:-2], env=demo_environment, capture_output=True, text=True, check=False)
+    assert (refusal.returncode, "own-request" in refusal.stderr) == (3, True)
+
+    outcome = run_program(approve, demo_environment, tmp_path)
+    for fact in ("SUCCEEDED", "The symptom is gone", "It has stayed gone", "the cluster is a recording"):
+        assert fact in outcome
+    assert run_program([interlock, "audit", "verify", "--demo"], demo_environment, tmp_path).startswith("ok")
+    records = run_program([interlock, "audit", "export", "--demo", "--names"], demo_environment, tmp_path)
+    assert "demo:approver" in records and "change.followed" in records
+    assert "[STOP]" in run_program([interlock, "review", "--demo"], demo_environment, tmp_path)
+
+
+@pytest.mark.parametrize("width", [1366, 390])
+def test_the_demo_runs_from_the_wheel_in_a_browser(interlock, demo_environment, browser, tmp_path, width):
+    fact_by_step = {
+        "alert": "PaymentsDeclined",
+        "answer": "Release acquirer 3.6.0",
+        "refusal": "others decide",
+        "approval": "demo:approver",
+        "outcome": "It has stayed gone",
+        "recovery": "when the fix was offered, it was 100 %",
+        "audit": "stage: held",
+    }
+    tab = browser.tab()
+    with serve_demo(interlock, demo_environment) as url:
+        for step in play_story(tab, url, width):
+            assert fact_by_step.pop(step) in tab.text(), step
+            assert "recorded cluster" in tab.text()
+            assert tab.script("document.documentElement.scrollWidth") <= width, step
+        tab.open(f"{url}/incidents")
+        assert "Firing" not in tab.text()
+    assert (fact_by_step, tab.complaints) == ({}, [])
+    assert run_program([interlock, "audit", "verify", "--demo"], demo_environment, tmp_path).startswith("ok")
 
 
 @pytest.mark.system

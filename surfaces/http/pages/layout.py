@@ -128,7 +128,7 @@ def render_demo_role_switch(viewer_id: str, back: str = "") -> Html:
     return render_tag(
         "form",
         render_tag("input", type="hidden", name="role", value=other_role),
-        render_tag("input", type="hidden", name="back", value=back or ("/" if is_approver else "/changes")),
+        render_tag("input", type="hidden", name="back", value=back),
         render_tag("button", f"Continue as demo {other_role}", type="submit"),
         method="post",
         action=DEMO_ROLE_PATH,

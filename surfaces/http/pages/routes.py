@@ -57,7 +57,10 @@ _CREDENTIAL_ONLY_TEXT = (
 
 
 class ChangePages:
-    """The HTML routes for changes. A service that cannot tell who may read a team note has no `list_notes`."""
+    """The HTML routes for changes. A service that cannot tell who may read a team note has no `list_notes`.
+
+    `after_decision` gets the id of a change before its page is shown again.
+    """
 
     def __init__(
         self,
@@ -65,8 +68,11 @@ class ChangePages:
         auth: AuthSetup,
         site: Site,
         list_notes: Callable[[Sequence[Principal], Change], Sequence[Note]] | None = None,
+        *,
+        after_decision: Callable[[str], None] | None = None,
     ) -> None:
         self._list_notes = list_notes
+        self._after_decision = after_decision
         self._backends = backends
         self._auth = auth
         self._site = site
@@ -126,6 +132,8 @@ class ChangePages:
             self._backends.require_approval_workflow().submit_decision(
                 approver, name, digest, "approve" if verdict == "approve" else "deny", reason
             )
+            if self._after_decision:
+                self._after_decision(name)
 
         return await self._handle_form_post(request, name, record_decision)
 

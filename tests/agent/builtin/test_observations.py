@@ -61,4 +61,4 @@ def test_the_demo_ends_with_a_proposal_and_ignores_the_users_settings_and_state(
     assert "Requested: roll back acquirer" in result.stdout
     assert "PROPOSED" in result.stdout
     assert not result.stderr
-    assert not (tmp_path / "state").exists()
+    assert [path.name for path in (tmp_path / "state/interlock").iterdir()] == ["interlock-demo"]

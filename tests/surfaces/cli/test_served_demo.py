@@ -53,4 +53,4 @@ def test_the_demo_has_a_triaged_incident_with_its_fix(demo_client):
 
 @pytest.mark.parametrize("recording", ["issuer_declines"])
 def test_a_recording_without_an_alert_points_to_one_that_has_one(demo_client):
-    assert "interlock serve --demo --replay demo" in demo_client.get("/incidents").text
+    assert "interlock serve --demo --open" in demo_client.get("/incidents").text
