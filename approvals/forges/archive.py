@@ -29,6 +29,7 @@ def unpack_repository_archive(archive: bytes, repository: str) -> Snapshot:
     """
     files: dict[str, bytes] = {}
     links: dict[str, str] = {}
+    executable_paths: set[str] = set()
     total_bytes = 0
     try:
         with tarfile.open(fileobj=io.BytesIO(archive), mode="r|gz", tarinfo=BoundedTarInfo) as members:
@@ -42,15 +43,18 @@ def unpack_repository_archive(archive: bytes, repository: str) -> Snapshot:
                     links[path] = posixpath.normpath(posixpath.join(posixpath.dirname(path), member.linkname))
                 elif member.isfile() and (content := members.extractfile(member)):
                     files[path] = content.read()
+                    if member.mode & stat.S_IXUSR:
+                        executable_paths.add(path)
     except (tarfile.TarError, zlib.error, EOFError):
         raise Unreachable(f"the archive of {repository} cannot be read") from None
-    return Snapshot(files, links)
+    return Snapshot(files, links, frozenset(executable_paths))
 
 
 def unpack_repository_zip(archive: bytes, repository: str) -> Snapshot:
     """Unpack a zip archive without a top-level folder. Raises the same errors as `unpack_repository_archive`."""
     files: dict[str, bytes] = {}
     links: dict[str, str] = {}
+    executable_paths: set[str] = set()
     try:
         with zipfile.ZipFile(io.BytesIO(archive)) as zip_file:
             members = zip_file.infolist()
@@ -69,9 +73,11 @@ def unpack_repository_zip(archive: bytes, repository: str) -> Snapshot:
                     links[path] = posixpath.normpath(posixpath.join(posixpath.dirname(path), target))
                 else:
                     files[path] = content
+                    if member.external_attr >> 16 & stat.S_IXUSR:
+                        executable_paths.add(path)
     except (zipfile.BadZipFile, zlib.error, EOFError, RuntimeError, ValueError):
         raise Unreachable(f"the archive of {repository} cannot be read") from None
-    return Snapshot(files, links)
+    return Snapshot(files, links, frozenset(executable_paths))
 
 
 def _require_within_limits(repository: str, file_count: int, total_bytes: int) -> None:

@@ -94,9 +94,22 @@ def validate_pull_request_plan(plan: PullRequestPlan, repository: Repository) ->
         raise NothingToDo(
             f"a pull request for this is open already: {pull_request.url}", hint="merge or close it"
         )
+    _require_kept_modes(plan, repository)
     if repository.is_private():
         return plan
     return replace(plan, warnings=(*plan.warnings, f"{plan.repository} is not private: neither is this text"))
+
+
+def _require_kept_modes(plan: PullRequestPlan, repository: Repository) -> None:
+    """Refuse to edit an executable file on GitHub, whose signed commits write every file as 100644."""
+    edited_paths = {file.path for file in plan.files if file.blob and not file.is_deleted}
+    if repository.settings.kind != "github" or not edited_paths:
+        return
+    if executable_paths := edited_paths & repository.fetch_snapshot(plan.commit).executable_paths:
+        raise BadInput(
+            f"{min(executable_paths)} is executable, and a commit through GitHub's API cannot keep that mode",
+            hint="commit it by hand, or remove the mode with `git update-index --chmod=-x`",
+        )
 
 
 class PullRequestAction(StepsAction[ArgsT]):

@@ -56,10 +56,11 @@ class PullRequest:
 
 @dataclass(frozen=True)
 class Snapshot:
-    """The files of one commit by path, and the targets of its symbolic links."""
+    """The files of one commit by path, the targets of its symbolic links, and the executable paths."""
 
     files: Mapping[str, bytes] = field(repr=False)
     links: Mapping[str, str] = field(default_factory=dict)
+    executable_paths: frozenset[str] = frozenset()
 
 
 class Repository(Protocol):

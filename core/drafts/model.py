@@ -23,6 +23,9 @@ MAX_DRAFT_CHARS = 100_000
 MAX_FILE_HUNKS = 500
 MAX_PATH_CHARS = 400
 FileOperation = Literal["change", "add", "delete"]
+FileMode = Literal["100644", "100755"]
+PLAIN_MODE: FileMode = "100644"
+EXECUTABLE_MODE: FileMode = "100755"
 _DIGEST_PATTERN = "^([0-9a-f]{64})?$"
 
 
@@ -41,15 +44,22 @@ class DraftFile(StrictModel):
     before_sha256: str = Field(default="", pattern=_DIGEST_PATTERN)
     after_sha256: str = Field(default="", pattern=_DIGEST_PATTERN)
     hunks: tuple[Hunk, ...] = Field(default=(), max_length=MAX_FILE_HUNKS)
+    # Left out where it is unset, so that the digests of stored proposals stay valid.
+    mode: FileMode | None = Field(
+        default=None, exclude_if=lambda mode: mode is None, description="its new mode, if that changes"
+    )
 
     @classmethod
-    def from_hunks(cls, path: str, content: bytes | None, hunks: Sequence[Hunk]) -> Self:
+    def from_hunks(
+        cls, path: str, content: bytes | None, hunks: Sequence[Hunk], mode: FileMode | None = None
+    ) -> Self:
         """Change a file, or add it if `content` is None."""
         return cls(
             path=path,
             before_sha256=compute_file_digest(content),
             after_sha256=compute_file_digest(apply_hunks(content or b"", hunks)),
             hunks=tuple(hunks),
+            mode=mode,
         )
 
     @classmethod
@@ -66,7 +76,7 @@ class DraftFile(StrictModel):
     def _validate_file(self) -> Self:
         if not is_plain_path(self.path):
             raise ValueError(f"{self.path!r} is not a plain path inside the repository")
-        if self.before_sha256 == self.after_sha256:
+        if self.before_sha256 == self.after_sha256 and not (self.mode and self.after_sha256):
             raise ValueError(f"{self.path} does not change")
         if self.hunks and not self.after_sha256:
             raise ValueError(f"{self.path} is deleted, so it can have no hunks")
@@ -86,6 +96,10 @@ class Draft(StrictModel):
     repository: str = Field(min_length=1, max_length=500)
     base_commit: str = Field(default="", pattern="^([0-9a-f]{40}|[0-9a-f]{64})?$")
     files: tuple[DraftFile, ...] = Field(min_length=1, max_length=MAX_DRAFT_FILES)
+
+    def list_mode_refusals(self) -> list[str]:
+        """Say which files keep the draft from being a pull request, whose commit sets no modes."""
+        return [f"{file.path}: it needs the mode {file.mode}" for file in self.files if file.mode]
 
     @model_validator(mode="after")
     def _validate_files(self) -> Self:

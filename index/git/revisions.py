@@ -28,6 +28,8 @@ class FileChange:
     path: str
     old_blob: str
     blob: str
+    old_mode: str = ""
+    mode: str = ""
 
 
 @dataclass(frozen=True)
@@ -253,10 +255,10 @@ def _parse_raw_changes(text: str) -> Iterator[FileChange]:
     for header in fields:
         if not header.lstrip().startswith(":"):
             continue
-        _, _, old_blob, blob, status = header.split()
+        old_mode, mode, old_blob, blob, status = header.lstrip().removeprefix(":").split()
         old_path = next(fields)
         path = next(fields) if status[0] in "RC" else old_path
-        yield FileChange(old_path, path, _drop_null_id(old_blob), _drop_null_id(blob))
+        yield FileChange(old_path, path, _drop_null_id(old_blob), _drop_null_id(blob), old_mode, mode)
 
 
 def _drop_null_id(blob: str) -> str:

@@ -63,6 +63,7 @@ class Forge:
     branches: dict[str, str] = field(default_factory=dict)
     links: dict[str, str] = field(default_factory=dict)
     """Symbolic links and their targets, which every tar archive contains."""
+    executable_paths: set[str] = field(default_factory=set)
     pulls: list[Pull] = field(default_factory=list)
     requests: list[Request] = field(default_factory=list)
     around: Callable[[Request, Callable[[], Reply]], Reply] = lambda _, write: write()
@@ -297,6 +298,7 @@ class Forge:
             for path, content in self.commits[commit].files.items():
                 entry = tarfile.TarInfo(f"gitops-{commit[:7]}/{path}")
                 entry.size = len(content)
+                entry.mode = 0o775 if path in self.executable_paths else 0o664
                 archive.addfile(entry, io.BytesIO(content))
             for path, target in self.links.items():
                 entry = tarfile.TarInfo(f"gitops-{commit[:7]}/{path}")

@@ -55,6 +55,7 @@ def check_and_preview_draft(
             raise BadInput(f"a knowledge source excludes {file.path}", hint="commit it by hand")
     new_files = apply_draft(draft, snapshot.files)
     _require_no_refusal(list_draft_refusals(snapshot.files, new_files, snapshot.links))
+    _require_no_refusal(draft.list_mode_refusals())
     _require_visible_text(draft, new_files, redact)
     build_preview = partial(
         _build_assessed_preview,

@@ -3,9 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from posixpath import join
+from posixpath import basename, join
 
-from interlock.core.drafts.model import MAX_DRAFT_CHARS, Draft, DraftFile, Hunk, apply_draft, apply_hunks
+from interlock.core.drafts.model import (
+    EXECUTABLE_MODE,
+    MAX_DRAFT_CHARS,
+    Draft,
+    DraftFile,
+    FileMode,
+    Hunk,
+    apply_draft,
+    apply_hunks,
+)
 from interlock.core.errors import BadInput
 from interlock.tools.drafts.editing.repository import DraftRepository
 from interlock.tools.drafts.editing.typed_addresses import TypedAddresses
@@ -22,6 +31,7 @@ class DraftBuilder:
         self._views: dict[str, FileView] = {}
         self._hunks: dict[str, list[Hunk]] = {}
         self._deleted_paths: set[str] = set()
+        self._modes: dict[str, FileMode] = {}
 
     def open_file(self, path: str) -> FileView:
         if path not in self._views:
@@ -49,6 +59,18 @@ class DraftBuilder:
         self.open_file(path)
         self._deleted_paths.add(path)
 
+    def set_mode(self, path: str, mode: FileMode) -> None:
+        self._modes[path] = mode
+
+    def keep_mode_of_moved_file(self, path: str, text: str) -> None:
+        """Make a new file executable if it replaces an executable one: same name, same text, or both scripts."""
+        for old_path in sorted(self._deleted_paths):
+            old_text = self._views[old_path].text
+            are_scripts = text.startswith("#!") and old_text.startswith("#!")
+            is_moved = are_scripts or text == old_text or basename(path) == basename(old_path)
+            if is_moved and path not in self._views and self.repository.is_executable(old_path):
+                self.set_mode(path, EXECUTABLE_MODE)
+
     def build_draft(self) -> tuple[Draft, list[ChangedFile]]:
         """Return the draft and its files in the same order. Raises BadInput or pydantic's ValidationError."""
         if conflicts := self._deleted_paths & self._hunks.keys():
@@ -75,7 +97,7 @@ class DraftBuilder:
             )
         content = view.content if path in self._views else None
         hunks = sorted(self._hunks[path], key=lambda hunk: (hunk.start, hunk.end))
-        file = DraftFile.from_hunks(repository_path, content, hunks)
+        file = DraftFile.from_hunks(repository_path, content, hunks, self._modes.get(path))
         new_content = apply_hunks(view.content, hunks)
         change = ChangedFile.from_contents(path, content, new_content, redact)
         require_distinct_addresses(view, hunks, self._addresses.is_typed)

@@ -95,10 +95,12 @@ def _build_draft(
             builder.change_file(view.path, build_edit_hunks(view, edit, addresses))
         except BadInput as error:
             raise BadInput(f"edit {number}: {error.message}", hint=error.hint) from None
-    for file in args.add:
-        builder.add_file(repository.resolve_path(file.path), addresses.insert_addresses(file.text))
     for path in args.delete:
         builder.delete_file(repository.resolve_path(path))
+    for file in args.add:
+        new_path = repository.resolve_path(file.path)
+        builder.add_file(new_path, addresses.insert_addresses(file.text))
+        builder.keep_mode_of_moved_file(new_path, file.text)
     return builder.build_draft()
 
 
@@ -112,7 +114,7 @@ def _list_pull_request_refusals(
         prefix + path.removeprefix(inside): text for path, text in repository.tree.evaluator.files.items()
     }
     files |= {prefix + change.path: change.before for change in changes if change.before is not None}
-    refusals = list_draft_refusals(files, apply_draft(draft, files))
+    refusals = [*list_draft_refusals(files, apply_draft(draft, files)), *draft.list_mode_refusals()]
     return tuple(repository.redact(f"no pull request: {refusal}") for refusal in refusals)
 
 

@@ -12,7 +12,7 @@ from base64 import b85encode
 from collections.abc import Iterator
 from string import ascii_lowercase, ascii_uppercase
 
-from interlock.core.drafts.model import DraftFile
+from interlock.core.drafts.model import EXECUTABLE_MODE, PLAIN_MODE, DraftFile
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.editing.lines import format_unified_diff
 from interlock.tools.drafts.preview.files import ChangedFile
@@ -20,12 +20,13 @@ from interlock.tools.drafts.preview.files import ChangedFile
 _LINE_LENGTHS = ascii_uppercase + ascii_lowercase
 _MAX_INSERTED_BYTES = 0x7F
 _MAX_COPIED_BYTES = 0xFFFFFF
-_MODE_LINES = {"change": "", "add": "new file mode 100644\n", "delete": "deleted file mode 100644\n"}
 
 
 def format_file_patch(file: DraftFile, change: ChangedFile, redact: RedactText, commit: str = "") -> str:
     """Return one file's part of the patch. The length of `commit` tells which hash the repository uses."""
-    header = f"diff --git a/{file.path} b/{file.path}\n{_MODE_LINES[file.operation]}"
+    header = f"diff --git a/{file.path} b/{file.path}\n{_format_mode_lines(file)}"
+    if change.before == change.after:
+        return header
     before = change.before or b""
     after = change.after or b""
     for context in (3, 1):
@@ -45,6 +46,17 @@ def format_file_patch(file: DraftFile, change: ChangedFile, redact: RedactText, 
     if not before or not after:
         return header + _format_binary_hunk("literal", after)
     return header + _format_binary_hunk("delta", b"".join(_iter_delta(file, len(before), len(after))))
+
+
+def _format_mode_lines(file: DraftFile) -> str:
+    if file.operation == "add":
+        return f"new file mode {file.mode or PLAIN_MODE}\n"
+    if file.operation == "delete":
+        return f"deleted file mode {PLAIN_MODE}\n"
+    if file.mode is None:
+        return ""
+    old_mode = PLAIN_MODE if file.mode == EXECUTABLE_MODE else EXECUTABLE_MODE
+    return f"old mode {old_mode}\nnew mode {file.mode}\n"
 
 
 def _compute_blob_id(content: bytes | None, algorithm: str) -> str:

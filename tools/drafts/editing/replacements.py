@@ -76,12 +76,7 @@ def _find_positions(view: FileView, old: str, edit: TextEdit) -> list[int]:
     if edit.every:
         return positions
     if edit.line and len(positions) == 1:
-        first_line = view.find_line_number(positions[0])
-        if not first_line <= edit.line <= first_line + old.rstrip("\n").count("\n"):
-            raise BadInput(
-                f"`old` occurs in {view.path} only at line {first_line}, not at line {edit.line}",
-                hint="read that line again, and correct `old` or `line`",
-            )
+        _require_match_at_line(view, old, positions[0], edit.line)
     selected_positions = positions
     if edit.line and len(positions) > 1:
         selected_positions = [
@@ -97,6 +92,15 @@ def _find_positions(view: FileView, old: str, edit: TextEdit) -> list[int]:
             hint="set `line` to one of them, make `old` longer, or set `every`",
         )
     return selected_positions
+
+
+def _require_match_at_line(view: FileView, old: str, position: int, line: int) -> None:
+    first_line = view.find_line_number(position)
+    if not first_line <= line <= first_line + old.rstrip("\n").count("\n"):
+        raise BadInput(
+            f"`old` occurs in {view.path} only at line {first_line}, not at line {line}",
+            hint="read that line again, and correct `old` or `line`",
+        )
 
 
 def _iter_replacements(

@@ -6,11 +6,12 @@ Only files that the person can read with `iac_read` are opened, and no path lead
 from __future__ import annotations
 
 import re
+import stat
 from collections.abc import Sequence
 from pathlib import Path
 from posixpath import join
 
-from interlock.core.drafts.model import is_plain_path
+from interlock.core.drafts.model import EXECUTABLE_MODE, is_plain_path
 from interlock.core.errors import BadInput, NotServed, UnknownName
 from interlock.index.git import repository_of
 from interlock.index.git.forge_links import find_local_clone
@@ -93,6 +94,12 @@ class DraftRepository:
         if committed_content is None or b"\r\n" in committed_content:
             return content
         return content.replace(b"\r\n", b"\n")
+
+    def is_executable(self, path: str) -> bool:
+        """Ask Git first, because its checkouts and some file systems have no modes."""
+        if self.git and (entry := self.git.read("ls-tree", self.git.commit, "--", join(self.prefix, path))):
+            return entry.startswith(EXECUTABLE_MODE.encode())
+        return bool(self._locate_file(path).stat().st_mode & stat.S_IXUSR)
 
     def is_empty_file(self, path: str) -> bool:
         file = self._locate_file(path)

@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 from posixpath import join
 
-from interlock.core.drafts.model import MAX_DRAFT_FILES
+from interlock.core.drafts.model import EXECUTABLE_MODE, MAX_DRAFT_FILES, PLAIN_MODE
 from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.index.git import Repository
 from interlock.index.git.revisions import (
+    FileChange,
     compare_commits,
     list_commit_ids,
     read_blobs,
@@ -35,7 +36,9 @@ def add_revert(builder: DraftBuilder, name: str) -> None:
     if git is None:
         raise NotServed(f"{repository.name} is not a Git repository, so nothing can be reverted")
     blobs_by_path: dict[str, tuple[str, str]] = {}
-    for change in compare_commits(git, *_resolve_range(git, name.strip()), ()):
+    base, head = _resolve_range(git, name.strip())
+    changes = compare_commits(git, base, head, ())
+    for change in changes:
         if change.old_path and change.path and change.old_path != change.path:
             blobs_by_path[change.old_path] = (change.old_blob, "")
             blobs_by_path[change.path] = ("", change.blob)
@@ -53,6 +56,21 @@ def add_revert(builder: DraftBuilder, name: str) -> None:
         if any(blob and blob not in contents for blob in (old_blob, new_blob)):
             raise BadInput(f"{path} is too large, or its earlier version is not in the clone")
         _revert_file(builder, path.removeprefix(prefix), contents.get(old_blob), contents.get(new_blob))
+    for change in changes:
+        _revert_mode(builder, change.old_path.removeprefix(prefix), change)
+
+
+def _revert_mode(builder: DraftBuilder, path: str, change: FileChange) -> None:
+    if not change.old_blob:
+        return
+    if change.old_mode not in (PLAIN_MODE, EXECUTABLE_MODE):
+        raise BadInput(f"{path} was a link or a submodule", hint="a person can run `git revert`")
+    was_executable = change.old_mode == EXECUTABLE_MODE
+    if not change.blob or change.path != change.old_path:
+        if was_executable:
+            builder.set_mode(path, EXECUTABLE_MODE)
+    elif change.old_mode != change.mode and builder.repository.is_executable(path) != was_executable:
+        builder.set_mode(path, EXECUTABLE_MODE if was_executable else PLAIN_MODE)
 
 
 def _resolve_range(git: Repository, name: str) -> tuple[str, str]:
