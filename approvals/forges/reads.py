@@ -16,7 +16,7 @@ from urllib.parse import quote
 from pydantic import JsonValue
 from typing_extensions import override
 
-from interlock.approvals.forges.archive import unpack_repository_archive, unpack_repository_zip
+from interlock.approvals.forges.archive import ArchiveCache, unpack_repository_archive, unpack_repository_zip
 from interlock.approvals.forges.endpoints import build_forge_read_service
 from interlock.approvals.framework.forge_permits import build_repository_api_path
 from interlock.approvals.framework.repositories import PullRequest, Snapshot
@@ -33,12 +33,18 @@ class ForgeRepository(ABC):
     _unpack_archive = staticmethod(unpack_repository_archive)
 
     def __init__(
-        self, forge: str, name: str, settings: ForgeSettings, environment: Mapping[str, str]
+        self,
+        forge: str,
+        name: str,
+        settings: ForgeSettings,
+        environment: Mapping[str, str],
+        archives: ArchiveCache,
     ) -> None:
         self.forge = forge
         self.name = name
         self.settings = settings
         self._environment = environment
+        self._archives = archives
         self._api_path = build_repository_api_path(settings.kind, name)
 
     @cached_property
@@ -60,10 +66,14 @@ class ForgeRepository(ABC):
         return bool(metadata.get_bool("private"))
 
     def fetch_snapshot(self, commit: str) -> Snapshot:
+        key = f"{self.forge}:{self.name}@{commit}"
         try:
-            return self._unpack_archive(self._download_archive(commit), self.name)
+            archive = self._archives.get_archive(key) or self._download_archive(commit)
         except ServiceRefused as error:
             raise _translate_forge_error(error) from None
+        snapshot = self._unpack_archive(archive, self.name)
+        self._archives.store_archive(key, archive)
+        return snapshot
 
     def fetch_file(self, commit: str, path: str) -> bytes | None:
         response = self._fetch_json(self._build_file_api_path(path), {"ref": commit})
@@ -271,7 +281,9 @@ class GitLabRepository(ForgeRepository):
 
     @override
     def _download_archive(self, commit: str) -> bytes:
-        return self._reader.get(f"{self._api_path}/repository/archive.tar.gz", {"sha": commit})
+        return self._reader.get(
+            f"{self._api_path}/repository/archive.tar.gz", {"sha": commit, "include_lfs_blobs": "false"}
+        )
 
     @override
     def _build_file_api_path(self, path: str) -> str:
@@ -400,8 +412,9 @@ def create_repository_readers(
         "gitlab": GitLabRepository,
         "azuredevops": AzureDevOpsRepository,
     }
+    archives = ArchiveCache()
     return [
-        repository_classes[settings.kind](forge, name, settings, environment)
+        repository_classes[settings.kind](forge, name, settings, environment, archives)
         for forge, settings in forges.items()
         for name in settings.repositories
     ]
