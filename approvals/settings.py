@@ -21,6 +21,7 @@ from interlock.core.strict_model import StrictModel
 
 ForgeKind = Literal["github", "gitlab", "gitea", "azuredevops"]
 RepositoryName = Annotated[str, StringConstraints(pattern=REPOSITORY_NAME_REGEX)]
+DEFAULT_BRANCH_PREFIX = "interlock/"
 _HOSTED_FORGE_URLS = {"github": "https://api.github.com", "gitlab": "https://gitlab.com"}
 
 
@@ -151,6 +152,22 @@ class ForgeSettings(StrictModel):
     )
     documents: dict[Literal["runbook", "postmortem"], RepositoryFolder] = Field(
         default_factory=dict, description="where new pages go"
+    )
+    branch_prefix: str = Field(
+        DEFAULT_BRANCH_PREFIX,
+        max_length=60,
+        pattern=r"^[A-Za-z0-9][A-Za-z0-9_-]*(/[A-Za-z0-9_-]+)*[/_-]$",
+        description="starts the name of each branch; it ends in `/`, `-` or `_`",
+    )
+    commit_prefix: str = Field(
+        "",
+        max_length=40,
+        pattern=r"^([A-Za-z0-9\[][ -~]*)?$",
+        description="starts each commit message and title, such as `chore: `",
+    )
+    bypasses_rules: bool = Field(
+        False,
+        description="the write token may bypass the forge's branch and commit rules, so previews skip them",
     )
     ca_file: str = Field("", description="the CA certificate that verifies the server")
     proxy: str = Field("", pattern=r"^(https?://\S+)?$", description="an HTTP proxy; HTTPS_PROXY is not read")

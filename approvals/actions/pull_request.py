@@ -47,6 +47,7 @@ from interlock.approvals.framework.repositories import (
 )
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import predict_object_after_write
+from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX
 from interlock.core.assessment.model import ChangeFinding, sort_findings
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.object_diff import (
@@ -193,7 +194,7 @@ class _GitEditAction(PullRequestAction[A]):
         if undo_request.action is None:
             return undo_request
         pull_request_args = {"repository": plan.repository, "base": plan.base, "proposal": digest}
-        cause = f"Reverses the pull request from {format_proposal_branch_name(digest)}."
+        cause = f"Reverses the pull request from {plan.format_branch_name(digest)}."
         return UndoRequest(
             "pull-request-undo",
             build_pull_request_args(undo_request.action, undo_request.args, cause=cause) | pull_request_args,
@@ -225,11 +226,12 @@ class UndoPullRequest(_GitEditAction[UndoInGit]):
 
     @override
     def read_current_state(self, args: UndoInGit, context: ActionContext) -> ObservedState:
-        repository, branch = (
-            context.forges.get_repository_by_name(args.repository),
-            format_proposal_branch_name(args.proposal),
-        )
-        pull_request = repository.find_pull_request(branch, args.base)
+        repository = context.forges.get_repository_by_name(args.repository)
+        # The pull request may be older than the setting.
+        for prefix in dict.fromkeys((DEFAULT_BRANCH_PREFIX, repository.settings.branch_prefix)):
+            branch = format_proposal_branch_name(args.proposal, prefix)
+            if pull_request := repository.find_pull_request(branch, args.base):
+                break
         if pull_request is None:
             raise NotFound(f"{repository.name} has no pull request from {branch}")
         if pull_request.state == "closed":

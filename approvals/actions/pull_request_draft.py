@@ -143,7 +143,9 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
             namespace=editable_paths.namespace,
         )
         preview = _add_protected_namespace_harms(preview, context.edits.protected_namespaces)
-        replaced_branches = map(format_proposal_branch_name, args.replaces)
+        replaced_branches = [
+            format_proposal_branch_name(digest, repository.settings.branch_prefix) for digest in args.replaces
+        ]
         plan = PullRequestPlan(
             forge=repository.forge,
             repository=repository.name,

@@ -72,7 +72,12 @@ class HttpMutator(HttpClusterWriter):
             raise NotSent(f"nothing was sent: {error.message}", hint=error.hint) from None
         with closing(client):
             require_permitted_forge_request(
-                forge_endpoint.settings.kind, forge_endpoint.settings.repositories, method, path, body
+                forge_endpoint.settings.kind,
+                forge_endpoint.settings.repositories,
+                method,
+                path,
+                body,
+                branch_prefix=forge_endpoint.settings.branch_prefix,
             )
             status, response_body = client.send(
                 method, path, get_forge_query(forge_endpoint.settings.kind), body

@@ -18,11 +18,12 @@ from typing_extensions import override
 
 from interlock.approvals.forges.archive import ArchiveCache, unpack_repository_archive, unpack_repository_zip
 from interlock.approvals.forges.endpoints import build_forge_read_service
+from interlock.approvals.forges.push_rules import iter_github_rules, iter_gitlab_rules
 from interlock.approvals.framework.forge_permits import build_repository_api_path
-from interlock.approvals.framework.repositories import PullRequest, Snapshot
+from interlock.approvals.framework.repositories import PullRequest, PushRule, Snapshot
 from interlock.approvals.settings import ForgeSettings
 from interlock.core.clusters.objects import JsonView
-from interlock.core.errors import BadInput, InterlockError, NotFound, Unreachable
+from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, Unreachable
 from interlock.core.http import azure_devops
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 
@@ -64,6 +65,16 @@ class ForgeRepository(ABC):
         if visibility := metadata.get_text("visibility"):
             return visibility == "private"
         return bool(metadata.get_bool("private"))
+
+    def fetch_push_rules(self, branch: str) -> Sequence[PushRule]:
+        return ()
+
+    def _fetch_published_rules(self, path: str, params: Mapping[str, str] | None = None) -> JsonValue:
+        """Return None if the forge's plan has no rules, or the token may not read them."""
+        try:
+            return self._fetch_json(path, params)
+        except (BadInput, Forbidden):
+            return None
 
     def fetch_snapshot(self, commit: str) -> Snapshot:
         key = f"{self.forge}:{self.name}@{commit}"
@@ -143,6 +154,13 @@ class GitHubRepository(ForgeRepository):
     _commits_path = "/commits"
 
     @override
+    def fetch_push_rules(self, branch: str) -> Sequence[PushRule]:
+        rules = self._fetch_published_rules(f"/rules/branches/{quote(branch)}", {"per_page": "100"})
+        if not isinstance(rules, list):
+            return ()
+        return list(iter_github_rules([_wrap_in_json_view(rule) for rule in rules]))
+
+    @override
     def fetch_branch_head(self, branch: str) -> str | None:
         return (
             _wrap_in_json_view(self._fetch_json(f"/git/ref/heads/{quote(branch)}")).get_text("object", "sha")
@@ -217,6 +235,10 @@ class GiteaRepository(GitHubRepository):
     _commits_path = "/git/commits"
 
     @override
+    def fetch_push_rules(self, branch: str) -> Sequence[PushRule]:
+        return ()
+
+    @override
     def fetch_branch_head(self, branch: str) -> str | None:
         # Do not use /branches: it reads a table that a queue fills some time after a push. This endpoint
         # lists every ref with the given prefix.
@@ -249,6 +271,10 @@ class GiteaRepository(GitHubRepository):
 
 class GitLabRepository(ForgeRepository):
     """A project on GitLab."""
+
+    @override
+    def fetch_push_rules(self, branch: str) -> Sequence[PushRule]:
+        return list(iter_gitlab_rules(_wrap_in_json_view(self._fetch_published_rules("/push_rule"))))
 
     @override
     def fetch_branch_head(self, branch: str) -> str | None:

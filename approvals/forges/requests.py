@@ -28,6 +28,7 @@ from interlock.core.http.azure_devops import API_VERSION_PARAMS
 _MAX_AZURE_DESCRIPTION_LENGTH = 4_000
 _AZURE_CHANGE_TYPES = {"create": "add", "update": "edit", "delete": "delete"}
 _GRAPHQL_REFUSAL_TYPES = (
+    "BRANCH_PROTECTION_RULE_VIOLATION",
     "FORBIDDEN",
     "INSUFFICIENT_SCOPES",
     "NOT_FOUND",

@@ -3,21 +3,21 @@
 Threat: the token that opens a pull request can also merge it once anyone approves, push to the base branch,
 or edit a pipeline. Mechanism: each request is checked against this list before it is sent. The body must have
 exactly the listed fields, and each value must match its pattern. Guarantee: a request can only create a
-branch `interlock/DIGEST`, commit files on such a branch, open a pull request from it, or close a pull
-request. Out of scope: the forge's own protection of the base branch.
+branch of the configured prefix and a digest, commit files on such a branch, open a pull request from it, or
+close a pull request. Out of scope: the forge's own protection of the base branch.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from urllib.parse import quote
 
 from pydantic import JsonValue
 
 from interlock.approvals.framework.errors import NotSent
-from interlock.approvals.framework.repositories import BRANCH_DIGEST_LENGTH, BRANCH_PREFIX
-from interlock.approvals.settings import ForgeKind
+from interlock.approvals.framework.repositories import BRANCH_DIGEST_LENGTH
+from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX, ForgeKind
 from interlock.core.http import azure_devops
 from interlock.core.policy.refused_paths import find_path_refusal
 from interlock.core.text.linear_regex import compile_linear
@@ -27,7 +27,7 @@ GITHUB_COMMIT_MUTATION = (
     "mutation($input: CreateCommitOnBranchInput!) { createCommitOnBranch(input: $input) { commit { oid } } }"
 )
 """The only GraphQL document that may be sent."""
-_BRANCH_PATTERN = f"{BRANCH_PREFIX}[0-9a-f]{{{BRANCH_DIGEST_LENGTH}}}"
+_BRANCH_PATTERN = f"{DEFAULT_BRANCH_PREFIX}[0-9a-f]{{{BRANCH_DIGEST_LENGTH}}}"
 _HASH_PATTERN = "[0-9a-f]{40}"
 _BASE64_PATTERN = "[A-Za-z0-9+/=]*"
 _LINE_PATTERN = r"[^/\s][^\r\n]*"
@@ -191,7 +191,13 @@ def find_forge_permits(
 
 
 def require_permitted_forge_request(
-    kind: ForgeKind, repositories: Sequence[str], method: str, path: str, body: JsonValue
+    kind: ForgeKind,
+    repositories: Sequence[str],
+    method: str,
+    path: str,
+    body: JsonValue,
+    *,
+    branch_prefix: str = DEFAULT_BRANCH_PREFIX,
 ) -> None:
     """Check a forge request against the allowlist.
 
@@ -201,9 +207,18 @@ def require_permitted_forge_request(
     """
     body_fields = _flatten_json_body(body)
     for forge_permit in find_forge_permits(kind, repositories, method, path):
-        if _matches_permit(forge_permit, body_fields, repositories):
+        if _matches_permit(_set_branch_prefix(forge_permit, branch_prefix), body_fields, repositories):
             return
     raise NotSent(f"{method} {path} with this body is not on the list of what may be sent to a forge")
+
+
+def _set_branch_prefix(permit: ForgePermit, prefix: str) -> ForgePermit:
+    """The settings allow no character in a prefix that has a meaning in a pattern."""
+    branch_pattern = prefix + _BRANCH_PATTERN.removeprefix(DEFAULT_BRANCH_PREFIX)
+    fields = {
+        name: pattern.replace(_BRANCH_PATTERN, branch_pattern) for name, pattern in permit.fields.items()
+    }
+    return replace(permit, fields=fields)
 
 
 def _matches_permit(

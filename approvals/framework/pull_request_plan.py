@@ -7,7 +7,8 @@ from dataclasses import dataclass, replace
 from pydantic import JsonValue, TypeAdapter
 
 from interlock.approvals.framework.context import ObservedState
-from interlock.approvals.framework.repositories import Splice
+from interlock.approvals.framework.repositories import Splice, format_proposal_branch_name
+from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.drafts.preview import ChangePreview
@@ -48,6 +49,10 @@ class PullRequestPlan:
     preview: ChangePreview | None = None
     findings: tuple[ChangeFinding, ...] = ()
     """The harms of the Terraform plan of one edited value."""
+    branch_prefix: str = DEFAULT_BRANCH_PREFIX
+
+    def format_branch_name(self, digest: str) -> str:
+        return format_proposal_branch_name(digest, self.branch_prefix)
 
     def omit_unsigned_commit(self) -> PullRequestPlan:
         return replace(self, commit="") if self.inputs else self
@@ -63,6 +68,8 @@ def dump_plan(plan: PullRequestPlan) -> JsonValue:
     Their signatures and journals therefore stay valid.
     """
     unset_names = {name for name in ("inputs", "replaces", "preview", "findings") if not getattr(plan, name)}
+    if plan.branch_prefix == DEFAULT_BRANCH_PREFIX:
+        unset_names.add("branch_prefix")
     fields = _PLAN_ADAPTER.dump_python(plan, mode="json", exclude=unset_names)
     if len(plan.files) <= 1 and not any(file.is_deleted for file in plan.files):
         (file_fields,) = fields.pop("files") or [{"path": "", "blob": "", "splices": []}]

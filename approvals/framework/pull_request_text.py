@@ -20,6 +20,7 @@ from interlock.approvals.settings import ForgeSettings
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.object_diff import Diff, FieldChange, escape_invisible_chars
 from interlock.core.drafts.preview import ChangePreview
+from interlock.core.errors import BadInput
 from interlock.core.text.linear_regex import compile_linear
 
 MAX_TEXT_LENGTH = 500
@@ -28,6 +29,10 @@ _MAX_TITLE_LENGTH = 250
 """Maximum length of a title. The forges accept 255 characters."""
 _SAFE_WORD_PATTERN = compile_linear(r"[A-Za-z0-9][A-Za-z0-9._+-]{0,63}")
 _UNSAFE_TITLE_PATTERN = compile_linear(r"(?i)(?:[^\pL\pN_.,'=%()+-]|\bGH-)+")
+_TICKET_REGEX = r"[A-Z][A-Z0-9]{1,9}-[0-9]{1,9}"
+_TICKET_PATTERN = compile_linear(rf"\[{_TICKET_REGEX}\]:?|{_TICKET_REGEX}:")
+_COMMIT_TYPE_PATTERN = compile_linear(r"[A-Za-z]{1,20}(?:\([A-Za-z0-9_.,/-]{1,60}\))?!?:")
+_MAX_FORGE_TITLE_LENGTH = 255
 _MAX_LISTED_DIFFERENCES = 60
 _MAX_LISTED_FINDINGS = 20
 _FIELD_LABELS = {
@@ -102,8 +107,35 @@ def can_publish_origin(origin: str, repository: str, settings: ForgeSettings) ->
 
 
 def build_draft_title(text: str) -> str:
-    """Reduce a title to words that cannot mention people, link to issues or skip CI."""
-    return _UNSAFE_TITLE_PATTERN.sub(lambda _: " ", text)[:_MAX_TITLE_LENGTH].strip() or "Edit files"
+    """Reduce a title to words that cannot mention people, link to issues or skip CI.
+
+    It keeps a ticket such as `[PAY-12]`, and a leading commit type such as `fix(api):`.
+    """
+    safe_words: list[str] = []
+    is_leading = True
+    for word in text.split():
+        is_ticket = bool(_TICKET_PATTERN.fullmatch(word))
+        is_convention = is_ticket or (is_leading and bool(_COMMIT_TYPE_PATTERN.fullmatch(word)))
+        if is_convention and "gh-" not in word.lower():
+            safe_words.append(word)
+        else:
+            safe_words += _UNSAFE_TITLE_PATTERN.sub(lambda _: " ", word).split()
+        is_leading = is_leading and is_ticket
+    return " ".join(safe_words)[:_MAX_TITLE_LENGTH].strip() or "Edit files"
+
+
+def add_commit_prefix(title: str, prefix: str) -> str:
+    """Start a title with the prefix, unless it does already, or has its own commit type in the prefix's place."""
+    has_own_type = all(
+        _COMMIT_TYPE_PATTERN.fullmatch(text) for text in (prefix.strip(), title.partition(" ")[0])
+    )
+    if has_own_type or title.startswith(prefix):
+        return title
+    if len(prefix + title) > _MAX_FORGE_TITLE_LENGTH:
+        raise BadInput(
+            "the title is too long for the forge", hint="shorten approvals.forges.NAME.commit_prefix"
+        )
+    return prefix + title
 
 
 def build_draft_description(preview: ChangePreview, redact: Callable[[str], str]) -> str:

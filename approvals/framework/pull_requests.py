@@ -41,8 +41,8 @@ from interlock.approvals.framework.pull_request_plan import (
     parse_plan,
     wrap_plan_as_observed_state,
 )
+from interlock.approvals.framework.pull_request_text import add_commit_prefix
 from interlock.approvals.framework.repositories import (
-    BRANCH_PREFIX,
     ClosePullRequest,
     CommitFiles,
     CreateBranch,
@@ -56,14 +56,18 @@ from interlock.approvals.framework.repositories import (
 from interlock.approvals.framework.steps import ActionStep, RunContext, StepsAction
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import PullRequestWrite
+from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX
 from interlock.core.assessment.model import sort_findings
 from interlock.core.clusters.object_diff import Diff, FieldChange
 from interlock.core.clusters.objects import JsonView
 from interlock.core.drafts.preview import AddressChange
 from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
+from interlock.core.text.linear_regex import compile_linear
 
 _MAX_COMMITS_DURING_RUN = 200
+_SAMPLE_DIGEST = "0123456789abcdef"
+"""Stands in for the digest, which is computed from the plan."""
 
 
 def require_committable_path(path: str) -> None:
@@ -76,15 +80,21 @@ def require_committable_path(path: str) -> None:
 
 
 def validate_pull_request_plan(plan: PullRequestPlan, repository: Repository) -> PullRequestPlan:
-    """Validate a plan and return it. A warning is added if the repository is not private.
+    """Validate a plan and return it with the forge's prefixes. A warning is added if the repository is not private.
 
     Raises NothingToDo if an earlier proposal's pull request for the same change is still open.
     """
+    settings = repository.settings
+    plan = replace(
+        plan,
+        title=add_commit_prefix(plan.title, settings.commit_prefix),
+        branch_prefix=settings.branch_prefix,
+    )
     for pull_request in repository.list_open_pull_requests():
         if pull_request.branch in plan.replaces:
             continue
         has_same_title = (pull_request.base, pull_request.title) == (plan.base, plan.title)
-        if not has_same_title or not pull_request.branch.startswith(BRANCH_PREFIX):
+        if not has_same_title or not pull_request.branch.startswith(plan.branch_prefix):
             continue
         # A model words a draft's title, and its markers have no numbers, so it does not identify the change.
         if plan.preview:
@@ -95,9 +105,27 @@ def validate_pull_request_plan(plan: PullRequestPlan, repository: Repository) ->
             f"a pull request for this is open already: {pull_request.url}", hint="merge or close it"
         )
     _require_kept_modes(plan, repository)
+    if not settings.bypasses_rules:
+        _require_met_push_rules(plan, repository)
     if repository.is_private():
         return plan
     return replace(plan, warnings=(*plan.warnings, f"{plan.repository} is not private: neither is this text"))
+
+
+def _require_met_push_rules(plan: PullRequestPlan, repository: Repository) -> None:
+    branch = plan.format_branch_name(_SAMPLE_DIGEST)
+    for rule in repository.fetch_push_rules(branch):
+        text = branch if rule.subject == "branch" else plan.title
+        try:
+            is_matched = bool(compile_linear(rule.pattern).search(text))
+        except BadInput:  # the forge judges what RE2 cannot read
+            continue
+        if is_matched == rule.is_forbidden:
+            verb = "forbids" if rule.is_forbidden else "requires"
+            raise BadInput(
+                f"{plan.repository} would refuse the {rule.subject} {text!r}: its rule {rule.name} {verb} {rule.pattern[:200]}",
+                hint=f"set approvals.forges.{plan.forge}.{rule.subject}_prefix, or bypasses_rules if the token is exempt",
+            )
 
 
 def _require_kept_modes(plan: PullRequestPlan, repository: Repository) -> None:
@@ -215,7 +243,15 @@ class PullRequestAction(StepsAction[ArgsT]):
     @override
     def build_verification_marks(self, args: ArgsT, observed: ObservedState) -> dict[str, JsonValue]:
         plan = extract_pull_request_plan(observed)
-        return {"forge": plan.forge, "repository": plan.repository, "base": plan.base, "closes": plan.closes}
+        marks: dict[str, JsonValue] = {
+            "forge": plan.forge,
+            "repository": plan.repository,
+            "base": plan.base,
+            "closes": plan.closes,
+        }
+        if plan.branch_prefix != DEFAULT_BRANCH_PREFIX:
+            marks["branch_prefix"] = plan.branch_prefix
+        return marks
 
     @override
     def check_effect(self, args: ArgsT, context: ActionContext, intent: WriteIntent) -> EffectStatus:
@@ -223,7 +259,7 @@ class PullRequestAction(StepsAction[ArgsT]):
         repository = context.forges.get_repository_by_name(
             marks.get_text("repository"), marks.get_text("forge")
         )
-        branch = marks.get_text("closes") or format_proposal_branch_name(intent.digest)
+        branch = marks.get_text("closes") or _format_marked_branch(intent.digest, marks)
         pull_request = repository.find_pull_request(branch, marks.get_text("base"))
         if pull_request is None:
             return build_effect_status("not yet", f"{repository.name} shows no pull request from {branch}")
@@ -251,7 +287,7 @@ class PullRequestAction(StepsAction[ArgsT]):
             marks.get_text("repository"), marks.get_text("forge")
         )
         if not marks.get_text("closes"):
-            return repository.fetch_branch_head(format_proposal_branch_name(digest)) is not None
+            return repository.fetch_branch_head(_format_marked_branch(digest, marks)) is not None
         pull_request = repository.find_pull_request(marks.get_text("closes"), marks.get_text("base"))
         return pull_request is not None and pull_request.state == "closed"
 
@@ -292,6 +328,10 @@ class PullRequestAction(StepsAction[ArgsT]):
             )
 
 
+def _format_marked_branch(digest: str, marks: JsonView) -> str:
+    return format_proposal_branch_name(digest, marks.get_text("branch_prefix") or DEFAULT_BRANCH_PREFIX)
+
+
 def _describe_planned_file(file: PlannedFile) -> str:
     return f"{file.path} (blob {file.blob[:10]})" if file.blob else f"{file.path} (new)"
 
@@ -314,7 +354,7 @@ def _build_stale_error(reason: str) -> Stale:
 def _ensure_proposal_branch(
     plan: PullRequestPlan, repository: Repository, run: RunContext, require_valid_base: Callable[[], None]
 ) -> str:
-    branch = format_proposal_branch_name(run.digest)
+    branch = plan.format_branch_name(run.digest)
     if repository.fetch_branch_head(branch):
         return f"{branch} exists in {plan.repository} on {plan.forge}"
     require_valid_base()
@@ -323,7 +363,7 @@ def _ensure_proposal_branch(
 
 
 def _commit_planned_files(plan: PullRequestPlan, repository: Repository, run: RunContext) -> str:
-    branch = format_proposal_branch_name(run.digest)
+    branch = plan.format_branch_name(run.digest)
     paths = ", ".join(file.path for file in plan.files)
     if repository.fetch_branch_head(branch) != plan.commit:
         _require_branch_matches_plan(plan, repository, branch)
@@ -337,7 +377,7 @@ def _commit_planned_files(plan: PullRequestPlan, repository: Repository, run: Ru
 def _open_pull_request(
     plan: PullRequestPlan, repository: Repository, run: RunContext, require_valid_base: Callable[[], None]
 ) -> str:
-    branch = format_proposal_branch_name(run.digest)
+    branch = plan.format_branch_name(run.digest)
     if pull_request := repository.find_pull_request(branch, plan.base):
         return f"pull request {pull_request.number} exists"
     require_valid_base()

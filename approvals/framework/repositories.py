@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, Protocol
 
-from interlock.approvals.settings import ForgeSettings
+from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX, ForgeSettings
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.object_diff import FieldChange
@@ -22,17 +22,16 @@ from interlock.core.formats.git_address import GitAddress
 from interlock.core.policy.source_access import SourceFiles
 from interlock.core.text.linear_regex import compile_linear
 
-BRANCH_PREFIX = "interlock/"
 BRANCH_DIGEST_LENGTH = 16
 _NUMBERED_MARKER_PATTERN = compile_linear(r"(<[^\s<>#]+)#[0-9]+")
 
 
-def format_proposal_branch_name(digest: str) -> str:
+def format_proposal_branch_name(digest: str, prefix: str = DEFAULT_BRANCH_PREFIX) -> str:
     """Return the branch name for a proposal.
 
     The name contains the digest because a squash merge drops commit trailers.
     """
-    return BRANCH_PREFIX + digest[:BRANCH_DIGEST_LENGTH]
+    return prefix + digest[:BRANCH_DIGEST_LENGTH]
 
 
 def compute_git_blob_hash(content: bytes) -> str:
@@ -63,6 +62,17 @@ class Snapshot:
     executable_paths: frozenset[str] = frozenset()
 
 
+@dataclass(frozen=True)
+class PushRule:
+    """A regular expression that the forge requires, or forbids, in a branch's name or a commit's message."""
+
+    subject: Literal["branch", "commit"]
+    pattern: str
+    is_forbidden: bool
+    name: str
+    """What the forge calls the rule."""
+
+
 class Repository(Protocol):
     """Reads one repository.
 
@@ -81,6 +91,9 @@ class Repository(Protocol):
 
     def fetch_branch_head(self, branch: str) -> str | None:
         """Return the latest commit of a branch, or None if the branch does not exist."""
+
+    def fetch_push_rules(self, branch: str) -> Sequence[PushRule]:
+        """Return the rules for pushing a new branch, as far as the forge shows them to the read token."""
 
     def fetch_snapshot(self, commit: str) -> Snapshot:
         """Return all files of a commit."""

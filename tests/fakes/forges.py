@@ -64,6 +64,8 @@ class Forge:
     links: dict[str, str] = field(default_factory=dict)
     """Symbolic links and their targets, which every tar archive contains."""
     executable_paths: set[str] = field(default_factory=set)
+    name_rules: dict[str, str] = field(default_factory=dict)
+    """The regular expressions for `branch` and `commit` that GitHub and GitLab publish."""
     pulls: list[Pull] = field(default_factory=list)
     requests: list[Request] = field(default_factory=list)
     around: Callable[[Request, Callable[[], Reply]], Reply] = lambda _, write: write()
@@ -161,6 +163,7 @@ class Forge:
             return described | hub | {
                 "GET /git/ref/heads/(.+)": lambda name: Reply.of(self._ref(name)) if name in self.branches else _MISSING,
                 "GET /commits/(.+)": self._described_commit,
+                "GET /rules/branches/.+": self._list_github_rules,
                 "GET /tarball/(.+)": lambda commit: Reply(302, headers={"location": f"{self.url}/codeload/{commit}"}),
                 "POST /api/graphql": lambda: self._commit_on_github(body["variables"]["input"]),
                 "POST /git/refs": lambda: self._branch(body["ref"].removeprefix("refs/heads/"), body["sha"]),
@@ -192,6 +195,7 @@ class Forge:
             "GET /repository/commits/([0-9a-f]+)": lambda name: Reply.of({"parent_ids": self.commits[name].parents}),
             "GET /repository/commits/(.+)/diff": lambda name: Reply.of([{"old_path": path, "new_path": path} for path in self.changed(name)]),
             r"GET /repository/archive\.tar\.gz": lambda: self._archive(query["sha"]),
+            "GET /push_rule": lambda: Reply.of({"branch_name_regex": self.name_rules.get("branch"), "commit_message_regex": self.name_rules.get("commit")}),
             "GET /repository/files/(.+)": lambda path: self._file(query["ref"], path),
             "GET /merge_requests": lambda: self._listed(query["state"], query.get("source_branch", "")),
             "POST /repository/branches": lambda: self._branch(body["branch"], body["ref"]),
@@ -270,6 +274,15 @@ class Forge:
             "POST /pullrequests": lambda: self._open(get_branch(body["sourceRefName"]), get_branch(body["targetRefName"]), body["title"], body["description"]),
             r"PATCH /pullrequests/(\d+)": self._close,
         }  # fmt: skip
+
+    def _list_github_rules(self) -> Reply:
+        types = {"branch": "branch_name_pattern", "commit": "commit_message_pattern"}
+        return Reply.of(
+            [
+                {"type": types[subject], "parameters": {"operator": "regex", "pattern": pattern}}
+                for subject, pattern in self.name_rules.items()
+            ]
+        )
 
     def _ref(self, name: str) -> dict[str, Any]:
         return {"ref": f"refs/heads/{name}", "object": {"type": "commit", "sha": self.branches[name]}}
