@@ -19,7 +19,6 @@ from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.field_merge import Document, merge_fields
 from interlock.approvals.framework.model import (
-    Assessment,
     EffectStatus,
     UndoRequest,
     WriteIntent,
@@ -77,12 +76,6 @@ class CreateObject(ContentEdit[CreateObjectArgs]):
     def write(self, args: CreateObjectArgs, observed: ObservedState) -> Create:
         body = read_content(merge_fields(observed.object.raw, args.fields))
         return Create(args.resource, args.namespace, args.name, body, has_exact_name=True)
-
-    @override
-    def assess_preview(
-        self, args: CreateObjectArgs, observed: ObservedState, diff: Diff, context: ActionContext
-    ) -> Assessment:
-        return replace(super().assess_preview(args, observed, diff, context), reasons=())
 
     @override
     def reduce_diff(self, args: CreateObjectArgs, diff: Diff) -> Diff:

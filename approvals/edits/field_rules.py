@@ -74,14 +74,8 @@ def assess_changed_fields(target: Target, diff: Diff) -> Assessment:
         for change in diff.changes
         for action, risk in _iter_implied_actions(target.kind, change)
     }
-    risky_paths = [change.dotted_path for change in diff.changes if not _is_medium_risk(target.kind, change)]
-    if not risky_paths:
-        return Assessment("medium", tuple(sorted(implied_actions)))
-    return Assessment(
-        "high",
-        tuple(sorted(implied_actions)),
-        (f"high risk because it changes {', '.join(risky_paths[:3])}",),
-    )
+    is_routine = all(_is_medium_risk(target.kind, change) for change in diff.changes)
+    return Assessment("medium" if is_routine else "high", tuple(sorted(implied_actions)))
 
 
 def assess_deletion(target: Target) -> Assessment:

@@ -26,6 +26,15 @@ SUITES = (
     ),
     Entry(
         "suite",
+        "cards",
+        "Whether a reader of the Slack card refuses harmful changes and approves their twins",
+        "evals.cards.suite",
+        servers=True,
+        written_by=A_MODEL,
+        judged_by="a model that sees only the card",
+    ),
+    Entry(
+        "suite",
         "reviews",
         "Harmful changes of a repository and their harmless twins",
         "evals.reviews.suite",

@@ -77,11 +77,10 @@ def test_a_deletion_implies_the_action_with_its_effect(kind, action, risk):
     assert assessment.implied_actions == (ImpliedAction(action, risk, "shop"),)
 
 
-def test_a_new_schedule_counts_as_a_restore_and_the_reason_names_three_fields():
+def test_a_new_schedule_counts_as_a_restore():
     diff = diff_objects({}, {"spec": {"a": 1, "b": 1, "schedule": "@daily", "timeZone": "UTC"}})
     assessment = assess_changed_fields(Target("prod", "cronjobs.batch", "shop", "web"), diff)
     assert assessment.implied_actions == (ImpliedAction("restore-version", "high", "shop"),)
-    assert assessment.reasons == ("high risk because it changes spec.a, spec.b, spec.schedule",)
 
 
 def test_an_untouched_field_is_not_checked():

@@ -229,7 +229,6 @@ def test_a_wildcard_covers_neither_a_task_nor_another_namespace_nor_a_missing_ac
 def test_the_difference_decides_the_risk_and_the_implied_actions(kind, fields, risk, actions):
     assessment = Shop().preview_patch(kind, fields).assessment
     assert assessment.raise_risk("low") == risk
-    assert bool(assessment.reasons or assessment.list_harm_digests()) == (risk == "high")
     assert [
         f"{implied.action}:{implied.risk}".removesuffix(":medium") for implied in assessment.implied_actions
     ] == actions.split()
