@@ -28,10 +28,9 @@ from tests.approvals.gate.world import World
 from tests.approvals.pull_requests.drafts import EDITABLE, build_draft
 from tests.fakes.forges import REPOSITORY, forge_server
 from tests.support.acting.stage import reader
-from tests.support.cluster.binaries import find_programs
+from tests.support.cluster.binaries import current_programs
 from tests.support.cluster.control_plane import started
 from tests.support.cluster.harness import MERGE, KubeCluster
-from tests.support.cluster.run import shared_folder
 from tests.support.database.migrated import migrated
 
 SETTINGS = ApprovalsSettings.model_validate({"steps": True, "edits": build_starting_section()})
@@ -61,7 +60,7 @@ def open_store():
 
 @contextmanager
 def open_cluster():
-    programs = find_programs(os.environ, shared_folder())
+    programs = current_programs(os.environ)
     with tempfile.TemporaryDirectory() as name, started(Path(name), programs, controllers=False) as plane:
         Path(name, "cluster.json").write_text(json.dumps(asdict(plane.ports)))
         with closing(KubeCluster(Path(name))) as cluster:
