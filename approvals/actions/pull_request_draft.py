@@ -35,6 +35,7 @@ from interlock.approvals.framework.repositories import (
     format_proposal_branch_name,
     matches_repository_name,
 )
+from interlock.approvals.framework.reverts import verify_claimed_revert
 from interlock.approvals.framework.writes import PullRequestWrite
 from interlock.approvals.settings import EditablePaths, ForgeSettings
 from interlock.core.assessment.model import ChangeAssessment, ChangeFinding
@@ -133,6 +134,7 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
         commit = repository.fetch_branch_head(base)
         if commit is None:
             raise NotFound(f"{repository.name} has no branch {base}")
+        verify_claimed_revert(args.draft, repository, commit)
         preview = forges.editor.preview_draft(
             repository,
             commit,

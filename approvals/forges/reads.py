@@ -23,9 +23,12 @@ from interlock.approvals.framework.forge_permits import build_repository_api_pat
 from interlock.approvals.framework.repositories import PullRequest, PushRule, Snapshot
 from interlock.approvals.settings import ForgeSettings
 from interlock.core.clusters.objects import JsonView
+from interlock.core.drafts.model import MAX_REVERT_FILES
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, Unreachable
 from interlock.core.http import azure_devops
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
+
+_GITLAB_PAGE_SIZE = 100
 
 
 class ForgeRepository(ABC):
@@ -290,7 +293,13 @@ class GitLabRepository(ForgeRepository):
         parents = _wrap_in_json_view(self._fetch_json(f"/repository/commits/{commit}")).get_string_list(
             "parent_ids"
         )
-        diffs = self._fetch_json_list(f"/repository/commits/{commit}/diff", {"per_page": "100"})
+        diffs: list[JsonView] = []
+        # One page more than the largest draft fills, so that a further file is seen.
+        for page in range(1, MAX_REVERT_FILES // _GITLAB_PAGE_SIZE + 2):
+            params = {"per_page": str(_GITLAB_PAGE_SIZE), "page": str(page)}
+            diffs += self._fetch_json_list(f"/repository/commits/{commit}/diff", params)
+            if len(diffs) < page * _GITLAB_PAGE_SIZE:
+                break
         return parents, sorted(
             {diff.get_text(path_key) for diff in diffs for path_key in ("old_path", "new_path")}
         )

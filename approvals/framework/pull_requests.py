@@ -65,7 +65,7 @@ from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
 from interlock.core.text.linear_regex import compile_linear
 
-_MAX_COMMITS_DURING_RUN = 200
+MAX_RECENT_COMMITS = 200
 _SAMPLE_DIGEST = "0123456789abcdef"
 """Stands in for the digest, which is computed from the plan."""
 
@@ -322,10 +322,8 @@ class PullRequestAction(StepsAction[ArgsT]):
         if current_plan.omit_unsigned_commit() != plan.omit_unsigned_commit():
             raise _build_stale_error(f"{moved}, and the files that the edit depends on have changed")
         # After a force push, the pull request would bring back the commits that were removed.
-        if not _is_recent_ancestor(repository, plan.commit, current_plan.commit):
-            raise _build_stale_error(
-                f"{moved}, which is not among its last {_MAX_COMMITS_DURING_RUN} commits"
-            )
+        if not is_recent_ancestor(repository, plan.commit, current_plan.commit):
+            raise _build_stale_error(f"{moved}, which is not among its last {MAX_RECENT_COMMITS} commits")
 
 
 def _format_marked_branch(digest: str, marks: JsonView) -> str:
@@ -336,9 +334,10 @@ def _describe_planned_file(file: PlannedFile) -> str:
     return f"{file.path} (blob {file.blob[:10]})" if file.blob else f"{file.path} (new)"
 
 
-def _is_recent_ancestor(repository: Repository, ancestor: str, head: str) -> bool:
+def is_recent_ancestor(repository: Repository, ancestor: str, head: str) -> bool:
+    """Return whether a commit is `head`, or among the commits that lead to it most recently."""
     pending_commits, seen_commits = deque([head]), {head}
-    for _ in range(_MAX_COMMITS_DURING_RUN):
+    for _ in range(MAX_RECENT_COMMITS):
         if ancestor in seen_commits or not pending_commits:
             break
         parents, _paths = repository.fetch_commit_parents_and_paths(pending_commits.popleft())

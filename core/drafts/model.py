@@ -19,6 +19,7 @@ from interlock.core.redaction.markers import MARKER_PATTERN
 from interlock.core.strict_model import StrictModel
 
 MAX_DRAFT_FILES = 40
+MAX_REVERT_FILES = 200
 MAX_DRAFT_CHARS = 100_000
 MAX_FILE_HUNKS = 500
 MAX_PATH_CHARS = 400
@@ -86,6 +87,13 @@ class DraftFile(StrictModel):
         return self
 
 
+class RevertedRange(StrictModel):
+    """The claim that a draft exactly undoes the commits `base..head`. The approvals side verifies it."""
+
+    base: str = Field(pattern="^[0-9a-f]{40}([0-9a-f]{24})?$")
+    head: str = Field(pattern="^[0-9a-f]{40}([0-9a-f]{24})?$")
+
+
 class Draft(StrictModel):
     """The edits to one repository.
 
@@ -95,7 +103,12 @@ class Draft(StrictModel):
 
     repository: str = Field(min_length=1, max_length=500)
     base_commit: str = Field(default="", pattern="^([0-9a-f]{40}|[0-9a-f]{64})?$")
-    files: tuple[DraftFile, ...] = Field(min_length=1, max_length=MAX_DRAFT_FILES)
+    files: tuple[DraftFile, ...] = Field(min_length=1, max_length=MAX_REVERT_FILES)
+    reverts: RevertedRange | None = Field(
+        default=None,
+        exclude_if=lambda reverts: reverts is None,
+        description=f"needed for more than {MAX_DRAFT_FILES} files",
+    )
 
     def list_mode_refusals(self) -> list[str]:
         """Say which files keep the draft from being a pull request, whose commit sets no modes."""
@@ -103,6 +116,10 @@ class Draft(StrictModel):
 
     @model_validator(mode="after")
     def _validate_files(self) -> Self:
+        if len(self.files) > MAX_DRAFT_FILES and self.reverts is None:
+            raise ValueError(
+                f"a draft has at most {MAX_DRAFT_FILES} files, unless it is an exact revert; split the change"
+            )
         if len({file.path.casefold() for file in self.files}) < len(self.files):
             raise ValueError("two files have the same path, or differ only in letter case")
         if sum(len(hunk.text) for file in self.files for hunk in file.hunks) > MAX_DRAFT_CHARS:

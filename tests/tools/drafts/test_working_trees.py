@@ -76,3 +76,14 @@ def test_a_moved_script_stays_executable(draft_script, repository):
     run_git(repository, "apply", stdin=draft_script(delete=["rotate.sh"], add=new_files).patch)
     assert os.access(repository / "bin/turn.sh", os.X_OK)
     assert not os.access(repository / "new.md", os.X_OK)
+
+
+def test_only_an_exact_revert_may_have_more_than_forty_files(open_drafts, repository):
+    paths = [f"{number}.md" for number in range(78)]
+    draft_change = open_drafts(dict.fromkeys(paths, "old\n"))
+    commit_files(repository, dict.fromkeys(paths, "new\n"))
+    report = draft_change(revert="HEAD")
+    assert len(report.preview.files) == len(paths)
+    run_git(repository, "apply", "--check", stdin=report.patch)
+    with pytest.raises(BadInput, match="unless it is an exact revert"):
+        draft_change(revert="HEAD", add=[{"path": "new.md", "text": "a"}])

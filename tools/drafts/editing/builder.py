@@ -8,10 +8,12 @@ from posixpath import basename, join
 from interlock.core.drafts.model import (
     EXECUTABLE_MODE,
     MAX_DRAFT_CHARS,
+    MAX_DRAFT_FILES,
     Draft,
     DraftFile,
     FileMode,
     Hunk,
+    RevertedRange,
     apply_draft,
     apply_hunks,
 )
@@ -71,7 +73,7 @@ class DraftBuilder:
             if is_moved and path not in self._views and self.repository.is_executable(old_path):
                 self.set_mode(path, EXECUTABLE_MODE)
 
-    def build_draft(self) -> tuple[Draft, list[ChangedFile]]:
+    def build_draft(self, reverts: RevertedRange | None = None) -> tuple[Draft, list[ChangedFile]]:
         """Return the draft and its files in the same order. Raises BadInput or pydantic's ValidationError."""
         if conflicts := self._deleted_paths & self._hunks.keys():
             raise BadInput(f"{min(conflicts)} is both edited and deleted")
@@ -81,6 +83,7 @@ class DraftBuilder:
             repository=self.repository.find_address(),
             base_commit=git.commit if git else "",
             files=tuple(file for file, _ in entries),
+            reverts=reverts if len(entries) > MAX_DRAFT_FILES else None,
         )
         apply_draft(
             draft, {file.path: change.before for file, change in entries if change.before is not None}

@@ -87,8 +87,7 @@ def _build_draft(
     args: IacDraftArgs, repository: DraftRepository, addresses: TypedAddresses
 ) -> tuple[Draft, list[ChangedFile]]:
     builder = DraftBuilder(repository, addresses)
-    if args.revert:
-        add_revert(builder, args.revert)
+    reverts = add_revert(builder, args.revert) if args.revert else None
     for number, edit in enumerate(args.edits, 1):
         view = builder.open_file(repository.resolve_path(edit.path))
         try:
@@ -101,7 +100,7 @@ def _build_draft(
         new_path = repository.resolve_path(file.path)
         builder.add_file(new_path, addresses.insert_addresses(file.text))
         builder.keep_mode_of_moved_file(new_path, file.text)
-    return builder.build_draft()
+    return builder.build_draft(None if args.paths else reverts)
 
 
 def _list_pull_request_refusals(

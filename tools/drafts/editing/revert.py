@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from posixpath import join
 
-from interlock.core.drafts.model import EXECUTABLE_MODE, MAX_DRAFT_FILES, PLAIN_MODE
+from interlock.core.drafts.model import EXECUTABLE_MODE, MAX_REVERT_FILES, PLAIN_MODE, RevertedRange
 from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.index.git import Repository
 from interlock.index.git.revisions import (
@@ -30,7 +30,8 @@ _MERGE_MESSAGE = (
 )
 
 
-def add_revert(builder: DraftBuilder, name: str) -> None:
+def add_revert(builder: DraftBuilder, name: str) -> RevertedRange | None:
+    """Add the revert, and return its range if it is exact: none of its files was changed again later."""
     repository = builder.repository
     git = repository.git
     if git is None:
@@ -49,8 +50,8 @@ def add_revert(builder: DraftBuilder, name: str) -> None:
         path.startswith(prefix) and repository.is_shared(path.removeprefix(prefix)) for path in blobs_by_path
     ):
         raise BadInput(f"{name} changes files outside {repository.name}", hint="write the edits instead")
-    if not 0 < len(blobs_by_path) <= MAX_DRAFT_FILES:
-        raise BadInput(f"{name} changes {len(blobs_by_path)} files; a draft has 1 to {MAX_DRAFT_FILES}")
+    if not 0 < len(blobs_by_path) <= MAX_REVERT_FILES:
+        raise BadInput(f"{name} changes {len(blobs_by_path)} files; a revert has 1 to {MAX_REVERT_FILES}")
     contents = read_blobs(git, [blob for blobs in blobs_by_path.values() for blob in blobs], MAX_FILE_BYTES)
     for path, (old_blob, new_blob) in blobs_by_path.items():
         if any(blob and blob not in contents for blob in (old_blob, new_blob)):
@@ -58,6 +59,12 @@ def add_revert(builder: DraftBuilder, name: str) -> None:
         _revert_file(builder, path.removeprefix(prefix), contents.get(old_blob), contents.get(new_blob))
     for change in changes:
         _revert_mode(builder, change.old_path.removeprefix(prefix), change)
+    is_exact = all(
+        builder.open_file(path.removeprefix(prefix)).content == contents[new_blob]
+        for path, (_, new_blob) in blobs_by_path.items()
+        if new_blob
+    )
+    return RevertedRange(base=base, head=head) if is_exact else None
 
 
 def _revert_mode(builder: DraftBuilder, path: str, change: FileChange) -> None:
