@@ -29,6 +29,7 @@ SUITES = (
         "cards",
         "Whether a reader of the Slack card refuses harmful changes and approves their twins",
         "evals.cards.suite",
+        fetch=needs.current_kubernetes,
         servers=True,
         written_by=A_MODEL,
         judged_by="a model that sees only the card",
