@@ -47,7 +47,8 @@ def create_database(owner_url: URL, admin: Role, *, wait_seconds: float = 0) -> 
         if not has_database:
             _create_owned_database(server, database, owner)
             created_objects.append(f"the database {database}")
-    _grant_public_schema(admin_url.set(database=database), owner)
+        _grant_public_schema(admin_url.set(database=database), owner)
+        _revoke_membership(server, owner)
     return created_objects
 
 
@@ -146,6 +147,19 @@ def _grant_public_schema(admin_url: URL, owner: Role) -> None:
         connection.exec_driver_sql(
             f"GRANT ALL ON SCHEMA public TO {_quote_name(store, owner.name)} WITH GRANT OPTION"
         )
+
+
+def _revoke_membership(server: Store, owner: Role) -> None:
+    """Take the owner's role from the administrator. RDS refuses the password of an indirect member of `rds_iam`.
+
+    Since PostgreSQL 16, a role's creator also has a membership without rights, which only a superuser can revoke.
+    """
+    query = """SELECT 1 FROM pg_auth_members
+        WHERE pg_get_userbyid(roleid) = :name AND pg_get_userbyid(member) = current_user
+        AND (pg_has_role(roleid, 'MEMBER WITH ADMIN OPTION') OR current_setting('server_version_num')::int < 160000)"""
+    with server.write() as connection:
+        if connection.execute(text(query), {"name": owner.name}).first():
+            connection.exec_driver_sql(f"REVOKE {_quote_name(server, owner.name)} FROM CURRENT_USER")
 
 
 def _quote_name(store: Store, name: str) -> str:

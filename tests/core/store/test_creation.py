@@ -149,3 +149,20 @@ def test_a_mistyped_password_names_the_administrator(owner_url):
 def test_an_owner_without_a_password_is_refused(owner_url):
     with pytest.raises(BadInput, match="needs a password"):
         create_database(owner_url.set(password=""), ADMIN)
+
+
+@pytest.mark.parametrize("is_existing", [False, True], ids=["new", "existing"])
+def test_the_administrator_does_not_keep_the_rights_of_the_owner(server, owner_url, is_existing):
+    create_database(owner_url, ADMIN)
+    with psycopg.connect(
+        host="127.0.0.1",
+        port=server.port,
+        user=ADMIN.name,
+        password=ADMIN.password,
+        dbname="postgres",
+        autocommit=True,
+    ) as admin:
+        if is_existing:
+            admin.execute(f"GRANT {owner_url.username} TO CURRENT_USER")
+            create_database(owner_url, ADMIN)
+        assert admin.execute("SELECT pg_has_role(%s, 'USAGE')", [owner_url.username]).fetchone() == (False,)
