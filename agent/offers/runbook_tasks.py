@@ -27,6 +27,7 @@ def build_runbook_task_offers(
     for display_id, runbook_task in _iter_cited_tasks(reply, evidence):
         try:
             task = catalogue.load_task(runbook_task.task)
+            task.require_supported_server()
             task.template.validate_parameters(runbook_task.parameters)
         except BadInput as error:
             refusals.append(f"not offered: {runbook_task.task} of {runbook_task.page}: {error.message}")

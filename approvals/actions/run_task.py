@@ -77,6 +77,7 @@ class RunTask(Action[RunTaskArgs]):
     @override
     def read_current_state(self, args: RunTaskArgs, context: ActionContext) -> ObservedState:
         task = context.tasks.load_task(args.task)
+        task.require_supported_server()
         if not task.can_run_in(args.cluster):
             raise BadInput(f"the task {task.name} runs only in {', '.join(task.settings.clusters)}")
         if args.namespace != task.namespace:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from pydantic import ValidationError
 
-from interlock.approvals.tasks.settings import TaskSettings
+from interlock.approvals.tasks.settings import TaskSettings, find_task_refusal
 from interlock.approvals.tasks.template import TaskTemplate
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.documents import parse_yaml
@@ -44,6 +44,11 @@ class Task:
         if self.settings.server:
             return f"{self.template.description} Server: {self.settings.server}."
         return self.template.description
+
+    def require_supported_server(self) -> None:
+        """Raise BadInput if the task would fail on its server after the approval."""
+        if refusal := find_task_refusal(self.settings.uses, self.settings.host or self.settings.server):
+            raise BadInput(f"the task {self.name} is withheld: {refusal}")
 
     def can_run_in(self, cluster: str) -> bool:
         """Return whether the task is enabled for the cluster."""
@@ -86,11 +91,13 @@ class TaskCatalogue:
         return [self.load_task(name) for name in sorted(self.settings_by_name)]
 
     def list_usable_tasks(self, cluster: str = "") -> list[Task]:
-        """Return the tasks that can be requested, in `cluster` if it is given. Invalid files are skipped."""
+        """Return the tasks that can be requested, in `cluster` if it is given. Invalid and withheld ones are skipped."""
         tasks = []
         for name in sorted(self.settings_by_name):
             with suppress(BadInput):
-                tasks.append(self.load_task(name))
+                task = self.load_task(name)
+                task.require_supported_server()
+                tasks.append(task)
         return [task for task in tasks if not cluster or task.can_run_in(cluster)]
 
 

@@ -20,6 +20,15 @@ ShippedTaskName = Literal[
     "rabbitmq-park-message",
     "mlflow-move-alias",
 ]
+_ELASTICACHE_DOMAINS = (".cache.amazonaws.com", ".cache.amazonaws.com.cn")
+
+
+def find_task_refusal(shipped_name: str | None, host: str) -> str:
+    """Return why a shipped task cannot work on a host, or ''. Only the task's Job can read its address and login."""
+    host_name = host.lower().partition(":")[0].rstrip(".")
+    if shipped_name == "redis-set-config" and host_name.endswith(_ELASTICACHE_DOMAINS):
+        return "ElastiCache has no CONFIG command; edit its parameter group instead"
+    return ""
 
 
 class TaskSettings(StrictModel):
@@ -35,6 +44,9 @@ class TaskSettings(StrictModel):
         description="a Secret there, given to the Job as variables and in /secret; shipped tasks read its key `URL`",
     )
     server: str = Field("", max_length=200, description="tells people and the model which server it changes")
+    host: str = Field(
+        "", max_length=300, description="the server's host; a shipped task that cannot work there is withheld"
+    )
     clusters: list[str] = Field(default_factory=list, description="empty: every cluster for changes")
 
     @model_validator(mode="after")

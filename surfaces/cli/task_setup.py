@@ -9,7 +9,7 @@ from typing import get_args
 from pydantic import JsonValue
 
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.tasks.settings import ShippedTaskName
+from interlock.approvals.tasks.settings import ShippedTaskName, find_task_refusal
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import read_text_file
@@ -33,7 +33,7 @@ def build_task_setup(settings_file: Path | None, image: str) -> tuple[str, list[
         sources = old_settings.get_child(section, "sources")
         for server in sources.raw:
             secret_name = _choose_secret_name(server, secret_names)
-            if server_tasks := _bind_shipped_tasks(sources.get_text(server, "kind"), server, secret_name):
+            if server_tasks := _bind_shipped_tasks(sources.get_child(server), server, secret_name):
                 tasks |= server_tasks
                 secret_names.append(secret_name)
     if not tasks:
@@ -55,10 +55,11 @@ def _choose_secret_name(server: str, used_names: list[str]) -> str:
     return name
 
 
-def _bind_shipped_tasks(kind: str, server: str, secret_name: str) -> dict[str, JsonValue]:
+def _bind_shipped_tasks(source: JsonView, server: str, secret_name: str) -> dict[str, JsonValue]:
+    kind = source.get_text("kind")
     binding = {"namespace": TASK_NAMESPACE, "secret": secret_name, "server": server}
     return {
         f"{secret_name}{name.removeprefix(kind)}": {"uses": name, **binding}
         for name in get_args(ShippedTaskName)
-        if name.startswith(f"{kind}-")
+        if name.startswith(f"{kind}-") and not find_task_refusal(name, source.get_text("host"))
     }

@@ -1,4 +1,4 @@
-"""The MySQL tasks. Their login needs PROCESS and CONNECTION_ADMIN.
+"""The MySQL tasks. Their login needs PROCESS, and CONNECTION_ADMIN or the kill procedures of RDS.
 
 MySQL does not report when a session connected. It reuses ids only after a restart, so the login is checked.
 It gives times in whole seconds, and cannot check a session and end it in one statement.
@@ -12,6 +12,7 @@ from datetime import UTC, datetime
 from urllib.parse import parse_qsl, unquote, urlsplit
 
 import pymysql
+from pymysql.constants import ER
 
 from interlock.approvals.tasks.programs import TaskFailed, get_parameter
 from interlock.approvals.tasks.programs.sessions import get_time_parameter, require_described_session
@@ -24,6 +25,18 @@ _FIND_STATEMENT = """SELECT command, db, info, UTC_TIMESTAMP() - INTERVAL time S
     WHERE id = %s AND user = %s"""
 _ROUNDING_SECONDS = 1
 """A statement's start is the difference of two clock reads, so it can be one second off."""
+
+
+@dataclass(frozen=True)
+class _Signal:
+    """A KILL statement, and the procedure that replaces it on RDS and Aurora."""
+
+    statement: str
+    procedure: str
+
+
+_END_SESSION = _Signal("KILL CONNECTION %s", "mysql.rds_kill")
+_CANCEL_QUERY = _Signal("KILL QUERY %s", "mysql.rds_kill_query")
 
 
 @dataclass(frozen=True)
@@ -40,12 +53,12 @@ class _Session:
 
 def end_session(url: str) -> str:
     """End one client session that is still in the approved transaction."""
-    return f"ended {_signal_session(url, 'KILL CONNECTION %s', 'transaction', _is_in_approved_transaction)}"
+    return f"ended {_signal_session(url, _END_SESSION, 'transaction', _is_in_approved_transaction)}"
 
 
 def cancel_query(url: str) -> str:
     """Cancel the approved statement of one session."""
-    session = _signal_session(url, "KILL QUERY %s", "statement", _is_in_approved_statement)
+    session = _signal_session(url, _CANCEL_QUERY, "statement", _is_in_approved_statement)
     return f"cancelled the statement of {session}"
 
 
@@ -69,7 +82,7 @@ def _is_running_since(session: _Session, start: datetime) -> bool:
     return session.command in _RUNNING_COMMANDS and abs(offset.total_seconds()) <= _ROUNDING_SECONDS
 
 
-def _signal_session(url: str, signal: str, work: str, is_approved: Callable[[_Session], bool]) -> str:
+def _signal_session(url: str, signal: _Signal, work: str, is_approved: Callable[[_Session], bool]) -> str:
     session_id = int(get_parameter("session"))
     login = get_parameter("login")
     address = urlsplit(url)
@@ -99,5 +112,25 @@ def _signal_session(url: str, signal: str, work: str, is_approved: Callable[[_Se
         if not is_approved(session):
             raise TaskFailed(f"session {session_id} is no longer in that {work}, so nothing was changed")
         require_described_session(login=login, database=session.database, statement=session.statement)
-        cursor.execute(signal, (session_id,))
+        _send_signal(cursor, signal, session_id)
     return f"session {session_id} of {login}"
+
+
+def _send_signal(cursor: pymysql.cursors.Cursor, signal: _Signal, session_id: int) -> None:
+    try:
+        cursor.execute(signal.statement, (session_id,))
+    except pymysql.MySQLError as error:
+        if error.args[0] != ER.KILL_DENIED_ERROR:
+            raise
+        _call_kill_procedure(cursor, signal.procedure, session_id)
+
+
+def _call_kill_procedure(cursor: pymysql.cursors.Cursor, procedure: str, session_id: int) -> None:
+    try:
+        cursor.execute(f"CALL {procedure}(%s)", (session_id,))
+    except pymysql.MySQLError as error:
+        if error.args[0] not in (ER.SP_DOES_NOT_EXIST, ER.PROCACCESS_DENIED_ERROR):
+            raise
+        raise TaskFailed(
+            f"the task's login needs CONNECTION_ADMIN, or on RDS EXECUTE on {procedure}, so nothing was changed"
+        ) from None

@@ -23,9 +23,20 @@ def set_config(url: str) -> str:
     with redis.Redis.from_url(
         url, decode_responses=True, socket_timeout=20, retry=Retry(NoBackoff(), 0)
     ) as client:
-        old_value = str(client.config_get(setting)[setting])
+        old_value = _read_setting(client, setting)
         client.config_set(setting, get_parameter("value"))
-        new_value = str(client.config_get(setting)[setting])
+        new_value = _read_setting(client, setting)
     if new_value == old_value:
         raise TaskFailed(f"{setting} was already {old_value}, so nothing was changed")
     return f"changed {setting} from {old_value} to {new_value}\n{format_undo_line(value=old_value)}"
+
+
+def _read_setting(client: redis.Redis, setting: str) -> str:
+    try:
+        return str(client.config_get(setting)[setting])
+    except redis.ResponseError as error:
+        if "unknown command" not in str(error):
+            raise
+        raise TaskFailed(
+            "this server has no CONFIG command, so nothing was changed; on ElastiCache, edit its parameter group"
+        ) from None

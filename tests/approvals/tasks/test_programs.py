@@ -26,6 +26,7 @@ from interlock.tools.databases.kinds.postgres import read_snapshot
 from interlock.tools.databases.settings import DatabaseSettings
 from tests.agent.sources.conftest import SECRET
 from tests.approvals.tasks.gate import IMAGE
+from tests.fakes.http_service import Reply, served
 from tests.support.database.postgres import running
 from tests.support.lanes import missing
 from tests.tools.telemetry.servers import run_mysql, run_pgbouncer, run_rabbitmq, run_redis, wait_until
@@ -231,6 +232,62 @@ def test_a_mysql_session_is_signalled_only_in_the_work_that_the_reader_saw():
         end_session(read_session())
         with pytest.raises(pymysql.OperationalError):
             client.execute("SELECT 1")
+
+
+@pytest.mark.prove
+def test_a_mysql_session_is_signalled_through_the_procedures_of_rds():
+    with run_mysql() as server, ThreadPoolExecutor() as threads:
+        options = {"host": "127.0.0.1", "port": server.port, "autocommit": True, "ssl_disabled": True}
+        url = f"mysql://task:tulip-7@127.0.0.1:{server.port}"
+        settings = DatabaseSettings(kind="mysql", host="127.0.0.1", port=server.port, user="root")
+        with pymysql.connect(user="root", **options) as connection:
+            admin = connection.cursor()
+            admin.execute("CREATE USER shop, task IDENTIFIED BY 'tulip-7'")
+            admin.execute("GRANT PROCESS ON *.* TO task")
+            client = pymysql.connect(user="shop", **options).cursor()
+            session_id = client.connection.thread_id()
+
+            def read_session():
+                sessions = mysql.read_snapshot(settings, "").sessions
+                return next(session for session in sessions if session.id == session_id)
+
+            assert "EXECUTE on mysql.rds_kill" in signal_session(
+                "mysql-end-session", url, read_session(), exit_code=1, transaction_start="none"
+            )
+            for procedure, scope in {"rds_kill": "CONNECTION", "rds_kill_query": "QUERY"}.items():
+                admin.execute(f"CREATE PROCEDURE mysql.{procedure}(thread BIGINT) KILL {scope} thread")
+                admin.execute(f"GRANT EXECUTE ON PROCEDURE mysql.{procedure} TO task")
+        query = threads.submit(client.execute, "SELECT SLEEP(60)")
+        wait_until(lambda: read_session().wait_event == "User sleep")
+        signal_session("mysql-cancel-query", url, read_session())
+        query.result()
+        assert client.fetchone() == (1,)
+        signal_session("mysql-end-session", url, read_session(), transaction_start="none")
+        with pytest.raises(pymysql.OperationalError):
+            client.execute("SELECT 1")
+
+
+def test_a_redis_without_config_says_where_settings_are_changed():
+    with run_redis("--rename-command", "CONFIG", "") as server:
+        url = f"redis://127.0.0.1:{server.port}"
+        assert "parameter group" in run_task("redis-set-config", url, exit_code=1, setting="hz", value="20")
+
+
+def test_an_alias_moves_in_unity_catalog():
+    versions = ["1"]
+
+    def answer_request(request):
+        if request.path != "/api/2.0/mlflow/unity-catalog/registered-models/alias":
+            return Reply.of({"error_code": "RESOURCE_DOES_NOT_EXIST"}, 404)
+        if request.method == "POST":
+            versions.append(request.json["version"])
+        return Reply.of({"model_version": {"version": versions[-1]}})
+
+    with served(answer_request) as url:
+        run_task(
+            "mlflow-move-alias", url, model="prod.ml.fraud", alias="champion", from_version=1, to_version=2
+        )
+    assert versions == ["1", "2"]
 
 
 @pytest.mark.prove

@@ -52,3 +52,17 @@ def test_the_redis_program_lists_the_settings_of_its_template():
     assert load_shipped_template("redis-set-config", IMAGE).parameters["setting"].choices == list(
         LISTED_SETTINGS
     )
+
+
+def test_the_redis_task_is_withheld_on_elasticache(gate):
+    task = {
+        "uses": "redis-set-config",
+        "namespace": "shop",
+        "secret": "cache",
+        "host": "shop.ab12.euw1.cache.amazonaws.com:6379",
+    }
+    gate.settings = ApprovalsSettings(task_image=IMAGE, tasks={"reindex": task})
+    change = gate.request_action(build_task_step())
+    assert change.state == "DENIED"
+    assert "ElastiCache has no CONFIG" in change.note
+    assert gate.settings.task_catalogue.list_usable_tasks() == []

@@ -27,3 +27,11 @@ def test_init_adds_tasks_once_and_keeps_the_file(tmp_path):
     listing = runner.invoke(tasks, ["list", f"--config={config}"], catch_exceptions=False).output
     assert "orders-end-session (namespace ops-tasks)" in listing and "cache-set-config" in listing
     assert "already sets up tasks" in str(runner.invoke(init, [*arguments, IMAGE]).exception)
+
+
+def test_init_adds_no_task_that_a_managed_server_cannot_run(tmp_path):
+    config = tmp_path / "interlock.yaml"
+    config.write_text(SETTINGS.replace("cache.test", "shop.ab12.euw1.cache.amazonaws.com"))
+    CliRunner().invoke(init, [f"--output={config}", "--tasks", IMAGE], catch_exceptions=False)
+    assert "orders-end-session" in config.read_text()
+    assert "redis-set-config" not in config.read_text()
