@@ -63,7 +63,7 @@ from interlock.core.clusters.objects import JsonView
 from interlock.core.drafts.preview import AddressChange
 from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
-from interlock.core.text.linear_regex import compile_linear
+from interlock.core.text.linear_regex import compile_user_pattern
 
 MAX_RECENT_COMMITS = 200
 _SAMPLE_DIGEST = "0123456789abcdef"
@@ -117,7 +117,7 @@ def _require_met_push_rules(plan: PullRequestPlan, repository: Repository) -> No
     for rule in repository.fetch_push_rules(branch):
         text = branch if rule.subject == "branch" else plan.title
         try:
-            is_matched = bool(compile_linear(rule.pattern).search(text))
+            is_matched = bool(compile_user_pattern(rule.pattern).search(text))
         except BadInput:  # the forge judges what RE2 cannot read
             continue
         if is_matched == rule.is_forbidden:

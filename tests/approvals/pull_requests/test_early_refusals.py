@@ -147,3 +147,9 @@ def test_a_claimed_revert_is_verified(world, forge):
     assert "not among the last" in request_revert(world, forge, side_commit, head, planted_texts).note
     with pytest.raises(ValueError, match="at most 40 files"):
         build_draft(forge.files(), old_texts)
+
+
+@pytest.mark.parametrize("kind", ["github", "gitlab"])
+def test_a_rule_that_cannot_be_read_is_left_to_the_forge(world, forge):
+    forge.name_rules = {"commit": "(?!wip)"}
+    assert request_draft(world, forge, SCALED).state == "PROPOSED"
