@@ -29,8 +29,14 @@ OTHER_COMMANDS = {
 
 def print_demo_question(runtime: Runtime, question: str) -> None:
     """Say that the cluster is a recording, and print its alert while that fires, and the question."""
+    from interlock.core.process import sandbox_problem
+
     if runtime.demo:
         print_wrapped(RECORDING_NOTICE, dim=True)
+        if problem := sandbox_problem():
+            print_wrapped(
+                f"No commit can be cited, because Git is read only in a sandbox: {problem}.", dim=True
+            )
         if not runtime.demo.state_file.read().is_fixed:
             alert = runtime.recorded_alert()
             print_wrapped(f"Alert {alert.name}: {alert.summary}", colour="red")

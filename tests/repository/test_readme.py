@@ -76,12 +76,12 @@ def demo_environment(environment, tmp_path):
     """A new state folder, and a search path with neither Helm nor Terraform."""
     programs = tmp_path / "bin"
     programs.mkdir()
-    for program in filter(None, map(shutil.which, ("git", "bwrap"))):
+    for program in filter(None, map(shutil.which, ("git", "bwrap", "prlimit", "setpriv"))):
         (programs / Path(program).name).symlink_to(program)
     return {**environment, "PATH": str(programs), "INTERLOCK_STATE_DIR": str(tmp_path / "state")}
 
 
-@pytest.mark.system
+@pytest.mark.sandbox
 def test_the_demo_runs_from_the_wheel_from_the_alert_to_the_audit_record(
     interlock, demo_environment, repo_root, tmp_path
 ):
@@ -110,6 +110,7 @@ def test_the_demo_runs_from_the_wheel_from_the_alert_to_the_audit_record(
     assert "[STOP]" in run_program([interlock, "review", "--demo"], demo_environment, tmp_path)
 
 
+@pytest.mark.sandbox
 @pytest.mark.parametrize("width", [1366, 390])
 def test_the_demo_runs_from_the_wheel_in_a_browser(interlock, demo_environment, browser, tmp_path, width):
     fact_by_step = {

@@ -3,6 +3,8 @@
 import json
 import os
 import shlex
+import shutil
+import subprocess
 import sys
 from pathlib import Path
 
@@ -118,6 +120,7 @@ def test_each_suggested_command_shows_a_fact(interlock, title, fact):
     assert fact in result.out
 
 
+@pytest.mark.sandbox
 def test_the_alert_is_explained_by_the_rollout_and_not_by_a_few_retried_calls(interlock):
     answer = json.loads(interlock("triage", "--demo", "--json").out)
     assert "the acquirer rollout" in answer["brief"]
@@ -125,6 +128,15 @@ def test_the_alert_is_explained_by_the_rollout_and_not_by_a_few_retried_calls(in
     assert [part["title"] for part in answer["parts"]] == ["Commit", "Runbook"]
     assert all(claim["verified"] for claim in answer["claims"])
     assert answer["offers"][0]["measured"]["baseline"]["value"] > 0.9
+
+
+def test_without_a_sandbox_the_demo_says_why_it_cites_no_commit(tmp_path):
+    (tmp_path / "git").symlink_to(shutil.which("git"))
+    environment = {**os.environ, "PATH": str(tmp_path), "INTERLOCK_STATE_DIR": str(tmp_path / "state")}
+    command = [Path(sys.executable).with_name("interlock"), "ask", "--demo", QUESTION]
+    output = subprocess.run(command, env=environment, capture_output=True, text=True, check=True).stdout
+    assert "No commit can be cited" in output
+    assert "approve --demo" in output
 
 
 def test_a_language_model_gets_the_demos_evidence(interlock, monkeypatch):
