@@ -323,7 +323,7 @@ FAULTS: dict[str, Callable[[], Any]] = {
     "the base is not compared between steps": lambda: patch.object(
         pull_requests.PullRequestAction, "_require_base_leads_to_plan", lambda *_: None
     ),
-    "a force push is not seen": lambda: patch.object(pull_requests, "_is_recent_ancestor", lambda *_: True),
+    "a force push is not seen": lambda: patch.object(pull_requests, "is_recent_ancestor", lambda *_: True),
     "a request is opened without looking for it": _blind_to_pull_requests,
 }
 """Seeded faults that the machine has to find."""
