@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from interlock.core.clusters.object_diff import NOT_SET, TextChange
@@ -14,7 +16,9 @@ from interlock.tools.changes.fields import build_named_field_change
 
 _ARROW = " -> "
 _MAX_BRIEF_VALUE_LENGTH = 80
-_CONTAINER_PATH_PATTERN = compile_linear(r"^spec\.template\.spec\.containers\[([^\]]*)\]\.(.+)$")
+_CONTAINER_PATH_PATTERN = compile_linear(
+    r"^spec\.(?:jobTemplate\.spec\.)?template\.spec\.containers\[([^\]]*)\]\.(.+)$"
+)
 _RESOURCE_PATH_PATTERN = compile_linear(r"^resources\.(limit|request)s\.(.+)$")
 _VARIABLE_PATH_PATTERN = compile_linear(r"^env\[([^\]]*)\]\.value$")
 _OBJECT_PATH_PATTERN = compile_linear(r"^([A-Z]\w*)\[/?([^\]]*)\]$")
@@ -76,6 +80,22 @@ def parse_diff_line(line: str) -> Difference:
     return Difference(line, path, name, old=reveal_spaces(old), new=reveal_spaces(new))
 
 
+def remove_pod_path(path: str) -> str:
+    """Shorten a path into a pod template, which fills a line on a phone. The page has the whole paths."""
+    return path.removeprefix("spec.template.spec.").removeprefix("spec.jobTemplate.spec.template.spec.")
+
+
+def drop_repeated_names(differences: Sequence[Difference]) -> list[Difference]:
+    """Leave out the `name` of an added or removed list entry whose other lines have that name in their path."""
+    count_by_entry = Counter(difference.path.rpartition("].")[0] for difference in differences)
+    return [
+        difference
+        for difference in differences
+        if not difference.path.endswith((f"[{difference.old}].name", f"[{difference.new}].name"))
+        or count_by_entry[difference.path.rpartition("].")[0]] == 1
+    ]
+
+
 def reveal_spaces(text: str) -> str:
     """Show indentation and unusual spaces, which a chat or a browser would collapse."""
 
@@ -129,7 +149,7 @@ def _is_json_literal(text: str) -> bool:
 def _format_field_label(path: str) -> str:
     container_match = _CONTAINER_PATH_PATTERN.search(path)
     if not container_match:
-        return path.removeprefix("spec.template.spec.")
+        return remove_pod_path(path)
     field_name = container_match[2]
     if resource_match := _RESOURCE_PATH_PATTERN.search(field_name):
         field_name = f"{resource_match[2]} {resource_match[1]}"

@@ -14,9 +14,16 @@ from itertools import pairwise
 
 from interlock.approvals.state.card import Card
 from interlock.core.drafts.preview import ChangePreview, FileDiff, UnitEffect
+from interlock.core.drafts.preview import Difference as RenderedDifference
 from interlock.core.text.excerpts import shorten_equal_parts, shorten_middle
 from interlock.core.text.wording import format_name_list
-from interlock.surfaces.change_differences import Difference, parse_diff_line, reveal_spaces
+from interlock.surfaces.change_differences import (
+    Difference,
+    drop_repeated_names,
+    parse_diff_line,
+    remove_pod_path,
+    reveal_spaces,
+)
 
 _VALUE_LENGTHS = (1_500, 500, 160)
 _MAX_HEADING_LENGTH = 200
@@ -77,6 +84,10 @@ def list_effect_differences(preview: ChangePreview) -> list[Difference]:
     ]
 
 
+def format_rendered_difference(rendered: RenderedDifference) -> str:
+    return reveal_spaces(rendered.model_copy(update={"key": remove_pod_path(rendered.key)}).format_line())
+
+
 def _fill_room(
     groups: Sequence[_Group], positions: Sequence[tuple[int, int]], *, room: int, value_length: int
 ) -> dict[tuple[int, int], str]:
@@ -130,7 +141,11 @@ def _group_diff(card: Card) -> list[_Group]:
             groups.append(_Group(line))
         else:
             groups[-1].differences.append(parse_diff_line(line))
-    return [group for group in groups if group.heading or group.differences]
+    return [
+        _Group(group.heading, drop_repeated_names(group.differences))
+        for group in groups
+        if group.heading or group.differences
+    ]
 
 
 def _group_draft(preview: ChangePreview) -> list[_Group]:
@@ -153,10 +168,9 @@ def _group_effects(preview: ChangePreview) -> list[_Group]:
 def _list_unit_differences(effect: UnitEffect) -> list[Difference]:
     differences = []
     for rendered in effect.differences:
-        # The path to the pod template fills a line on a phone. The page has the whole keys.
-        key = rendered.key.removeprefix("spec.template.spec.")
-        line = rendered.model_copy(update={"key": key}).format_line()
-        differences.append(Difference(reveal_spaces(line), name=key))
+        differences.append(
+            Difference(format_rendered_difference(rendered), name=remove_pod_path(rendered.key))
+        )
     other_lines = effect.model_copy(update={"differences": ()}).iter_lines()
     return [*(Difference(reveal_spaces(line)) for line in other_lines), *differences]
 

@@ -20,8 +20,12 @@ from interlock.core.clusters.objects import JsonView
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis
-from interlock.surfaces.change_differences import Difference, parse_diff_line
-from interlock.surfaces.change_listing import format_difference_lines, list_effect_differences
+from interlock.surfaces.change_differences import Difference, drop_repeated_names, parse_diff_line
+from interlock.surfaces.change_listing import (
+    format_difference_lines,
+    format_rendered_difference,
+    list_effect_differences,
+)
 
 if TYPE_CHECKING:
     from interlock.agent.team.notes.model import Note
@@ -30,6 +34,7 @@ MAX_MESSAGE_LENGTH = 8_500
 _MAX_NOTES = 3
 _MAX_LEAD_LENGTH = 1_000
 _MAX_LINE_LENGTH = 300
+_MAX_RELATED_LENGTH = 420
 _MAX_FINDINGS = 6
 _MAX_WARNINGS = 8
 _ACTIONS_THAT_SET_VALUES = frozenset(
@@ -128,16 +133,28 @@ def summarize_request(change: Change, names: DisplayNames) -> RequestSummary:
         target=change.card.target if change.card else change.target,
         reason=change.reason,
         differences=differences,
-        detail=_describe_values(change.action, differences),
+        detail=_describe_first_effect(change.card) or _describe_values(change.action, differences),
         findings=merge_equal_findings(change.card.findings) if change.card else (),
     )
 
 
 def _list_differences(card: Card) -> tuple[Difference, ...]:
     if card.preview is None:
-        return tuple(map(parse_diff_line, card.diff))
+        return tuple(drop_repeated_names([*map(parse_diff_line, card.diff)]))
     files = (Difference(f"{file.operation} {file.path}") for file in card.preview.files)
     return (*list_effect_differences(card.preview), *files)
+
+
+def _describe_first_effect(card: Card | None) -> str:
+    """Quote a draft's first rendered difference, and count the others."""
+    effects = card.preview.effects if card and card.preview else ()
+    lines = list(
+        dict.fromkeys(format_rendered_difference(entry) for effect in effects for entry in effect.differences)
+    )
+    if not lines:
+        return ""
+    first_line = shorten_middle(lines[0], _MAX_LINE_LENGTH // 2)
+    return f"{first_line} and {len(lines) - 1} more" if lines[1:] else first_line
 
 
 def _describe_values(action: str, differences: Sequence[Difference]) -> str:
@@ -196,6 +213,9 @@ def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[No
         opening_lines.append("ONE PERSON ALONE MAY DECIDE (approvals.solo)")
     warnings = [f"Warning: {warning}" for warning in card.other_warnings]
     opening_lines += _list_first_lines(warnings, limit=_MAX_WARNINGS, noun="warning")
+    if card.related:
+        related_lines = (f"◦ {_fit_line(line, _MAX_RELATED_LENGTH)}" for line in card.related)
+        closing_lines = ["Unchanged, but related:", *related_lines, *closing_lines]
     room = MAX_MESSAGE_LENGTH - sum(len(line) + 1 for line in (*opening_lines, *closing_lines))
     difference_lines = format_difference_lines(
         card, max_length=room, only_programs=change.action in _ACTIONS_ON_WHOLE_JOBS

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, ClassVar, Generic, TypeVar
 
 from pydantic import JsonValue, ValidationError
 
-from interlock.approvals.framework.assessment import ObjectVersions, assess_written_objects
+from interlock.approvals.framework.assessment import assess_written_objects
 from interlock.approvals.framework.autoscaling import (
     build_autoscaling_marks,
     compute_unscaled_digest,
@@ -32,6 +32,7 @@ from interlock.approvals.framework.model import (
     ArgsT,
     Assessment,
     EffectStatus,
+    ObjectVersions,
     Preconditions,
     Preview,
     PreviewSource,
@@ -445,6 +446,7 @@ class Action(ABC, Generic[ArgsT]):
             all_warnings,
             ownership_caveat,
             assessment=assessment,
+            versions=(versions,) if versions else (),
         )
 
     def _find_object_versions(

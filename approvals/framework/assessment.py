@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext
+from interlock.approvals.framework.model import ObjectVersions
 from interlock.core.assessment.cluster import ClusterChange
 from interlock.core.assessment.live_objects import LiveObjects, Objects
 from interlock.core.assessment.model import ChangeFinding, sort_findings
@@ -17,8 +18,6 @@ from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.core.clusters.revisions import list_revisions
 from interlock.core.errors import Unreachable
 
-ObjectVersions = tuple[Object, Object]
-"""An object before and after. An absent version is empty."""
 _RESTORABLE_RULES = ("new-access", "new-image", "weakened")
 """A workload that gets these back from a kept revision gains nothing new. Access to the node is a harm even then."""
 

@@ -16,7 +16,7 @@ from interlock.approvals.framework.errors import Stale
 from interlock.approvals.framework.repositories import PullRequest
 from interlock.approvals.framework.writes import Verb
 from interlock.core.assessment.model import ChangeFinding
-from interlock.core.clusters.object_diff import Diff, FieldChange
+from interlock.core.clusters.object_diff import Diff, FieldChange, Object
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.drafts.preview import AddressChange, ChangePreview
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
@@ -24,6 +24,8 @@ from interlock.core.policy.change_rules import ImpliedAction
 from interlock.core.text.untrusted import Untrusted
 
 Risk = Literal["low", "medium", "high"]
+ObjectVersions = tuple[Object, Object]
+"""An object before and after. An absent version is empty."""
 Name = Annotated[str, StringConstraints(pattern=r"^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$")]
 Namespace = Annotated[str, StringConstraints(pattern=r"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$")]
 BINDING_ARG = "bound_to"
@@ -167,6 +169,8 @@ class Preview:
     """The entries of `diff` that are lines of a file in `quoted_repository`."""
     address_changes: tuple[AddressChange, ...] = ()
     """Who a draft adds or removes. It follows from the signed bytes."""
+    versions: tuple[ObjectVersions, ...] = field(default=(), repr=False)
+    """The written objects, not redacted."""
 
 
 @dataclass(frozen=True)

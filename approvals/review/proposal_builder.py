@@ -18,6 +18,7 @@ from interlock.approvals.framework.model import ArgsT, Preview
 from interlock.approvals.policy.checks import get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, authorize_change_request
 from interlock.approvals.registry import find_action
+from interlock.approvals.review.related_fields import read_related_lines
 from interlock.approvals.state.card import Card, build_approval_card
 from interlock.approvals.state.card_restriction import CardRestriction
 from interlock.approvals.state.masked_diff import render_diff_lines
@@ -113,6 +114,10 @@ class ProposalBuilder:
         requirements = get_proposal_approval_requirements(proposal, effective_policy)
         proposal = replace(proposal, expires_at=now + requirements.max_age)
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
+        if preview.versions:
+            card = replace(
+                card, related=read_related_lines(preview.versions, connection.context, self._redactor)
+            )
         if preview.address_changes:
             restriction = CardRestriction(
                 sources=tuple(request.sources), public_diff=card.diff, address_changes=preview.address_changes

@@ -134,6 +134,7 @@ def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview
         ),
         ownership_caveat=max(entry.preview.ownership_caveat for entry in previews),
         assessment=_combine_assessments(previews),
+        versions=tuple(pair for entry in previews for pair in entry.preview.versions),
     )
 
 

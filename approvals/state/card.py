@@ -66,6 +66,8 @@ class Card:
     """The lines of `diff` that start a step."""
     findings: tuple[ChangeFinding, ...] = ()
     """What the change does, worst first. `warnings` repeats the harms and the final effects."""
+    related: tuple[str, ...] = ()
+    """Unchanged fields that use what changes, or that configure a resized workload."""
 
     @property
     def other_warnings(self) -> tuple[str, ...]:
@@ -85,8 +87,9 @@ class Card:
             for key, field_value in asdict(self).items()
             if key not in ("preview", "findings")
         }
-        if not self.steps:
-            del document["steps"]
+        for key in ("steps", "related"):
+            if not document[key]:
+                del document[key]
         if self.findings:
             document["findings"] = [finding.model_dump(mode="json") for finding in self.findings]
         if self.preview:
@@ -109,6 +112,7 @@ class Card:
             "arguments": self.args,
             **_build_preview_sections(self.preview or ChangePreview()),
             "changes": self.diff,
+            "unchanged, but related": self.related,
             "touches": self.radius,
             # Programs read this text from `show --json`, so the released label stays.
             "kept by": (self.owner,) if self.owner else (),
@@ -161,6 +165,9 @@ def build_approval_card(
         owner=redact_text(_describe_target_manager(preview)),
         warnings=tuple(dict.fromkeys(warnings)),
         findings=findings,
+        related=tuple(
+            map(redact_text, preview.repository_change.related if preview.repository_change else ())
+        ),
         source=preview.source,
         requesters=proposal.requesters,
         automated=proposal.automated,

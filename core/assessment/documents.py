@@ -38,7 +38,7 @@ def iter_mappings(declaration: KubeObject) -> Iterator[tuple[str, JsonView]]:
     while pending:
         place, value = pending.pop()
         if isinstance(value, list):
-            pending += _place_entries(place, value)
+            pending += place_list_entries(place, value)
         elif isinstance(value, dict):
             yield place, JsonView(value)
             pending += [
@@ -60,7 +60,7 @@ def list_all_containers(declaration: KubeObject) -> dict[str, Container]:
     for place, mapping in iter_mappings(declaration):
         for field in _CONTAINER_LISTS:
             entries = mapping.get_value(field)
-            for entry_place, entry in _place_entries(
+            for entry_place, entry in place_list_entries(
                 f"{place}.{field}", entries if isinstance(entries, list) else []
             ):
                 if isinstance(entry, dict):
@@ -80,7 +80,7 @@ def get_image(container: JsonView) -> str:
     )
 
 
-def _place_entries(place: str, entries: list[JsonValue]) -> list[tuple[str, JsonValue]]:
+def place_list_entries(place: str, entries: list[JsonValue]) -> list[tuple[str, JsonValue]]:
     names = [entry.get("name") if isinstance(entry, dict) else None for entry in entries]
     has_unique_names = all(isinstance(name, str) for name in names) and len(set(map(str, names))) == len(
         names

@@ -109,6 +109,8 @@ class ChangePreview(StrictModel):
         default=None, exclude_if=lambda assessment: assessment is None
     )
     """What the files alone show about the change. Only the approvals side sets it."""
+    related: tuple[str, ...] = Field(default=(), exclude_if=lambda lines: not lines)
+    """Unchanged fields that bear on the change. Only the approvals side sets them."""
 
     @property
     def environments(self) -> list[str]:

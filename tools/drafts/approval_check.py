@@ -21,6 +21,7 @@ from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.files import redact_file
 from interlock.tools.drafts.rendered_rules import list_rendered_refusals
 from interlock.tools.drafts.review.assessment import assess_units_offline
+from interlock.tools.drafts.review.related_fields import list_unit_related_lines
 from interlock.tools.edits.draft_rules import list_draft_refusals
 from interlock.tools.edits.inputs import iter_folders_with_export_rules
 from interlock.tools.values.basis.unknowns import format_placeholders
@@ -82,7 +83,7 @@ def check_and_preview_draft(
         raise BadInput(f"the draft is not valid: {reason}", hint="ask for a correction")
     gaps = [*preview.gaps, *_iter_gaps(snapshot, preview)]
     assessment = preview.complete_assessment()
-    if preview != full_preview:
+    if preview != full_preview.model_copy(update={"related": preview.related}):
         gaps.append(f"{_EXCLUDED_PART}; with them, the effect differs")
     if not set(full_preview.complete_assessment().namespaces) <= set(assessment.namespaces):
         # Naming those namespaces would quote the excluded files.
@@ -125,7 +126,8 @@ def _build_assessed_preview(
     )
     assessment = ChangeAssessment.from_findings(findings, assessed_units.assessment.namespaces)
     gaps = (*preview.gaps, *map(redact, assessed_units.gaps))
-    return preview.model_copy(update={"assessment": assessment, "gaps": gaps})
+    related_lines = tuple(map(redact, list_unit_related_lines(comparison.units)))
+    return preview.model_copy(update={"assessment": assessment, "gaps": gaps, "related": related_lines})
 
 
 def _is_excluded(path: str, source_files: Sequence[SourceFiles]) -> bool:

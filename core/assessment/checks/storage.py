@@ -13,6 +13,8 @@ from interlock.core.assessment.cluster import (
 )
 from interlock.core.assessment.documents import iter_mappings
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
+from interlock.core.text.wording import format_name_list
 
 KEEPING_ANNOTATIONS = {
     "helm.sh/resource-policy": "keep",
@@ -66,6 +68,9 @@ def check_removals(change: ClusterChange) -> Iterator[Harm]:
             )
         elif loss := _describe_loss(before):
             yield Harm("data-lost", ref, loss, is_final=True)
+        elif readers := _list_optional_readers(change, ref):
+            sentence = f"Deletes {name_object(ref)}, so {format_name_list(readers)} will run without it."
+            yield Harm("removed", ref, sentence, "read", "review")
         elif ref.kind in _REPLACEABLE_KINDS:
             yield Harm("removed", ref, f"Deletes {name_object(ref)}.", level="note")
         else:
@@ -77,6 +82,20 @@ def check_removals(change: ClusterChange) -> Iterator[Harm]:
             ):
                 sentence += " An undo gives it another address."
             yield Harm("removed", ref, sentence, level="review")
+
+
+def _list_optional_readers(change: ClusterChange, ref: ObjectRef) -> list[str]:
+    """Name the workloads that read a ConfigMap or Secret, and start silently if it is missing."""
+    if ref.kind not in ("ConfigMap", "Secret"):
+        return []
+    return sorted(
+        workload.name
+        for workload in change.after.list_workloads(ref.namespace).values()
+        if any(
+            (reference.kind, reference.name, reference.optional) == (ref.kind, ref.name, True)
+            for reference in list_config_references(get_pod_spec(workload))
+        )
+    )
 
 
 def is_kept_by_sync(declaration: KubeObject) -> bool:

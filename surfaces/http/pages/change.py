@@ -224,7 +224,10 @@ def _render_card_details(card: Card, view: ChangePageView) -> Html:
         ("Proposal", render_tag("code", card.short_digest)),
     )
     folded_details = render_tag("details", render_tag("summary", "The whole request"), request_details)
-    return render_section("What it touches", conditions + render_bullet_list(card.radius)) + folded_details
+    details = render_section("What it touches", conditions + render_bullet_list(card.radius)) + folded_details
+    if card.related:
+        return render_section("Unchanged, but related", render_bullet_list(card.related)) + details
+    return details
 
 
 def _render_difference(difference: Difference) -> Html:

@@ -1,0 +1,84 @@
+"""A card shows the unchanged fields that give a change its meaning, and none of their secrets."""
+
+from interlock.core.assessment.related_fields import MAX_LINES, list_related_lines
+from interlock.core.identity.display_names import DisplayNames
+from interlock.surfaces.change_summary import format_request_lines
+from tests.approvals.edits.shop import PASSWORD
+from tests.approvals.gate.test_same_on_every_route import Effect, build_edit, open_gate, request_as_draft
+from tests.approvals.tasks.gate import build_step
+from tests.core.assessment.objects import build_object, build_workload, patch_object
+
+COMMAND = {"command": ["sh", "-c", "rm -r /data/${AREA}"]}
+PRUNER = build_workload("CronJob", container={**COMMAND, "env": [{"name": "AREA", "value": "scratch"}]})
+
+
+def test_an_edit_and_a_draft_show_the_command_that_uses_a_removed_variable():
+    after = build_workload("CronJob", container=COMMAND)
+    with open_gate(PRUNER) as gate:
+        edit = gate.request_action(build_edit(PRUNER, after))
+    for change in (edit, request_as_draft(Effect(PRUNER, after))):
+        assert change.card.related == (
+            "CronJob api containers[app]: command: sh -c rm -r /data/${AREA}; name: app",
+        )
+        assert f"◦ {change.card.related[0]}" in format_request_lines(change, DisplayNames())
+        assert change.card.related[0] in change.card.render_text()
+
+
+def test_a_resized_workload_shows_its_settings_without_their_secrets():
+    variables = [{"name": "POOL", "value": "40"}, {"name": "DB_PASSWORD", "value": PASSWORD}]
+    container = {
+        "args": ["--quorum=3", "--password", PASSWORD[::-1]],
+        "env": variables,
+        "envFrom": [{"configMapRef": {"name": "jvm"}}],
+    }
+    settings = build_object("ConfigMap", "jvm", data={"JAVA_OPTS": "-Xmx3g", "API_TOKEN": PASSWORD.upper()})
+    with open_gate(build_workload(container=container), settings) as gate:
+        (line,) = gate.request_action(
+            build_step("scale", kind="Deployment", name="api", replicas=2)
+        ).card.related
+    assert all(text in line for text in ("--quorum=3", "POOL=40", "JAVA_OPTS=-Xmx3g"))
+    assert not any(secret in line for secret in (PASSWORD, PASSWORD[::-1], PASSWORD.upper()))
+
+
+def test_a_deleted_config_map_names_the_workload_that_silently_loses_it():
+    rules = build_object("ConfigMap", "rules", data={"a": "b"})
+    reader = build_workload(container={"envFrom": [{"configMapRef": {"name": "rules", "optional": True}}]})
+    with open_gate(reader, rules) as gate:
+        card = gate.request_action(build_edit(rules, None)).card
+    assert card.warnings[0] == "Deletes the ConfigMap rules, so api will run without it."
+    assert card.related == (
+        "Deployment api containers[app].envFrom[0].configMapRef: name: rules; optional: true",
+    )
+
+
+def test_a_restart_has_no_related_fields_and_many_are_counted():
+    workloads = [
+        build_workload(name=f"user-{number}", container={"args": [f"--mode=mode-{number}"]})
+        for number in range(9)
+    ]
+    modes = build_object("ConfigMap", "modes", data={f"key{number}": f"mode-{number}" for number in range(9)})
+    with open_gate(*workloads, modes) as gate:
+        assert (
+            gate.request_action(build_step("rollout-restart", kind="Deployment", name="user-1")).card.related
+            == ()
+        )
+        card = gate.request_action(
+            build_edit(modes, patch_object(modes, data=dict.fromkeys(modes["data"], "off")))
+        ).card
+    assert card.related[MAX_LINES:] == ("and 3 more",)
+
+
+def test_a_word_that_stands_everywhere_or_within_another_word_is_not_shown():
+    neighbours = {f"rule.{number}": {"group": "ml-prod", "owner": "teamwork"} for number in range(9)}
+    assert (
+        list_related_lines(neighbours, neighbours | {"rule.new": {"group": "ml-prod", "owner": "team"}}) == []
+    )
+
+
+def test_an_edit_of_a_long_text_shows_the_lines_around_it():
+    lines = [f"line {number}" for number in range(1, 21)]
+    before = {"data": {"file": "\n".join(lines)}}
+    after = {"data": {"file": "\n".join(lines).replace("line 10", "edited")}}
+    (line,) = list_related_lines({"ConfigMap a": before}, {"ConfigMap a": after})
+    assert line.startswith("ConfigMap a data.file will read, from line 6: line 6 ⏎")
+    assert line.endswith("line 9 ⏎ edited ⏎ line 11 ⏎ line 12 ⏎ line 13 ⏎ line 14")
