@@ -21,6 +21,7 @@ from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.worker import IncidentWorker
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
+from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit import configuration
 from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreFailed
@@ -43,6 +44,7 @@ from interlock.surfaces.http.auth.setup import (
     validate_network_exposure,
     wrap_in_security_middleware,
 )
+from interlock.surfaces.http.auth.solo import add_solo_session
 from interlock.surfaces.http.background import BackgroundJobs
 from interlock.surfaces.http.change_backends import ChangeBackends
 from interlock.surfaces.http.changes import ChangesApi
@@ -203,7 +205,8 @@ def create_app(
         DEMO_SITE if runtime.demo else build_site_with_replay_label(runtime.replay),
         settings.links,
     )
-    _add_page_routes(app, chat, backends, incidents)
+    solo_auth = add_solo_session(auth, runtime.settings.get_section(ApprovalsSettings), settings, identity)
+    _add_page_routes(app, chat, backends, incidents, change_auth=auth if runtime.replay else solo_auth)
     app.include_router(build_probe_router(store, runtime.audit, authenticator, metrics))
     mcp_mount = mount_mcp_server(
         app,
@@ -220,13 +223,18 @@ def create_app(
 
 
 def _add_page_routes(
-    app: FastAPI, chat: ChatContext, backends: ChangeBackends, incidents: IncidentClient
+    app: FastAPI,
+    chat: ChatContext,
+    backends: ChangeBackends,
+    incidents: IncidentClient,
+    *,
+    change_auth: AuthSetup,
 ) -> None:
     auth, site = chat.auth, chat.site
     list_notes = partial(list_notes_about_change, chat.runtime)
     after_decision = DemoFollowUpWorker(chat.runtime).finish_change if chat.runtime.demo else None
     app.include_router(
-        ChangePages(backends, auth, site, list_notes, after_decision=after_decision).build_router()
+        ChangePages(backends, change_auth, site, list_notes, after_decision=after_decision).build_router()
     )
     app.include_router(ChatPages(chat, incidents).build_router())
     app.include_router(IncidentPages(chat, incidents).build_router())

@@ -300,6 +300,7 @@ def _write_task_setup(output: Path, existing_file: Path | None, image: str) -> N
         f"next: create the namespace {TASK_NAMESPACE} and these Secrets, each with the key URL: {', '.join(secret_names)}\n"
         f"then: interlock tasks manifests --config {output} | kubectl apply -f -"
     )
+    _print_hint_if_changes_are_off(output)
 
 
 def _write_edit_setup(output: Path, existing_file: Path | None, account: str) -> None:
@@ -316,6 +317,18 @@ def _write_edit_setup(output: Path, existing_file: Path | None, account: str) ->
     click.echo(
         f"wrote the role and the admission policy for {account}\n\nnext: kubectl apply -f {manifest_file}"
     )
+    _print_hint_if_changes_are_off(output)
+
+
+def _print_hint_if_changes_are_off(settings_file: Path) -> None:
+    from interlock.core.clusters.objects import JsonView
+    from interlock.surfaces.cli.settings_insertion import parse_settings_text
+
+    settings = JsonView(
+        parse_settings_text(settings_file.read_text("utf-8")) if settings_file.exists() else {}
+    )
+    if not settings.get_bool("approvals", "enabled"):
+        click.echo('changes are still off in this file: see "Try it alone" in docs/guides/approvals.md')
 
 
 def _offer_embedding_model(context: click.Context) -> None:

@@ -1,6 +1,6 @@
 """Checks that a caller can act as an approver.
 
-Only a person who signed in can, never an Interlock token or a certificate.
+Only a person who signed in can, never an Interlock token or a certificate. `solo.py` has the one exception.
 
 Threat: a change is approved by something that only holds a credential, such as a service token, a certificate
 on a laptop or the local user.
@@ -18,7 +18,7 @@ from interlock.approvals.state.decisions import Approver
 from interlock.core.errors import PolicyDenied, Unauthenticated
 from interlock.core.identity.oidc import Claims
 from interlock.surfaces.http.auth.authn import Caller
-from interlock.surfaces.http.auth.sessions import Session
+from interlock.surfaces.http.auth.sessions import SOLO_SESSION, Session
 
 LOGIN_REQUIRED_RULE = "login-required"
 
@@ -42,6 +42,8 @@ def require_approver(caller: Caller) -> Approver:
             rule=LOGIN_REQUIRED_RULE,
             hint="send the ID token of a login, or use the change's page",
         )
+    if login is SOLO_SESSION:
+        return Approver(caller.identity, None, "", "web")
     if not login.auth_time:
         raise Unauthenticated(
             "your login does not say when you proved who you are",

@@ -44,6 +44,10 @@ class Session:
         return Principal(f"oidc:{self.subject}", groups=self.groups, surface="web")
 
 
+SOLO_SESSION = Session("solo", (), auth_time=0, acr="")
+"""The session of the local user in solo mode. It proves no login."""
+
+
 class Sessions:
     """Creates and verifies session cookies."""
 

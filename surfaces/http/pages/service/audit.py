@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 from itertools import groupby
@@ -65,6 +66,7 @@ _HIDDEN_FIELD_PREFIXES = (
     "alias_known",
 )
 _MAX_DETAIL_LENGTH = 240
+_HASH_PATTERN = re.compile(r"\b([0-9a-f]{12})[0-9a-f]{20,116}\b")
 
 
 def list_record_categories(records: Sequence[Record]) -> list[str]:
@@ -198,7 +200,7 @@ def _describe_tool_call(record: Record) -> str:
 
 def _format_tool_args(args: dict[str, JsonValue]) -> str:
     return shorten_with_ellipsis(
-        f": {' '.join(f'{name}={value}' for name, value in args.items())}", _MAX_DETAIL_LENGTH
+        f": {' '.join(f'{name}={_format_value(value)}' for name, value in args.items())}", _MAX_DETAIL_LENGTH
     )
 
 
@@ -225,7 +227,18 @@ def _format_record_field(name: str, value: JsonValue) -> str:
         return label
     if isinstance(value, dict):
         return f"{label}{_format_tool_args(value)}"
-    return f"{label}: {', '.join(map(str, value)) if isinstance(value, list) else value}"
+    return f"{label}: {_format_value(value)}"
+
+
+def _format_value(value: JsonValue) -> str:
+    """Format a value without the syntax of a program. Of a hash, show the 12 characters that people compare."""
+    if isinstance(value, dict):
+        return f"({', '.join(f'{name}: {_format_value(member)}' for name, member in value.items())})"
+    if isinstance(value, list):
+        return ", ".join(map(_format_value, value))
+    if isinstance(value, bool) or value is None:
+        return {True: "yes", False: "no", None: "none"}[value]
+    return _HASH_PATTERN.sub(r"\1…", str(value))
 
 
 def _render_record_time(record: Record, now: datetime) -> Html:
