@@ -39,6 +39,7 @@ from interlock.surfaces.http.api import Api
 from interlock.surfaces.http.auth.authn import Authenticator
 from interlock.surfaces.http.auth.security_middleware import App
 from interlock.surfaces.http.auth.setup import (
+    AuthSetup,
     add_json_error_handlers,
     build_auth_setup,
     validate_network_exposure,
