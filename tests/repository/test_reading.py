@@ -27,6 +27,7 @@ OTHER = {
     "core/policy/bundle.py": "the schema that we ship",
     "core/process/": "pipes and /proc",
     "core/redaction/redactor.py": "our own modules, for a digest",
+    "replay/demo/": "the demo that we ship, and its own state",
     "replay/files/dump.py": "the ends of a file, as bytes",
     "replay/files/logfiles.py": "byte offsets in UTF-8, which other encodings are copied to",
     "replay/files/loose_files.py": "the head of a file, which text_stream decodes",

@@ -73,12 +73,8 @@ def test_the_readme_names_the_test_command_that_ci_runs(repo_root: Path) -> None
 
 @pytest.fixture
 def demo_environment(environment, tmp_path):
-    """A new state folder, and a search path with neither Helm nor Terraform."""
-    programs = tmp_path / "bin"
-    programs.mkdir()
-    for program in filter(None, map(shutil.which, ("git", "bwrap", "prlimit", "setpriv"))):
-        (programs / Path(program).name).symlink_to(program)
-    return {**environment, "PATH": str(programs), "INTERLOCK_STATE_DIR": str(tmp_path / "state")}
+    """A new state folder, and a search path without the folders into which Helm and Terraform are installed."""
+    return {**environment, "PATH": "/usr/bin", "INTERLOCK_STATE_DIR": str(tmp_path / "state")}
 
 
 @pytest.mark.sandbox
