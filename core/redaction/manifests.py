@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from itertools import pairwise
 
 from interlock.core.redaction.references import is_reference_span
 from interlock.core.redaction.scan import decode_base64_text
@@ -18,8 +19,14 @@ from interlock.core.redaction.templates import (
 )
 
 _KEY_LINE_PATTERN = re.compile(
-    r"^([ ]*(?:-[ ]+)*)[\"']?(kind|data|stringData)[\"']?:[ \t]*(?:(\S+)[ \t]*)?\r?$", re.MULTILINE
+    r"^([ ]*(?:-[ ]+)*)[\"']?(kind|data|stringData)[\"']?:[ \t]*+(?:[&!]\S*+[ \t]*+)?"
+    r"(?:(\{)[^\n]*+|([^\s#]\S*+)?[ \t]*+(?:#[^\n]*+)?)\r?$",
+    re.MULTILINE,
 )
+_FLOW_SCALAR = r"""(?:"(?:[^"\\]|\\.)*+"?|'(?:[^']|'')*+'?|[^,}\n]*+)"""
+_FLOW_ENTRY_PATTERN = re.compile(rf"[\s,]*+(?:#[^\n]*+\s*+)*+[^:,}}]++:[ \t]*+({_FLOW_SCALAR})")
+_FLOW_DATA_PATTERN = re.compile(r"[{,] ?(?:data|stringData): ?\{")
+_FLOW_KIND_PATTERN = re.compile(r"[{,] ?kind: ?Secret ?[,}]")
 _ENTRY_KEY_PATTERN = re.compile(r"[ ]*[\"']?[^\s\"':#][^\"':\n]*[\"']?:[ \t]*")
 _QUOTED_VALUE_PATTERN = re.compile(r"\"(?:[^\"\\]|\\.?)*+|'(?:[^']|'')*+")
 _SECRET_KINDS = ("Secret", "SecretList")
@@ -43,8 +50,14 @@ def find_yaml_secret_values(text: str) -> Iterator[tuple[int, int, str]]:
 
 
 def _iter_secret_value_spans(text: str) -> Iterator[tuple[int, int, str]]:
+    yield from _iter_one_line_secret_spans(text)
     key_lines = [
-        (match.start(), len(match.group(1)), match.group(2), (match.group(3) or "").strip("\"'"))
+        (
+            match.start(),
+            len(match.group(1)),
+            match.group(2),
+            (match.group(3) or match.group(4) or "").strip("\"'"),
+        )
         for match in _KEY_LINE_PATTERN.finditer(text)
     ]
     if not any(
@@ -52,8 +65,40 @@ def _iter_secret_value_spans(text: str) -> Iterator[tuple[int, int, str]]:
     ) and not _has_data_key_near_end(key_lines):
         return
     for index, (start, column, name, value) in enumerate(key_lines):
-        if name != "kind" and not value and _is_secret_data_key(text, key_lines, index, column):
+        if (
+            name == "kind"
+            or value not in ("", "{")
+            or not _is_secret_data_key(text, key_lines, index, column)
+        ):
+            continue
+        if value:
+            next_start = key_lines[index + 1][0] if index + 1 < len(key_lines) else len(text)
+            yield from _iter_flow_value_spans(text, text.index("{", start) + 1, next_start)
+        else:
             yield from _iter_data_value_spans(text, start, column)
+
+
+def _iter_one_line_secret_spans(text: str) -> Iterator[tuple[int, int, str]]:
+    """Yield the values of Secrets that are written as `{kind: Secret, data: {key: value}}`."""
+    line_end = 0
+    while kind_match := _FLOW_KIND_PATTERN.search(text, line_end):
+        line_start = text.rfind("\n", 0, kind_match.start()) + 1
+        line_end = text.find("\n", kind_match.end())
+        if line_end < 0:
+            line_end = len(text)
+        starts = [match.end() for match in _FLOW_DATA_PATTERN.finditer(text, line_start, line_end)]
+        for start, end in pairwise([*starts, line_end]):
+            yield from _iter_flow_value_spans(text, start, end)
+
+
+def _iter_flow_value_spans(text: str, position: int, end: int) -> Iterator[tuple[int, int, str]]:
+    """Yield the span of each value of the mapping whose opening brace is before `position`."""
+    while entry := _FLOW_ENTRY_PATTERN.match(text, position, end):
+        position = entry.end()
+        value = entry[1].rstrip()
+        quote_length = 1 if len(value) > 1 and value[0] == value[-1] and value[0] in "\"'" else 0
+        if len(value) > 2 * quote_length:
+            yield entry.start(1) + quote_length, entry.start(1) + len(value) - quote_length, "secret-data"
 
 
 def _has_data_key_near_end(key_lines: list[tuple[int, int, str, str]]) -> bool:
