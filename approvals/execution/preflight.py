@@ -17,7 +17,7 @@ from interlock.approvals.clusters.connector import ClusterConnection, ClusterCon
 from interlock.approvals.execution.audit_lookup import has_claim_record, has_final_event_record
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.errors import ApiStatusError, Conflict, NotSent, Stale
-from interlock.approvals.framework.model import ActionArgs, WriteIntent
+from interlock.approvals.framework.model import ActionArgs, Preview, WriteIntent
 from interlock.approvals.framework.repositories import PullRequest
 from interlock.approvals.framework.steps import StepsAction
 from interlock.approvals.framework.writers import Previewer
@@ -47,7 +47,7 @@ from interlock.core.errors import (
     UnknownName,
     Unreachable,
 )
-from interlock.core.policy.changes import owned_allowed
+from interlock.core.policy.changes import over_cap, owned_allowed
 from interlock.core.text.untrusted import Untrusted
 
 
@@ -217,7 +217,8 @@ def _check_access_and_target_state(validated: ValidatedProposal) -> None:
 
     The object, the fields that were read and the diff must all be the same as at approval.
 
-    Raises ProposalInvalid if a check fails. Raises NoAnswer if the dry run could not be sent.
+    Raises ProposalInvalid if a check fails. Raises NoAnswer if the dry run could not be sent, and RetryLater if
+    too many pods run now.
     """
     proposal, action, args, connection, effective_policy = (
         validated.proposal,
@@ -259,6 +260,22 @@ def _check_access_and_target_state(validated: ValidatedProposal) -> None:
     signed_scope = build_action_scope(proposal)
     if signed_scope.apply_assessment(assessment) != signed_scope:
         raise ProposalInvalid("the same change falls under stricter rules now", "stale")
+    _require_bearable_load(validated, preview)
+
+
+def _require_bearable_load(validated: ValidatedProposal, preview: Preview) -> None:
+    """Raise RetryLater while more pods run than the change may touch, or than it can end without harm."""
+    proposal = validated.proposal
+    policy = validated.effective_policy
+    attributes = replace(policy.build_attributes_from_proposal(proposal), pods=preview.radius.pod_count)
+    if cap_violation := over_cap(policy.changes, attributes, (), proposal.made_at):
+        raise RetryLater(cap_violation)
+    if preview.radius.ended_count and not set(preview.assessment.list_harm_digests()).issubset(
+        proposal.harms
+    ):
+        raise RetryLater(
+            f"the load has risen, and the change would now end {preview.radius.ended_count} pods"
+        )
 
 
 @dataclass(frozen=True)

@@ -42,6 +42,10 @@ def find_autoscaled_path(write: Write, subject: KubeObject, context: ActionConte
     # A plain autoscaler never sets 0, and a ReplicaSet at 0 belongs to another release.
     if replicas == 0 and (subject.kind == "ReplicaSet" or not any(map(_can_scale_to_zero, autoscalers))):
         return ()
+    # No autoscaler goes beyond its maximum, so somebody else set such a count.
+    maximum = max(autoscaler.get_int("spec", "maxReplicas") or 0 for autoscaler in autoscalers)
+    if isinstance(replicas, int) and replicas > maximum:
+        return ()
     after = predict_object_after_write(write, subject.raw)
     if after is not None and JsonView(after).get_value(*path) != replicas:
         return ()

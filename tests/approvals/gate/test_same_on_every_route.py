@@ -1,7 +1,7 @@
 """A harmful effect gets the same finding as an action, an edit, a step and a draft, and is signed."""
 
 import tempfile
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from interlock.approvals.edit_settings import STARTING_KINDS
 from interlock.approvals.framework.field_merge import compute_fields
+from interlock.approvals.policy.checks import RetryLater
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.discovery import ResourceType
 from interlock.core.store import open_default_sqlite_store
@@ -317,3 +318,45 @@ def test_a_live_figure_that_moves_after_the_approval_voids_nothing(as_step):
         assert gate.request_action(build_step("hpa-limits", name="api", max_replicas=7)).card.risk == "high"
         gate.executor.execute_change(change.id)
         assert (change.card.risk, gate.state(change)) == ("medium", "SUCCEEDED")
+
+
+def build_autoscaler(maximum):
+    return build_object(
+        "HorizontalPodAutoscaler",
+        spec={"maxReplicas": maximum, "scaleTargetRef": {"kind": "Deployment", "name": "api"}},
+    )
+
+
+@pytest.mark.parametrize(
+    ("request_", "replicas", "state", "note"),
+    [
+        (build_step("rollout-restart", kind="Deployment", name="api"), 81, "STALE", ""),
+        (build_step("rollout-restart", kind="Deployment", name="api"), 80, "APPROVED", "would touch 80"),
+        (
+            build_step("hpa-limits", name="api", max_replicas=21),
+            60,
+            "APPROVED",
+            "the change would now end 39 pods",
+        ),
+        (build_step("hpa-limits", name="api", max_replicas=21), 22, "SUCCEEDED", ""),
+    ],
+)
+def test_a_change_waits_while_it_would_hit_far_more_pods_than_its_approvers_saw(
+    request_, replicas, state, note
+):
+    with open_gate(build_workload(), build_autoscaler(80)) as gate:
+        change = gate.approve_change(gate.request_action(request_))
+        gate.board.edit("deployments.apps", "shop", "api", {"spec": {"replicas": replicas}})
+        put_pods(gate, replicas)
+        with pytest.raises(RetryLater, match=note) if state == "APPROVED" else nullcontext():
+            gate.executor.execute_change(change.id)
+        assert gate.state(change) == state
+
+
+def test_a_signed_harm_does_not_make_its_own_change_stale():
+    with open_gate(build_workload(replicas=20), build_autoscaler(80)) as gate:
+        put_pods(gate, 20)
+        assert (
+            gate.run_change(gate.request_action(build_step("hpa-limits", name="api", max_replicas=2))).state
+            == "SUCCEEDED"
+        )

@@ -53,7 +53,7 @@ def scaled_gate(gate):
 
 
 def add_autoscaler(gate, *, metadata=None, **target):
-    spec = {"maxReplicas": 9, "scaleTargetRef": {"kind": "Deployment", "name": "web", **target}}
+    spec = {"maxReplicas": 99, "scaleTargetRef": {"kind": "Deployment", "name": "web", **target}}
     gate.board.put(*AUTOSCALER, kind="HorizontalPodAutoscaler", spec=spec, metadata=metadata or {})
 
 
