@@ -161,13 +161,6 @@ def answer_by_semantic_match(
     interpretations = (
         matcher.suggest_similar_questions(text, reader.names.distinctively_named_objects) if matcher else []
     )
-    single_plan = (
-        plan(interpretations[0])
-        if len(interpretations) == 1 and question.subjects and not any(map(str.isdigit, question.tokens))
-        else None
-    )
-    if single_plan and all(ref.name in interpretations[0] for ref in question.subjects):
-        return answer_exact_question(reader.calls, single_plan)
     if question.subjects and not interpretations:
         return None
     suggestion = (

@@ -159,3 +159,10 @@ def build_cannot_tell_reply(
         "unknown",
         subjects=tuple(subjects),
     )
+
+
+def build_needs_model_reply(subject: str = "that question") -> Reply:
+    """Build the one line that says that only a language model can answer, and how to get one."""
+    return build_cannot_tell_reply(
+        f"{subject} needs a language model; add --model PROVIDER:NAME or set agent.model"
+    )

@@ -8,7 +8,6 @@ from datetime import datetime
 from interlock.agent.builtin.intents.knowledge import fetch_runbook_section
 from interlock.agent.builtin.model import (
     ParsedQuestion,
-    PreviousAnswer,
     Reply,
     Section,
     Statement,
@@ -16,21 +15,18 @@ from interlock.agent.builtin.model import (
 )
 from interlock.agent.builtin.situation import Situation, Sources
 from interlock.agent.builtin.wording import describe_problem, describe_unrelated_problems
-from interlock.agent.charts.marks import label_activity, select_suspect_activity
+from interlock.agent.charts.marks import label_activity
 from interlock.agent.context.comparison import SubjectComparison
-from interlock.agent.context.names import CONTROLLER_KINDS, parse_object_ref
+from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.suspect_change import read_suspect_sources, suggest_rollback
 from interlock.agent.context.suspects import is_only_logged_warning, parse_symptom_start_time
-from interlock.agent.question.vocabulary import ACTIONS
 from interlock.core.text.wording import format_name_list, format_time_of_day, truncate_words_with_ellipsis
 from interlock.tools.compare.headline import describe_difference, list_derived_values
-from interlock.tools.dependencies.activity import Activity
 from interlock.tools.dependencies.candidates import RankingReport
 from interlock.tools.dependencies.tool import render_activity
 from interlock.tools.diagnose.problem import COMPARISON_CHECK_ID, Symptom
 
-_SUSPECT_LABELS = ("safe", "act", "fix", "cause", "since", "state", "over", "release")
 _RANKING_TOOL, _MAX_NAMED_CANDIDATES = "metrics_rank", 3
 
 
@@ -51,7 +47,7 @@ def add_observed_differences(
     comparison = SubjectComparison(
         reader, namespace, name, parse_symptom_start_time(question.text, reader.now)
     )
-    return _lead_with_comparison(reply, comparison)
+    return lead_with_comparison(reply, comparison)
 
 
 def _name_suspect_of_harm(
@@ -62,7 +58,7 @@ def _name_suspect_of_harm(
         return reply
     stated_onset = parse_symptom_start_time(question.text, reader.now)
     comparison = SubjectComparison(reader, problem.subject.namespace, stated_onset=stated_onset)
-    finding = _lead_with_comparison(replace(reply, subjects=(problem.subject,)), comparison)
+    finding = lead_with_comparison(replace(reply, subjects=(problem.subject,)), comparison)
     if not finding.leads_with_finding:
         return reply
     finding = _cite_suspect_sources(finding, comparison)
@@ -70,7 +66,7 @@ def _name_suspect_of_harm(
         statements = (describe_problem(situation.problems[0], situation.now), *finding.statements[1:])
         finding = replace(finding, statements=statements, diagnosis_id=reply.diagnosis_id)
     if question.label == "fix" and finding.suggested_actions:
-        return replace(finding, statements=(_advise_rollback(finding), *finding.statements))
+        return replace(finding, statements=(advise_rollback(finding), *finding.statements))
     if situation.problems[1:] and not situation.namespace:
         other_problems = describe_unrelated_problems(situation.problems[1:])
         return replace(finding, statements=drop_none_statements(*finding.statements[:2], other_problems))
@@ -84,63 +80,24 @@ def name_suspect_of_alert(reply: Reply, situation: Situation, reader: Reader) ->
     is_unexplained = problem.check == COMPARISON_CHECK_ID or is_only_logged_warning(problem)
     if not (is_unexplained and comparison.finds_harm_in(problem.subject)):
         return reply
-    return _cite_suspect_sources(_lead_with_comparison(reply, comparison), comparison)
+    return _cite_suspect_sources(lead_with_comparison(reply, comparison), comparison)
 
 
 def _cite_suspect_sources(reply: Reply, comparison: SubjectComparison) -> Reply:
-    sources = read_suspect_sources(_find_suspect(comparison), comparison)
+    sources = read_suspect_sources(comparison.find_suspect(), comparison)
     runbook = fetch_runbook_section(comparison.reader, sources.runbook_query)
-    sections = (*reply.sections, runbook, Section("Sources", sources.facts))
+    # The runbook of the checks is about failing pods, not about this difference.
+    other_sections = (section for section in reply.sections if not section.quoted_markdown)
+    sections = (*other_sections, runbook, Section("Sources", sources.facts))
     return replace(reply, parts=sources.build_parts(), sections=sections)
 
 
-def _advise_rollback(finding: Reply) -> Statement:
+def advise_rollback(finding: Reply) -> Statement:
     name = finding.suggested_actions[0].target.name
     return Statement(f"roll back {name}, and see whether the symptom ends", role="next")
 
 
-def keep_earlier_suspect(
-    reply: Reply, question: ParsedQuestion, previous_answer: PreviousAnswer | None, reader: Reader
-) -> Reply:
-    """Answer a follow-up about the suspect from the same comparison, because no check sees a fault in it."""
-    earlier = previous_answer.comparison if previous_answer else None
-    if earlier is None or not (question.label in _SUSPECT_LABELS or reply.commands) or reply.parts:
-        return reply
-    subjects = [ref for ref in question.subjects if str(ref) in earlier.about]
-    if not subjects or any(reader.diagnose(ref).ongoing_problems for ref in subjects):
-        return reply
-    comparison = SubjectComparison(reader, earlier.namespace, earlier.name, earlier.stated_onset)
-    finding = _lead_with_comparison(
-        Reply((), "unknown", subjects=tuple(filter(None, map(parse_object_ref, earlier.about)))), comparison
-    )
-    suspect = _find_suspect(comparison)
-    if not finding.leads_with_finding or suspect is None:
-        return reply
-    lead: tuple[Statement, ...] = ()
-    name = suspect.subject.name
-    asks_about_rollback = question.contains_any_phrase(*ACTIONS["roll back"]) and any(
-        ref.name == name for ref in subjects
-    )
-    if reply.commands or question.label == "act":
-        lead = reply.statements[:1]
-    elif question.label == "safe" and asks_about_rollback and finding.suggested_actions and not reply.verdict:
-        cautions = [statement for statement in reply.statements if statement.role in ("quote", "aside")]
-        lead = (
-            Statement(
-                f"Rolling back {name} may help; I have not checked that the old version still fits its data."
-            ),
-            *cautions,
-        )
-    elif question.label == "safe":
-        return replace(
-            reply, statements=(*reply.statements[:2], finding.statements[1], *reply.statements[2:])
-        )
-    elif question.label == "fix" and finding.suggested_actions:
-        lead = (_advise_rollback(finding),)
-    return replace(finding, statements=(*lead, *finding.statements), commands=reply.commands)
-
-
-def _lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
+def lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
     difference = comparison.report.find_strongest_difference()
     if difference is None:
         return reply
@@ -148,7 +105,7 @@ def _lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
     facts = tuple(comparison.list_significant_differences())
     derived_values: tuple[str | datetime, ...] = (*list_derived_values(difference), difference.at or now)
     statements = [Statement(describe_difference(difference, now), facts[:1], derived_values=derived_values)]
-    if suspect := _find_suspect(comparison):
+    if suspect := comparison.find_suspect():
         text = f"The main suspect is a change at {format_time_of_day(suspect.at, now)}, the {label_activity(suspect)}."
         statements.append(Statement(text, (comparison.dependencies.build_fact(render_activity(suspect)),)))
         statements.append(Statement("Its timing points to it; no check confirms it."))
@@ -175,12 +132,6 @@ def _lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
         diagnosis_id=reply.diagnosis_id if reply.verdict else "",
         leads_with_finding=True,
     )
-
-
-def _find_suspect(comparison: SubjectComparison) -> Activity | None:
-    """Return the change that the chart marks as the suspect, if it came before the symptom."""
-    activity = select_suspect_activity(comparison.activities)
-    return activity if activity and comparison.precedes_symptom(activity.at) else None
 
 
 def add_metric_candidates(reply: Reply, situation: Situation, sources: Sources) -> Reply:

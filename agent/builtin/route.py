@@ -23,6 +23,7 @@ from interlock.agent.builtin.intents import (
     cloud,
     history,
     impact,
+    incident,
     inventory,
     jobs,
     knowledge,
@@ -44,8 +45,8 @@ from interlock.agent.builtin.model import (
     Reply,
     Statement,
     build_cannot_tell_reply,
+    build_needs_model_reply,
 )
-from interlock.agent.builtin.observations import keep_earlier_suspect
 from interlock.agent.builtin.parse import parse_question
 from interlock.agent.builtin.plan_question import PLAN_KIND, parse_plan_question
 from interlock.agent.builtin.question_attributes import extract_requested_attributes
@@ -53,9 +54,10 @@ from interlock.agent.builtin.situation import Sources, diagnose_objects
 from interlock.agent.charts.plot_request import is_plot_request
 from interlock.agent.context.hosts import find_workload_by_url
 from interlock.agent.context.reader import Reader
-from interlock.agent.context.search import contains_word_or_synonym
 from interlock.agent.question.classify import classify_question
 from interlock.agent.question.clauses import split_into_clauses, strip_courtesy_phrases
+from interlock.agent.question.follow_ups import classify_follow_up
+from interlock.agent.question.frames import is_draft_request
 from interlock.agent.question.vocabulary import AUXILIARIES, PLATFORM_KEYWORDS, PRONOUNS, QUESTION_WORDS
 from interlock.agent.question.watch_request import parse_watch_request
 from interlock.agent.question.words import (
@@ -65,8 +67,6 @@ from interlock.agent.question.words import (
     tokenize_text,
 )
 from interlock.core.evidence.gaps import format_unread
-from interlock.core.text.wording import format_name_list
-from interlock.tools.kubernetes.relevance import extract_word_stems
 
 Intent = Callable[[ParsedQuestion, Sources], Reply]
 INTENT_BY_LABEL: Mapping[str, Intent] = {
@@ -188,11 +188,12 @@ def _answer_single_question(
     label, probability = classify_question(text)[0]
     if (
         label == "outside"
+        and not (previous_answer and classify_follow_up(tokenize_text(text)))
         and not is_plot_request(text)
         and probability >= _HIGH_LABEL_PROBABILITY
         and not any(clause.mentions_problem for clause in split_into_clauses(text))
     ):
-        return _OFF_TOPIC_REPLY
+        return replace(_OFF_TOPIC_REPLY, subjects=previous_answer.subjects if previous_answer else ())
     if parsed_plan_question := parse_plan_question(
         text, sources.workspaces, previous_answer.subjects if previous_answer else ()
     ):
@@ -243,7 +244,9 @@ def _answer_single_question(
         else _refine_question_label(question, sources),
     )
     reply = (
-        remedy.offer_requested_action(question, sources)
+        incident.answer_follow_up(question, previous_answer, sources)
+        or remedy.offer_requested_action(question, sources)
+        or (build_needs_model_reply("a draft of a code change") if is_draft_request(text) else None)
         or _decline_live_question_without_cluster(question, sources)
         or _answer_unconnected_platform_question(question, sources)
         or (
@@ -257,12 +260,10 @@ def _answer_single_question(
         or _dispatch_question_by_label(question, sources)
     )
     reply = cause.admit_unexplained_symptom(question, reply, sources)
-    reply = keep_earlier_suspect(reply, question, previous_answer, reader)
     # A follow-up that found nothing, or only a value on another object, does not change the subject of the
     # conversation.
-    keeps_previous_subjects = question.is_follow_up and (
-        not reply.subjects or INTENT_BY_LABEL.get(question.label) is value.answer_value_question
-    )
+    is_value = question.is_follow_up and INTENT_BY_LABEL.get(question.label) is value.answer_value_question
+    keeps_previous_subjects = is_value or (not reply.subjects and (question.is_follow_up or reply.verdict))
     return replace(reply, subjects=question.previous_subjects) if keeps_previous_subjects else reply
 
 
@@ -346,30 +347,10 @@ def _dispatch_question_by_label(question: ParsedQuestion, sources: Sources) -> R
         return build_cannot_tell_reply(
             "nothing here is called that. Which workload or namespace do you mean?"
         )
-    return _downgrade_reply_missing_topic(question, INTENT_BY_LABEL[question.label](question, sources))
-
-
-def _downgrade_reply_missing_topic(question: ParsedQuestion, reply: Reply) -> Reply:
-    """Turn a reply into "I cannot tell" if it omits a topic word of the question.
-
-    This applies only to version questions and questions with a guessed label, if they name an object and
-    report no symptom. A reply that already has a verdict is kept.
-    """
-    may_miss_topic = question.label_is_guess or question.label == "version"
-    if not may_miss_topic or not question.subjects or question.reports_symptom or reply.verdict:
-        return reply
-    answer_stems = frozenset(extract_word_stems(" ".join(statement.text for statement in reply.statements)))
-    unanswered_words = [
-        f"“{word}”"
-        for word in question.topic_words
-        if word.isalpha()
-        and word not in _ENVIRONMENT_WORDS
-        and not contains_word_or_synonym(word, answer_stems)
-    ]
-    if not unanswered_words:
-        return reply
-    reason = f"nothing that I read about {question.subjects[0].name} speaks of {format_name_list(unanswered_words)}"
-    return build_cannot_tell_reply(reason, reply.statements[0], subjects=reply.subjects)
+    topic_words = {word for word in question.topic_words if word.isalpha()} - _ENVIRONMENT_WORDS
+    if question.label_is_guess and question.subjects and topic_words and not question.reports_symptom:
+        return build_needs_model_reply()
+    return INTENT_BY_LABEL[question.label](question, sources)
 
 
 def _answer_unconnected_platform_question(question: ParsedQuestion, sources: Sources) -> Reply | None:

@@ -170,11 +170,6 @@ def drop_blank_and_fence_lines(lines: Sequence[FileLine]) -> list[FileLine]:
     return [line for line in lines if line.text.strip() and not line.text.strip().startswith(_CODE_FENCES)]
 
 
-def find_fenced_code_lines(lines: Sequence[FileLine]) -> set[FileLine]:
-    """Return the lines of fenced code blocks, including the fences."""
-    return {line for line, is_code in _iter_lines_with_code_flag(lines) if is_code}
-
-
 def extract_list_item_text(line: FileLine) -> str:
     """Return the text of a line without its list marker."""
     return _strip_list_marker(line.text.strip())

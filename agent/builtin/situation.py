@@ -162,14 +162,6 @@ def find_target_object(
             return matching_refs[0]
     if named_refs:
         return named_refs[0]
-    if question.namespace and kinds:
-        namespace_objects = [
-            ref
-            for ref in sources.reader.names.objects
-            if ref.namespace == question.namespace and ref.kind in kinds
-        ]
-        if len(namespace_objects) == 1 and not question.topic_words:
-            return namespace_objects[0]
     situation = diagnose_question_subject(question, sources)
     if situation.subject:
         return situation.subject.ref

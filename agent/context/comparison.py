@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from interlock.agent.charts.marks import select_suspect_activity
 from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.reader import Reader
 from interlock.core.clock import format_time
@@ -80,6 +81,26 @@ class SubjectComparison:
         difference = self.report.find_strongest_difference()
         start_times = (self.report.onset, difference.at if difference else None)
         return any(moment <= start_time for start_time in start_times if start_time)
+
+    def find_suspect(self) -> Activity | None:
+        """Return the change that the chart marks as the suspect, if it came before the symptom."""
+        activity = select_suspect_activity(self.activities)
+        return activity if activity and self.precedes_symptom(activity.at) else None
+
+    def list_differing_workload_names(self) -> list[str]:
+        observations = self.list_observations("differences", "replicas")
+        return list(dict.fromkeys(entry.workload.name for entry in observations if entry.is_significant))
+
+    def list_example_facts(self) -> tuple[Fact, ...]:
+        """Return an example line for each of the strongest differences."""
+        examples = dict.fromkeys(
+            difference.example
+            for difference in self.report.differences
+            if difference.is_significant and difference.kind != "gone" and difference.example
+        )
+        report_text = self.comparison.evidence.full_text if self.comparison.evidence else ""
+        quoted_examples = [example for example in examples if example in report_text]
+        return tuple(map(self.comparison.build_fact, quoted_examples[:_DETAILED_DIFFERENCES]))
 
     def finds_harm_in(self, workload: ObjectRef) -> bool:
         """Return whether the strongest difference is a lasting harm in this workload."""

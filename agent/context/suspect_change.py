@@ -43,8 +43,13 @@ class _CitedSource:
 class SuspectSources:
     """The commit and the runbook of a suspect, if one fits. `runbook_query` finds that page."""
 
-    sources: tuple[_CitedSource, ...] = ()
+    commit: _CitedSource | None = None
+    runbook: _CitedSource | None = None
     runbook_query: str = ""
+
+    @property
+    def sources(self) -> tuple[_CitedSource, ...]:
+        return tuple(filter(None, (self.commit, self.runbook)))
 
     @property
     def facts(self) -> tuple[Fact, ...]:
@@ -66,7 +71,7 @@ def read_suspect_sources(suspect: Activity | None, comparison: SubjectComparison
     symptom_value = difference.shift.value if difference.shift else ""
     query = f"{difference.workload.name} {symptom_value} {suspect.subject.name}"
     runbook = _find_team_runbook(query, symptom_value, difference.workload.name, reader)
-    return SuspectSources(tuple(filter(None, (commit, runbook))), runbook_query=query if runbook else "")
+    return SuspectSources(commit, runbook, runbook_query=query if runbook else "")
 
 
 def suggest_rollback(suspect: Activity, reader: Reader) -> tuple[Command, ...]:

@@ -28,6 +28,7 @@ _CHANGE_VERBS = parse_word_set("""
     add allow bump change decrease disable double draft edit enable give increase lower pin raise reduce remove rename
     replace revert scale set switch turn update upgrade
 """)
+_NON_DRAFT_WORDS = parse_word_set("history log logs revert scale status")
 _POLITE_WORDS = parse_word_set("can could would you please pls")
 _COMPARISON_WORDS = parse_word_set("between compare differ differs difference differences same versus vs")
 _ENVIRONMENT_WORDS = parse_word_set("dev environment environments envs prod production stage staging")
@@ -59,6 +60,14 @@ def choose_question_frame(text: str, *, has_live_sources: bool) -> Frame:
     if has_live_sources and likeliest_label in ("exact", "count") and words & KIND_WORDS:
         return "inventory"
     return "lookup"
+
+
+def is_draft_request(text: str) -> bool:
+    """Return whether the text is one request to edit something, and names no action such as a rollback."""
+    clauses = split_into_clauses(text)
+    if len(clauses) != 1 or clauses[0].mentions_problem or not _requests_change(clauses[0]):
+        return False
+    return _NON_DRAFT_WORDS.isdisjoint(clauses[0].words)
 
 
 def _add_probabilities(probabilities: list[tuple[str, float]], labels: frozenset[str]) -> float:

@@ -73,7 +73,7 @@ def test_tool_events_come_in_pairs_and_name_their_evidence(opened: Open) -> None
         ("what changed in cart-api?", "256Mi -> 64Mi"),
         ("show me the logs of cart-api-7b9c6d5f4e-x2x2x", "loading the catalogue"),
         ("is there a runbook for OOMKilled containers?", "pod-oom-killed.md"),
-        ("which code sets the memory limit of cart-api?", "cart.yaml:4"),
+        ("which code sets the memory limit of cart-api?", "memory: 64Mi"),
         ("give me an overview of namespace shop", "2 pods"),
         ("list the nodes", "node-a"),
         ("why does cart fail?", "OOMKilled"),

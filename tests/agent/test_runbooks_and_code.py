@@ -61,10 +61,17 @@ STAGES = [
 
 
 def test_the_steps_are_those_of_the_section_that_is_asked_for() -> None:
-    (steps,) = build_reply_from_best_runbook(["resize", "volume"], [PAGE]).parts
+    page_text = "\n".join(line.text for line in PAGE.lines)
+    long_page = piece(PAGE.path, page_text + "\n## History" + "\nIt filled up again." * 12)
+    (steps,) = build_reply_from_best_runbook(["resize", "volume"], [long_page]).parts
     assert isinstance(steps, Steps)
     assert (steps.title, len(steps.steps)) == ("Resize the volume", 3)
     assert steps.steps[1] == "Edit the claim:\n```shell\n# as an administrator\nkubectl edit pvc data\n```"
+
+
+def test_a_short_page_is_shown_whole() -> None:
+    (steps,) = build_reply_from_best_runbook(["resize", "volume"], [PAGE]).parts
+    assert (steps.steps[0], steps.steps[-1]) == ("Meaning:\nThe volume is nearly full.", "Restart the pod.")
 
 
 def test_a_page_that_shares_only_a_word_is_named_and_not_given_as_the_answer() -> None:

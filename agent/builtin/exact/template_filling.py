@@ -67,20 +67,6 @@ def fill_question_template(template: QuestionTemplate, entities: Entities) -> st
     )
 
 
-def _has_matching_field_count(template: QuestionTemplate, entities: Entities) -> bool:
-    """Return whether the template has as many fields as the question fills, and a field for its namespace.
-
-    The fields for the kind, the top count and keywords such as `memory` are not counted. This check does not
-    read the template's wordings. It rejects most templates, because they need a name or have no field for
-    one.
-    """
-    question_fields = {field_name for field_name in entities.fields if field_name not in _KEYWORD_FIELDS}
-    template_fields = template.fields - {"kind", "space", "namespace", "top", *_KEYWORD_FIELDS}
-    return len(question_fields) == len(template_fields) and (
-        not entities.namespaces or bool(template.fields & {"space", "namespace"})
-    )
-
-
 def _matches_template_words(
     template: QuestionTemplate, entities: Entities, vocabulary: _TemplateVocabulary
 ) -> bool:

@@ -38,7 +38,6 @@ from interlock.agent.context.diagnosis import (
 from interlock.agent.context.logs import LogLine, rate_log_line_severity
 from interlock.agent.context.names import ROLLOUT_KINDS
 from interlock.agent.context.objects import CitedObject
-from interlock.agent.context.ranking import rank_matching_passages, rank_problems_and_workloads
 from interlock.agent.context.reader import Reader
 from interlock.agent.question.clauses import split_into_clauses
 from interlock.agent.question.vocabulary import OUTAGE_WORDS, RELEASE_WORDS
@@ -586,7 +585,7 @@ def find_investigation_leads(
 ) -> tuple[Statement, ...]:
     """Return statements that may help when no check finds the reported fault.
 
-    They cover a matching log line, a recent change and other problems in the namespace.
+    They cover logged errors, a recent change and other problems in the namespace.
     """
     subject_object = situation.subject
     # The status of the pods settles whether they crash, wait or were evicted.
@@ -596,15 +595,6 @@ def find_investigation_leads(
     ):
         return ()
     ref = subject_object.ref
-    topic = [word for word in question.topic_words if word not in ref.name]
-    passages = (
-        rank_matching_passages(topic, reader.search_passages(topic, ref.namespace, ref.name)) if topic else []
-    )
-    relevant_passages = (
-        passage
-        for passage in passages
-        if passage.kind == "annotation" or (passage.kind == "log" and rate_log_line_severity(passage.value))
-    )
     recent_changes = [
         cited_change
         for cited_change in reader.list_object_changes(ref)
@@ -621,27 +611,17 @@ def find_investigation_leads(
             for other in other_problems
             if (other.problem.check, other.problem.subject) != (COMPARISON_CHECK_ID, ref)
         )
-    similar_problems = rank_problems_and_workloads(
-        (*question.topic_words, *ref.name.split("-")[:1]), other_problems, ()
-    )
-    related_problem = next(
-        (match.problem for match in similar_problems), other_problems[0] if len(other_problems) == 1 else None
-    )
-    prefix = "No check links the two, but " if similar_problems else "Unrelated, as far as I can see: "
     other_problem_statement = (
-        wording.describe_problem(related_problem, prefix=prefix)
-        if related_problem
+        wording.describe_problem(other_problems[0], prefix="Unrelated, as far as I can see: ")
+        if len(other_problems) == 1
         else wording.describe_unrelated_problems(other_problems)
     )
-    show_other_first = bool(similar_problems) and question.mentions_problem
     return drop_none_statements(
-        other_problem_statement if show_other_first else None,
         *describe_healthy_workload_log_errors(question, situation, reader),
-        next((wording.quote_search_passage(passage, reader.now) for passage in relevant_passages), None),
         wording.describe_change(recent_changes[0], reader.now, "Its last change: ")
         if recent_changes
         else None,
-        None if show_other_first else other_problem_statement,
+        other_problem_statement,
     )
 
 

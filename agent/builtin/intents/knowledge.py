@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from itertools import islice, takewhile
+from itertools import islice
 
 from interlock.agent.answers.parts import Code, Steps
 from interlock.agent.builtin.assignment_ranking import (
@@ -25,15 +25,12 @@ from interlock.agent.builtin.runbook_steps import (
     extract_list_item_text,
     extract_runbook_steps,
     find_best_runbook_section,
-    find_fenced_code_lines,
     has_destructive_command,
     join_lines,
     list_procedure_sections,
     split_runbook_sections,
 )
 from interlock.agent.builtin.situation import Sources
-from interlock.agent.commands.effects.judge import judge_code
-from interlock.agent.commands.effects.model import Effect
 from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.runbook_markup import convert_lines_to_markdown
@@ -172,7 +169,7 @@ def build_reply_from_best_runbook(
             and not (page.weak and missing_words)
             and extract_runbook_steps(block)
         ):
-            return _build_runbook_steps_reply(page, block, search_terms)
+            return _build_runbook_steps_reply(page, block)
     nearest_page = next((page for page in ranked_pages if title_scores[page]), None)
     topic_text = (
         format_name_list(
@@ -237,7 +234,7 @@ def build_code_assignment_reply(
 ) -> Reply:
     """Build a reply that says where the code sets the requested value, and what the value is.
 
-    A block that only contains the search terms counts as an answer only if `asks_for_location` is true.
+    A computed value counts as an answer only if `asks_for_location` is true.
     """
     all_assignments = [assignment for piece in pieces for assignment in iter_assignments(piece)]
     not_found_text = f"I found no code that sets {format_name_list([f'“{word}”' for word in search_terms[:4]], 4) or 'that'}"
@@ -278,26 +275,6 @@ def build_code_assignment_reply(
                 ),
             ),
         )
-    for piece in pieces[:3]:
-        lines = drop_blank_and_fence_lines(piece.lines)
-        if (
-            lines
-            and asks_for_location
-            and search_terms
-            and all(
-                contains_word_or_synonym(word, _collect_path_and_text_stems(piece))
-                for word in select_topic_words(search_terms) or search_terms
-            )
-        ):
-            location_statement = Statement(
-                f"The closest code is {piece.path}:{lines[0].number}.", (lines[0].fact,)
-            )
-            section = Section("Code", tuple(line.fact for line in lines[:_MAX_LINES]))
-            return Reply(
-                (location_statement,),
-                parts=(_build_code_excerpt(piece, lines[0].number + 6),),
-                sections=(section,),
-            )
     return build_cannot_tell_reply(not_found_text)
 
 
@@ -520,91 +497,47 @@ def _collect_path_and_text_stems(piece: FileExcerpt) -> frozenset[str]:
     )
 
 
-def _build_runbook_steps_reply(
-    page: FileExcerpt, block: RunbookSection, search_terms: Sequence[str]
+def answer_with_whole_runbook(reader: Reader, query: str) -> Reply:
+    """Quote the whole page that matches a query well."""
+    search_call = reader.calls.call_tool("runbook_search", query=query, limit=3) if query else None
+    for hit in parse_file_excerpts(search_call)[:1] if search_call else ():
+        page = _fetch_full_runbook_page(hit, reader)
+        if not hit.weak and (sections := split_runbook_sections(page.lines)):
+            return _build_whole_procedure_reply(page, sections, sections[0])
+    return build_cannot_tell_reply("I found no runbook for this incident")
+
+
+def _build_runbook_steps_reply(page: FileExcerpt, block: RunbookSection) -> Reply:
+    page_sections = split_runbook_sections(page.lines)
+    is_short = sum(len(drop_blank_and_fence_lines(section.lines)) for section in page_sections) <= _MAX_STEPS
+    sections = page_sections if is_short else list_procedure_sections(page_sections, block)
+    return _build_whole_procedure_reply(page, sections, block)
+
+
+def _build_whole_procedure_reply(
+    page: FileExcerpt, sections: Sequence[RunbookSection], target: RunbookSection
 ) -> Reply:
-    sections = list_procedure_sections(split_runbook_sections(page.lines), block)
-    if len(sections) > 1 or has_destructive_command(block.lines):
-        return _build_whole_procedure_reply(page, sections)
-    steps = extract_runbook_steps(block)[:_MAX_STEPS]
-    lines = drop_blank_and_fence_lines([line for step in steps for line in step.lines])
-    command_lines = find_fenced_code_lines(block.lines)
-    opening_lines = (
-        list(takewhile(lambda line: line not in command_lines, drop_blank_and_fence_lines(steps[0].lines)))
-        or lines[:1]
-    )
-    text = shorten_with_ellipsis(" ".join(map(extract_list_item_text, opening_lines)), 170)
-    statements = [
-        Statement(
-            f"{opening_lines[0].path}:{opening_lines[0].number}: “{text}”",
-            tuple(line.fact for line in opening_lines),
-            "quote",
-        )
-    ]
-    match_count_by_line = {
-        line: sum(
-            contains_word_or_synonym(word, frozenset(extract_word_stems(line.text))) for word in search_terms
-        )
-        for line in lines
-        if line not in opening_lines and (line not in command_lines or _is_short_read_command(line))
-    }
-    # Quote the command and the text line that contain the most words of the question.
-    line_groups = (
-        [
-            line
-            for line in match_count_by_line
-            if match_count_by_line[line] and (line in command_lines) == is_code
-        ]
-        for is_code in (True, False)
-    )
-    for line in sorted(
-        (max(line_group, key=match_count_by_line.__getitem__) for line_group in line_groups if line_group),
-        key=lambda line: line.number,
-    ):
-        place = "Line " if line.path == opening_lines[0].path else f"{line.path}:"
-        statements.append(
-            Statement(
-                f"{place}{line.number}: “{shorten_with_ellipsis(extract_list_item_text(line), 110)}”",
-                (line.fact,),
-                "quote",
-            )
-        )
-    evidence = tuple(dict.fromkeys(line.display for line in lines))
-    steps_part = Steps(
-        title=block.heading_path[-1] if block.heading_path else "",
-        steps=tuple(step.text for step in steps),
-        evidence=evidence,
-    )
-    quoted_lines = _truncate_between_steps([*filter(None, [block.heading]), *lines], steps, _MAX_FACTS)
-    return Reply(
-        tuple(statements),
-        parts=(steps_part,),
-        sections=(_build_quoted_section("Runbook", quoted_lines, page),),
-    )
-
-
-def _is_short_read_command(line: FileLine) -> bool:
-    """Return whether the brief can quote a line of code whole, and without a warning or a context."""
-    is_whole = len(line.text) <= 110 and not line.text.rstrip().endswith("\\")
-    return is_whole and all(judgement.effect is Effect.READS for judgement in judge_code(line.text))
-
-
-def _build_whole_procedure_reply(page: FileExcerpt, sections: Sequence[RunbookSection]) -> Reply:
     """Quote the sections as one list, so that a surface with little room omits only the last steps."""
     lines: list[FileLine] = []
     steps: list[Step] = []
     for section in sections:
         lines += [*filter(None, [section.heading]), *drop_blank_and_fence_lines(section.lines)]
         for index, step in enumerate(extract_runbook_steps(section)):
-            heading = f"{section.heading_path[-1]}:\n" if section.heading and index == 0 else ""
+            heading = (
+                f"{section.heading_path[-1]}:\n" if section.heading and index == 0 and sections[1:] else ""
+            )
             steps.append(replace(step, text=heading + step.text))
-    first_line = sections[-1].heading or lines[0]
-    statements = (
+    first_line = target.heading or lines[0]
+    statements: tuple[Statement, ...] = (
         Statement(f"The procedure is at {first_line.path}:{first_line.number}.", (first_line.fact,)),
         Statement("Read all of it first: it is quoted with the warnings and steps that come before it."),
     )
+    if len(sections) == 1 and not has_destructive_command(target.lines):
+        line = drop_blank_and_fence_lines(steps[0].lines)[0]
+        text = shorten_with_ellipsis(extract_list_item_text(line), 170)
+        statements = (Statement(f"{line.path}:{line.number}: “{text}”", (line.fact,), "quote"),)
     steps_part = Steps(
-        title=" > ".join(sections[-1].heading_path),
+        title=" > ".join(target.heading_path if sections[1:] else target.heading_path[-1:]),
         steps=tuple(step.text for step in steps),
         evidence=tuple(dict.fromkeys(line.display for line in lines)),
     )

@@ -19,8 +19,6 @@ from interlock.agent.builtin.observations import add_observed_differences
 from interlock.agent.builtin.situation import Situation, Sources, diagnose_question_subject
 from interlock.agent.context.calls import Fact
 from interlock.agent.context.objects import CitedObject
-from interlock.agent.context.ranking import rank_matching_passages
-from interlock.agent.context.reader import Reader
 from interlock.agent.question.vocabulary import (
     HEALTHY_WORDS,
     OUTAGE_WORDS,
@@ -53,7 +51,6 @@ def answer_status_question(question: ParsedQuestion, sources: Sources) -> Reply:
         return build_diagnosis_reply(Situation(reader.now, diagnosis, other_problems))
     situation = diagnose_question_subject(question, sources)
     cited_object = situation.subject
-    quote = _quote_matching_passage(question, cited_object, reader) if cited_object else None
     if (
         cited_object
         and not situation.problems
@@ -78,31 +75,10 @@ def answer_status_question(question: ParsedQuestion, sources: Sources) -> Reply:
     reply = build_diagnosis_reply(
         situation,
         question,
-        drop_none_statements(*describe_healthy_workload_log_errors(question, situation, reader), quote, note),
+        drop_none_statements(*describe_healthy_workload_log_errors(question, situation, reader), note),
     )
     reply = add_observed_differences(reply, question, situation, reader)
     return reply if reply.verdict else replace(reply, verdict=decide_yes_no_verdict(question, situation))
-
-
-def _quote_matching_passage(
-    question: ParsedQuestion, cited_object: CitedObject, reader: Reader
-) -> Statement | None:
-    """Quote the subject's log line or note that best matches the topic words of the question.
-
-    Return None if none matches.
-    """
-    topic_words = [word for word in question.topic_words if word not in cited_object.ref.name]
-    passages = (
-        reader.search_passages(topic_words, cited_object.ref.namespace, cited_object.ref.name)
-        if topic_words
-        else ()
-    )
-    matching_passages = (
-        passage
-        for passage in rank_matching_passages(topic_words, passages)
-        if passage.kind in ("log", "annotation")
-    )
-    return next((wording.quote_search_passage(passage, reader.now) for passage in matching_passages), None)
 
 
 def decide_yes_no_verdict(question: ParsedQuestion, situation: Situation) -> Verdict | None:

@@ -19,7 +19,7 @@ from interlock.agent.builtin.model import (
     drop_none_statements,
 )
 from interlock.agent.builtin.situation import Sources, find_target_object
-from interlock.agent.context.calls import CompletedCall, Fact
+from interlock.agent.context.calls import Fact
 from interlock.agent.context.objects import Annotation, CitedObject
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import Passage, contains_word_or_synonym
@@ -46,7 +46,9 @@ def answer_value_question(question: ParsedQuestion, sources: Sources) -> Reply:
     if question.label == "owner":
         return _answer_owner_question(question, sources)
     if question.label == "access":
-        return answer_access_question(reader.list_objects("rolebindings", question.namespace))
+        return build_cannot_tell_reply(
+            "I do not work out rights from RBAC; `kubectl auth can-i --list --as USER` does"
+        )
     target = next(iter(question.subjects), None)
     words = [
         word
@@ -77,13 +79,6 @@ def answer_value_question(question: ParsedQuestion, sources: Sources) -> Reply:
         else []
     )
     matching_passages = select_best_matching_passages(question, words, passages)
-    if question.previous_subjects and not (target or namespace) and len(words) == 1:
-        # A single word is too weak a reason to leave the subject of the conversation, as in `how big is the
-        # backlog?`
-        earlier_namespaces = {ref.namespace or ref.name for ref in question.previous_subjects}
-        matching_passages = [
-            passage for passage in matching_passages if passage.owner.namespace in earlier_namespaces
-        ]
     if matching_passages:
         return build_passage_quote_reply(matching_passages, reader.now)
     code_reply = (
@@ -147,15 +142,11 @@ def select_best_matching_passages(
 def _has_number_near_words(passage: Passage, words: Sequence[str]) -> bool:
     """Return whether a number is next to one of the words, as in `41 pistes open` or `backlog=1065`."""
     parts = extract_word_stems(f"{passage.key} {passage.value}")
-    word_positions = [
-        position
-        for position, part in enumerate(parts)
-        if any(contains_word_or_synonym(word, frozenset([part])) for word in words)
-    ]
     return any(
-        part[0].isdigit()
-        for position in word_positions
-        for part in parts[max(position - 2, 0) : position + 3]
+        contains_word_or_synonym(word, frozenset(parts[max(position - 2, 0) : position + 3]))
+        for position, part in enumerate(parts)
+        if part[0].isdigit()
+        for word in words
     )
 
 
@@ -233,22 +224,6 @@ def describe_object_ownership(
         None if has_on_call_label else Statement("Who is on call is not recorded here."),
     )
     return Reply(statements, sections=(Section("Code", tuple(code_facts)),), subjects=(cited_object.ref,))
-
-
-def answer_access_question(bindings_call: CompletedCall) -> Reply:
-    """Reply that permissions are not computed from RBAC, and list the RoleBindings that can be read."""
-    binding_names = format_name_list([row.get_text("name") for row in bindings_call.rows], 5)
-    bindings_statement = (
-        Statement(
-            f"The RoleBindings there are {binding_names}.",
-            tuple(map(bindings_call.build_row_fact, bindings_call.rows[:5])),
-        )
-        if binding_names
-        else None
-    )
-    return build_cannot_tell_reply(
-        "I do not work out rights from RBAC; `kubectl auth can-i --list --as USER` does", bindings_statement
-    )
 
 
 def _build_settings_table_reply(ref: ObjectRef, values: dict[str, str], facts: tuple[Fact, ...]) -> Reply:

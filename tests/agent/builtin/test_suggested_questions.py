@@ -11,7 +11,7 @@ from interlock.replay.manifest import Replay
 from interlock.surfaces.cli.options import list_shipped_replays, open_replay_folder
 
 pytestmark = pytest.mark.system
-COMMAND_PATTERN = re.compile(r"interlock ask (?:--demo|--replay (\w+)) '([^']+)'")
+COMMAND_PATTERN = re.compile(r"interlock ask --replay (\w+) '([^']+)'")
 DEMO_RECORDING = "issuer_declines"
 RECOVERED_RECORDING = "session_lookups"
 
@@ -19,7 +19,7 @@ RECOVERED_RECORDING = "session_lookups"
 def list_documented_questions(repo_root, recording):
     pages = [repo_root / "README.md", *(repo_root / "docs").rglob("*.md")]
     commands = COMMAND_PATTERN.findall("\n".join(page.read_text() for page in pages))
-    return {question for name, question in commands if (name or DEMO_RECORDING) == recording}
+    return {question for name, question in commands if name == recording}
 
 
 @pytest.mark.parametrize("recording", [folder.name for folder in list_shipped_replays()])

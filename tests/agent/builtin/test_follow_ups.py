@@ -1,0 +1,69 @@
+"""Follow-ups are answered from the conversation's incident, or get one line that asks for a language model."""
+
+import pytest
+
+from interlock.agent.question.follow_ups import classify_follow_up
+from interlock.agent.question.words import tokenize_text
+from tests.repository.manual.test_suggestions import open_recording
+
+__all__ = ["open_recording"]
+NEEDS_MODEL = "needs a language model"
+CONVERSATIONS = {
+    "--demo": {
+        "why are all payments in wisteria declined?": "payments-declined.md",
+        "how many payments failed so far?": "96 of 99",
+        "what is the capital of France?": "",
+        "who did it?": "acquiring-team",
+        "is there a runbook for this?": "Banks decline a few payments",
+        "is there a runbook for OOMKilled?": "pod-oom-killed.md",
+        "which services call acquirer?": "is used by arcades-api",
+        "could it be the bank?": NEEDS_MODEL,
+        "what does declined_issuer mean?": NEEDS_MODEL,
+        "give web 3 replicas in staging": f"a draft of a code change {NEEDS_MODEL}",
+        "is acquirer healthy?": "It is not over",
+        "ok, roll it back": "roll acquirer back to revision 1",
+    },
+    "issuer_declines": {
+        "what is broken?": "94 %",
+        "how sure are you?": "no check confirms it",
+        "is there a runbook for this?": "I found no runbook for this incident",
+        "is it fixed?": "It is not over",
+    },
+    "demo": {
+        "why does feature-store fail?": "killed for memory",
+        "how sure are you?": "revision 2",
+        "how much money did we lose?": NEEDS_MODEL,
+        "is there a runbook for this?": "pod-oom-killed.md",
+        "thanks": "You are welcome",
+        "since when?": "02:49",
+    },
+}
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("recording", CONVERSATIONS)
+def test_a_conversation_keeps_its_incident(open_recording, recording):
+    runtime = open_recording(recording)
+    misses = {}
+    for index, (question, fact) in enumerate(CONVERSATIONS[recording].items()):
+        text = list(runtime.ask(question, continued=index > 0))[-1].answer["answer"]
+        if fact not in text or any(
+            wrong in text for wrong in ("unverified", "is healthy", "replicas-mismatch")
+        ):
+            misses[question] = text[:500]
+    assert not misses
+
+
+@pytest.mark.parametrize(
+    ("question", "kind"),
+    [
+        ("when did the declines begin?", "since"),
+        ("and who deployed that?", "who"),
+        ("how many payments were declined?", "count"),
+        ("how many refunds failed?", ""),
+        ("is there a runbook for certificates?", ""),
+        ("don't roll it back", "open"),
+    ],
+)
+def test_a_follow_up_with_a_topic_of_its_own_gets_no_kind(question, kind):
+    assert classify_follow_up(tokenize_text(question), "POST /v1/payments declined_issuer") == kind
