@@ -81,6 +81,12 @@ targets:
     tests: [tests/approvals/tasks/test_template.py]
   - module: interlock.approvals.execution.sequence
     tests: [tests/approvals/tasks/test_steps.py]
+  - module: interlock.approvals.framework.autoscaling
+    tests: [tests/approvals/test_autoscaled_fields.py]
+  - module: interlock.approvals.framework.undo_binding
+    tests: [tests/approvals/test_bound_objects.py]
+  - module: interlock.approvals.framework.assessment
+    tests: [tests/approvals/test_write_findings.py]
 explained:
   "_is_medium_risk: return False: return -> return None": the caller only tests whether it is true
   "_is_medium_risk: return False  # A key of a ConfigMap may be a variable, through envFrom.: return -> return None": the caller only tests whether it is true

@@ -1,0 +1,101 @@
+"""The findings of a write among its live neighbours, asked directly."""
+
+import pytest
+
+from interlock.approvals.framework.assessment import WriteFindings, assess_written_objects
+from interlock.approvals.framework.context import ActionContext
+from interlock.core.clock import SystemClock
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.errors import Forbidden, Unreachable
+from tests.approvals.gate.board import Board
+from tests.approvals.gate.world import Around
+from tests.core.assessment.objects import build_object, build_workload, patch_object
+
+WORKLOAD = build_workload()
+ANNOTATION = {"annotations": {"ticket": "1"}}
+SECRET_READER = {"envFrom": [{"secretRef": {"name": "login"}}]}
+CONFIG_READER = {"envFrom": [{"configMapRef": {"name": "flags"}}]}
+PRIVILEGED = {"securityContext": {"privileged": True}}
+OTHER_IMAGE = {"image": "other.example/app:1"}
+
+
+def assess_versions(*versions, board=None, revisions=()):
+    context = ActionContext(SystemClock(), Around(), board)
+    return assess_written_objects(versions, context, [KubeObject(revision) for revision in revisions])
+
+
+def list_levels(write_findings):
+    return [(finding.rule, finding.level) for finding in write_findings.findings]
+
+
+def test_a_missing_neighbour_is_found_and_no_finding_names_the_cluster():
+    write_findings = assess_versions((WORKLOAD, build_workload(container=CONFIG_READER)), board=Board())
+    assert [(finding.rule, finding.cluster) for finding in write_findings.findings] == [
+        ("missing-reference", "")
+    ]
+
+
+def test_secrets_are_never_listed():
+    write_findings = assess_versions((WORKLOAD, build_workload(container=SECRET_READER)), board=Board())
+    assert list_levels(write_findings) == [("new-access", "review")]
+
+
+def test_an_annotation_needs_no_answer_from_the_cluster():
+    versions = (WORKLOAD, patch_object(WORKLOAD, metadata=ANNOTATION))
+    assert assess_versions(versions, board=Board(down=True)) == WriteFindings()
+
+
+def test_a_silent_cluster_stops_any_write_that_changes_more_than_annotations():
+    other_workload = build_workload(name="web")
+    annotation_only = (other_workload, patch_object(other_workload, metadata=ANNOTATION))
+    with_spec = (WORKLOAD, patch_object(build_workload(container=CONFIG_READER), metadata=ANNOTATION))
+    with pytest.raises(Unreachable, match="prod does not answer"):
+        assess_versions(annotation_only, with_spec, board=Board(down=True))
+
+
+def test_a_neighbour_that_may_not_be_read_is_a_warning():
+    def refuse_read(_):
+        raise Forbidden("nothing may be listed")
+
+    versions = (WORKLOAD, build_workload(container=CONFIG_READER))
+    warnings = assess_versions(versions, board=Board(reached=refuse_read)).warnings
+    assert warnings[0].startswith("not checked: ConfigMap")
+
+
+def test_a_deletion_is_direct_and_a_creation_removes_nothing():
+    kept = {"annotations": {"helm.sh/resource-policy": "keep"}}
+    claim = build_object("PersistentVolumeClaim", metadata=kept)
+    assert list_levels(assess_versions((claim, {}))) == [("data-lost", "stop")]
+    assert assess_versions(({}, build_object("ConfigMap", data={"a": "b"}))).findings == ()
+
+
+@pytest.mark.parametrize(
+    ("old_container", "new_container", "rule", "level"),
+    [
+        ({}, SECRET_READER, "new-access", "note"),
+        ({}, OTHER_IMAGE, "new-image", "note"),
+        ({"readinessProbe": {"tcpSocket": {"port": 80}}}, {}, "weakened", "note"),
+        ({}, PRIVILEGED, "privileged", "review"),
+    ],
+)
+def test_a_kept_revision_excuses_all_but_access_to_the_node(old_container, new_container, rule, level):
+    after = build_workload(container=new_container)
+    versions = (build_workload(container=old_container), after)
+    assert list_levels(assess_versions(versions)) == [(rule, "review")]
+    assert list_levels(assess_versions(versions, revisions=[after])) == [(rule, level)]
+
+
+def test_a_kept_revision_excuses_only_what_it_had_and_the_harms_lead():
+    revision = build_workload(container=SECRET_READER | PRIVILEGED)
+    after = build_workload(container=SECRET_READER | PRIVILEGED | OTHER_IMAGE)
+    assert list_levels(assess_versions((WORKLOAD, after), revisions=[revision])) == [
+        ("privileged", "review"),
+        ("new-image", "review"),
+        ("new-access", "note"),
+    ]
+
+
+def test_a_kept_revision_does_not_excuse_a_field_outside_its_template():
+    before = build_workload(strategy={"type": "RollingUpdate"})
+    after = build_workload(strategy={"type": "Recreate"})
+    assert list_levels(assess_versions((before, after), revisions=[after])) == [("weakened", "review")]
