@@ -22,6 +22,7 @@ def render_turn_article(turn_view: TurnView, *, is_first: bool = False) -> Html:
         render_tag("h1" if is_first else "h2", turn_view.question),
         render_live_status(turn_view),
         render_brief(turn_view),
+        _render_incident_link(turn_view),
         render_typed_parts(turn_view),
         render_change_draft(turn_view),
         render_note_proposal(turn_view),
@@ -34,13 +35,16 @@ def render_turn_article(turn_view: TurnView, *, is_first: bool = False) -> Html:
     )
 
 
-def _render_answer_toolbar(turn_view: TurnView) -> Html:
+def _render_incident_link(turn_view: TurnView) -> Html | None:
     cause_chain = turn_view.answer.verdict and turn_view.answer.verdict.cause_chain
     has_onset = any(mark.kind == "onset" for chart in turn_view.answer.charts for mark in chart.marks)
+    if not (cause_chain or has_onset):
+        return None
+    return render_tag("p", render_tag("a", "See the whole incident", href=f"{turn_view.path}/incident"))
+
+
+def _render_answer_toolbar(turn_view: TurnView) -> Html:
     links = (
-        render_tag("a", "See the whole incident", href=f"{turn_view.path}/incident", class_="button")
-        if cause_chain or has_onset
-        else None,
         render_tag("a", "Copy answer", href=f"{turn_view.path}/markdown", class_="copy"),
         render_tag("a", "Good answer", href=f"{turn_view.path}/feedback?rating=up", class_="rate"),
         render_tag("a", "Bad answer", href=f"{turn_view.path}/feedback?rating=down", class_="rate"),

@@ -37,6 +37,7 @@ _LABEL_BY_KIND = {
     "change.claim": "started to execute a change",
     "change.succeed": "recorded that a change succeeded",
     "change.fail": "recorded that a change failed",
+    "change.followed": "measured the effect of a change",
     "change.lose": "recorded that the outcome of a change is unknown",
     "configuration.changed": "the settings are new",
     "evidence.read": "opened evidence",
@@ -83,6 +84,7 @@ def filter_audit_records(
         if list_filter.matches(
             record.kind,
             _LABEL_BY_KIND.get(record.kind, ""),
+            str(record.body.get("digest", "")),
             _describe_tool_call(record)
             if record.kind.startswith("tool.")
             else _format_record_details(record.body),
