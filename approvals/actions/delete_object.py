@@ -64,7 +64,7 @@ class DeleteObject(DeletionAction[EditArgs]):
             reason = f"create of {args.resource} is not enabled"
         assessment = assess_deletion(args.target)
         if reason:
-            return replace(assessment, reasons=(f"this cannot be undone: {reason}",))
+            return replace(assessment, reasons=(f"this cannot be undone: {reason}",), is_removal_final=True)
         if args.resource in WORKLOADS:
             return replace(
                 assessment, reasons=("an undo needs its images, account and Secrets in approvals.edits",)

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, ClassVar, Generic, TypeVar
 
 from pydantic import JsonValue, ValidationError
 
-from interlock.approvals.framework.assessment import assess_written_objects
+from interlock.approvals.framework.assessment import add_findings, assess_written_objects
 from interlock.approvals.framework.autoscaling import (
     build_autoscaling_marks,
     compute_unscaled_digest,
@@ -65,7 +65,6 @@ from interlock.approvals.framework.writes import (
     send_write,
     stamp_write_with_digest,
 )
-from interlock.core.assessment.model import sort_findings
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.relations import ManagedBy
@@ -427,8 +426,7 @@ class Action(ABC, Generic[ArgsT]):
         assessment = self.assess_preview(args, observed, diff, context)
         if versions := self._find_object_versions(args, observed, diff):
             write_findings = assess_written_objects([versions], context, observed.related_objects)
-            findings = sort_findings((*assessment.findings, *write_findings.findings))
-            assessment = replace(assessment, findings=findings)
+            assessment = add_findings(assessment, write_findings.findings)
             warnings += write_findings.warnings
         radius = self.compute_blast_radius(args, observed, context)
         all_warnings = (*assessment.reasons, *self.warnings(args, observed), *warnings)

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext
-from interlock.approvals.framework.model import ObjectVersions
+from interlock.approvals.framework.model import Assessment, ObjectVersions
 from interlock.core.assessment.cluster import ClusterChange
 from interlock.core.assessment.live_objects import LiveObjects, Objects
 from interlock.core.assessment.model import ChangeFinding, sort_findings
@@ -60,6 +60,16 @@ def assess_written_objects(
     return WriteFindings(
         findings, tuple(f"not checked: {gap}" for gap in dict.fromkeys(neighbours.iter_gaps()))
     )
+
+
+def add_findings(assessment: Assessment, findings: Sequence[ChangeFinding]) -> Assessment:
+    """Return an action's own assessment with the findings of its write."""
+    if assessment.is_removal_final:
+        findings = [
+            finding.model_copy(update={"is_final": True}) if finding.rule == "removed" else finding
+            for finding in findings
+        ]
+    return replace(assessment, findings=sort_findings((*assessment.findings, *findings)))
 
 
 def _list_findings(versions: Sequence[ObjectVersions], live: LiveObjects) -> tuple[ChangeFinding, ...]:

@@ -122,6 +122,8 @@ class Assessment:
     step_count: int = 1
     findings: tuple[ChangeFinding, ...] = ()
     """Worst first, and not redacted. A harm among them makes the change high risk."""
+    is_removal_final: bool = False
+    """Whether no undo brings back the object that the change deletes. The finding of the removal then says so."""
 
     def list_harm_digests(self) -> tuple[Digest, ...]:
         """Return what a proposal signs of the findings that set the risk."""

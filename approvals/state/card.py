@@ -232,7 +232,8 @@ def format_quorum_rule(requirements: ApprovalRequirements, *, solo: bool = False
     people = "one person" if requirements.quorum == 1 else f"{requirements.quorum} people"
     group_rule = f", with one of {' and one of '.join(requirements.groups)}" if requirements.groups else ""
     login_minutes = int(requirements.login_within.total_seconds() // 60)
-    requester_rule = "the requester too" if solo else "none of whom asked for it"
+    exclusion = "not one who asked for it" if requirements.quorum == 1 else "none of whom asked for it"
+    requester_rule = "the requester too" if solo else exclusion
     return (
         f"{people}{group_rule}, {requester_rule}, over {' or '.join(sorted(requirements.channels))},"
         f" signed in within {login_minutes} minutes (rule {requirements.rule})"

@@ -43,4 +43,4 @@ def merge_equal_findings(findings: Sequence[ChangeFinding]) -> tuple[ChangeFindi
 def format_finding(finding: ChangeFinding) -> str:
     """Word a finding with the environments in which it occurs."""
     sentence = finding.format_sentence()
-    return f"{sentence} (in {finding.environment})" if finding.environment else sentence
+    return f"{sentence} (environment: {finding.environment})" if finding.environment else sentence

@@ -15,6 +15,8 @@ from interlock.core.clusters.quantities import parse_quantity
 
 WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob")
 POD_OWNER_KINDS = (*WORKLOAD_KINDS, "Job", "Rollout")
+_GROUPS_FROM_EXTENSIONS = ("apps", "networking.k8s.io", "policy")
+"""The kinds of the group `extensions` moved to these, and their objects stayed the same."""
 _NOUN_BY_KIND = {
     "PersistentVolumeClaim": "volume claim",
     "PersistentVolume": "volume",
@@ -90,7 +92,15 @@ class ClusterState:
 
     def find_autoscaler(self, ref: ObjectRef) -> KubeObject | None:
         autoscalers = self.list_objects("HorizontalPodAutoscaler", ref.namespace).values()
-        return next((entry for entry in autoscalers if get_scale_target(entry) == ref), None)
+        autoscaler = next((entry for entry in autoscalers if get_scale_target(entry) == ref), None)
+        return autoscaler or self._scaled_object_by_target.get(ref)
+
+    @cached_property
+    def _scaled_object_by_target(self) -> Objects:
+        """KEDA's objects are not listed in the cluster, where each has a HorizontalPodAutoscaler."""
+        return {
+            get_scale_target(entry): entry for entry in self.rendered.values() if entry.kind == "ScaledObject"
+        }
 
     def count_replicas(self, workload: KubeObject) -> int:
         """Return the number of pods at today's load."""
@@ -101,13 +111,18 @@ class ClusterState:
         if ref.kind == "DaemonSet":
             return live_workload.get_int("status", "desiredNumberScheduled") or 1
         if declared_count != 0 and (autoscaler := self.find_autoscaler(ref)):
-            count = max(live_count, autoscaler.get_int("spec", "minReplicas") or 1)
-            return min(count, autoscaler.get_int("spec", "maxReplicas") or count)
+            spec = autoscaler.get_child("spec")
+            count = max(live_count, spec.get_int("minReplicas") or spec.get_int("minReplicaCount") or 1)
+            return min(count, spec.get_int("maxReplicas") or spec.get_int("maxReplicaCount") or count)
         return live_count if declared_count is None else declared_count
 
 
 class ClusterChange:
-    """What a change does to one cluster. `is_pruned` says that a sync, and no direct request, deletes objects."""
+    """What a change does to one cluster. `is_pruned` says that a sync, and no direct request, deletes objects.
+
+    `deployers` names the tool that deploys each object, where that is known. `unplaced_refs` are the objects
+    whose namespace is only a guess.
+    """
 
     def __init__(
         self,
@@ -117,7 +132,11 @@ class ClusterChange:
         environments: Mapping[ObjectRef, str],
         *,
         is_pruned: bool = True,
+        deployers: Mapping[ObjectRef, str] | None = None,
+        unplaced_refs: frozenset[ObjectRef] = frozenset(),
     ) -> None:
+        self.deployers = deployers or {}
+        self._unplaced_refs = unplaced_refs
         self.live = live
         self.is_pruned = is_pruned
         self.refs = frozenset(ref for ref in {*before, *after} if before.get(ref) != after.get(ref))
@@ -132,20 +151,41 @@ class ClusterChange:
     def find_environment(self, subject: ObjectRef) -> str:
         if subject in self._environments:
             return self._environments[subject]
-        neighbours = [ref for ref in self.refs if ref.namespace == subject.namespace]
-        environments = {self._environments.get(ref, "") for ref in neighbours or self.refs}
-        return environments.pop() if len(environments) == 1 else ""
+        environments = self._environments_by_namespace.get(subject.namespace)
+        environments = environments or set().union(*self._environments_by_namespace.values())
+        return min(environments) if len(environments) == 1 else ""
+
+    @cached_property
+    def _environments_by_namespace(self) -> dict[str, set[str]]:
+        environments: dict[str, set[str]] = {}
+        for ref in self.refs:
+            environments.setdefault(ref.namespace, set()).add(self._environments.get(ref, ""))
+        return environments
+
+    def name_namespace(self, ref: ObjectRef) -> str:
+        """Name an object's namespace within a sentence, without stating a guess."""
+        return "the namespace where it is deployed" if ref in self._unplaced_refs else ref.namespace
 
     def list_namespaces(self, *kinds: str) -> list[str]:
         """Return the namespaces in which an object of these kinds changes."""
         return sorted({ref.namespace for ref in self.refs if ref.kind in kinds and ref.namespace})
 
     def iter_versions(self, *kinds: str) -> Iterator[tuple[ObjectRef, KubeObject, KubeObject]]:
-        """Yield each changed object before and after. An absent version is empty."""
+        """Yield each changed object before and after. An absent version is empty.
+
+        An object that moves to another API group is removed, and another one is created.
+        """
         absent = KubeObject({})
         for ref in self.sorted_refs:
-            if not kinds or ref.kind in kinds:
-                yield ref, self.before.rendered.get(ref, absent), self.after.rendered.get(ref, absent)
+            if kinds and ref.kind not in kinds:
+                continue
+            before = self.before.rendered.get(ref, absent)
+            after = self.after.rendered.get(ref, absent)
+            if has_same_group(before, after):
+                yield ref, before, after
+            else:
+                yield ref, before, absent
+                yield ref, absent, after
 
     def list_workload_versions(self, namespace: str) -> list[tuple[ObjectRef, KubeObject, KubeObject]]:
         """Return the workloads that exist both before and after, whether they change or not."""
@@ -163,6 +203,13 @@ class ClusterChange:
         for namespace in self.list_namespaces(*kinds):
             old_harms = set(check(self.before, namespace))
             yield from (harm for harm in check(self.after, namespace) if harm not in old_harms)
+
+
+def has_same_group(first: KubeObject, second: KubeObject) -> bool:
+    """Return whether two versions can be of one object. One without an `apiVersion` fits any group."""
+    versions = [first.get_text("apiVersion"), second.get_text("apiVersion")]
+    groups = {version.rpartition("/")[0] for version in versions if version}
+    return len(groups) <= 1 or any(groups == {"extensions", group} for group in _GROUPS_FROM_EXTENSIONS)
 
 
 def get_pod_labels(workload: JsonView) -> dict[str, str]:
@@ -187,7 +234,8 @@ def map_container_ports(containers: Iterable[JsonView]) -> dict[str, str]:
 
 def get_scale_target(autoscaler: KubeObject) -> ObjectRef:
     target = autoscaler.get_child("spec", "scaleTargetRef")
-    return ObjectRef(target.get_text("kind"), autoscaler.namespace, target.get_text("name"))
+    default_kind = "Deployment" if autoscaler.kind == "ScaledObject" else ""
+    return ObjectRef(target.get_text("kind") or default_kind, autoscaler.namespace, target.get_text("name"))
 
 
 def get_claim_size(claim: JsonView) -> Decimal:

@@ -71,6 +71,36 @@ def list_all_containers(declaration: KubeObject) -> dict[str, Container]:
     return containers
 
 
+def pair_containers(before: KubeObject, after: KubeObject) -> list[tuple[Container | None, Container]]:
+    """Return each container with the one that it continues: by name, else by image, else by its list."""
+    old_containers = list_all_containers(before)
+    new_containers = list_all_containers(after)
+    predecessors = {place: old_containers.pop(place) for place in new_containers if place in old_containers}
+    for get_trait in (_get_container_repository, _get_container_list):
+        candidates_by_trait: dict[str, list[Container]] = {}
+        for candidate in reversed(old_containers.values()):
+            candidates_by_trait.setdefault(get_trait(candidate), []).append(candidate)
+        for place, container in new_containers.items():
+            if place not in predecessors and (candidates := candidates_by_trait.get(get_trait(container))):
+                predecessors[place] = old_containers.pop(candidates.pop().place)
+    return [(predecessors.get(place), new_containers[place]) for place in sorted(new_containers)]
+
+
+def _get_container_repository(container: Container) -> str:
+    return get_repository(get_image(container.spec))
+
+
+def _get_container_list(container: Container) -> str:
+    return container.place.rpartition("[")[0] or container.place
+
+
+def get_repository(image: str) -> str:
+    """Return an image's name without its tag, its digest and the default registry."""
+    folder, slash, name = image.partition("@")[0].rpartition("/")
+    repository = f"{folder}{slash}{name.partition(':')[0]}"
+    return repository.removeprefix("index.").removeprefix("docker.io/").removeprefix("library/")
+
+
 def get_image(container: JsonView) -> str:
     """Return the image of a container, of a custom resource or of an image volume, or ''."""
     return (

@@ -24,11 +24,12 @@ from interlock.core.assessment.model import ChangeAssessment, ChangeFinding
 Check = Callable[[ClusterChange], Iterable[Harm]]
 # Among findings of one level, an earlier check leads.
 _CHECKS: tuple[Check, ...] = (
+    replicas.check_recreations,
     network.check_network,
+    control.check_control,
     storage.check_removals,
     storage.check_volumes,
     exposure.check_exposure,
-    control.check_control,
     access.check_rights,
     access.check_images,
     replicas.check_replicas,

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 from posixpath import normpath
 from typing import Literal
@@ -49,11 +49,15 @@ _STORE_REFERENCES = ("remoteRef", "extract")
 
 @dataclass(frozen=True, order=True)
 class Right:
-    """`name` is that of the account or Secret, or else says where the right stands. It is not for display."""
+    """`name` is that of the account or Secret, or else says where the right stands. It is not for display.
+
+    `purpose` is set for a Secret whose content no process of the object can read.
+    """
 
     kind: RightKind
     name: str
     text: str
+    purpose: str = ""
 
 
 @dataclass(frozen=True)
@@ -69,14 +73,23 @@ def list_gained_rights(before: KubeObject, after: KubeObject) -> list[Right]:
     """Return the rights that `after` has and `before` lacks. An absent version is empty."""
     if not after:
         return []
-    old_rights = {(right.kind, right.name) for right in _iter_declared_rights(before)}
-    rights = {right for right in _iter_declared_rights(after) if (right.kind, right.name) not in old_rights}
+    old_rights = set(_iter_declared_rights(before))
+    old_names = {(right.kind, right.name) for right in old_rights}
+    readable_names = {(right.kind, right.name) for right in old_rights if not right.purpose}
+    rights = set()
+    for right in _iter_declared_rights(after):
+        if (right.kind, right.name) not in old_names:
+            rights.add(right)
+        elif not right.purpose and (right.kind, right.name) not in readable_names:
+            rights.add(Right("other", right.name, f"the content of {right.text}"))
     old_containers = list_all_containers(before)
     new_containers = list_all_containers(after)
     replaced_containers = [old_containers[place] for place in old_containers.keys() - new_containers.keys()]
     for place, container in new_containers.items():
         predecessors = [old_containers[place]] if place in old_containers else replaced_containers
-        rights.update(_iter_lifted_restrictions(predecessors, container))
+        # An added container starts from what its pod forbids.
+        baseline = [replace(container, spec=JsonView({}))] if before else []
+        rights.update(_iter_lifted_restrictions(predecessors or baseline, container))
         rights.update(_iter_wider_mounts(predecessors or list(old_containers.values()), container))
     return sorted(rights)
 
@@ -90,7 +103,8 @@ def _iter_declared_rights(declaration: KubeObject) -> Iterator[Right]:
     for place, mapping in iter_mappings(declaration):
         yield from _iter_metadata_rights(place, mapping)
         for key, value in mapping.raw.items():
-            yield from _iter_references(key, value)
+            for right in _iter_references(key, value):
+                yield replace(right, purpose=_describe_secret_purpose(declaration, place, key))
             if value and (text := _describe_host_access(place, key, value)):
                 yield Right("host", f"{place}.{key}={json.dumps(value, sort_keys=True, default=str)}", text)
         if "securityContext" in place:
@@ -98,6 +112,19 @@ def _iter_declared_rights(declaration: KubeObject) -> Iterator[Right]:
                 yield Right("host", f"{place}.add={name}", f"the capability {name}")
             if mapping.get_int("runAsUser") == 0:
                 yield Right("other", f"{place}.runAsUser", "the root user")
+
+
+def _describe_secret_purpose(declaration: KubeObject, place: str, key: str) -> str:
+    """Say what a Secret is for, if only the node or a controller handles its content. Otherwise return ''."""
+    if key == "imagePullSecrets":
+        return "to pull images"
+    if (declaration.kind, key) == ("Ingress", "secretName") and place.startswith("spec.tls["):
+        return "for TLS"
+    if (declaration.kind, place, key) == ("Certificate", "spec", "secretName"):
+        return "to store its certificate"
+    if (declaration.kind, key) == ("ExternalSecret", "secretKey"):
+        return "to store what it fetches"
+    return ""
 
 
 def _describe_host_access(place: str, key: str, value: JsonValue) -> str:
@@ -186,9 +213,22 @@ def _collect_restrictions(container: Container) -> set[tuple[RightKind, str]]:
         restrictions.add(("other", "the root user"))
     if context.get_bool("readOnlyRootFilesystem"):
         restrictions.add(("other", "a writable root file system"))
-    if container.pod_spec.get_bool("automountServiceAccountToken") is False:
+    if container.pod_spec.get_bool("automountServiceAccountToken") is False and not _projects_api_token(
+        container.pod_spec
+    ):
         restrictions.add(("other", "its account's token for the Kubernetes API"))
     return restrictions
+
+
+def _projects_api_token(pod_spec: JsonView) -> bool:
+    """Return whether a volume holds a token for the API server. One for another audience does not count."""
+    tokens = [
+        source.get_child("serviceAccountToken")
+        for volume in pod_spec.get_children("volumes")
+        for source in volume.get_children("projected", "sources")
+    ]
+    audiences = [token.get_text("audience") for token in tokens if token]
+    return any(not audience or "kubernetes" in audience for audience in audiences)
 
 
 def _iter_wider_mounts(predecessors: list[Container], container: Container) -> Iterator[Right]:

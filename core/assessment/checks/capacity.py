@@ -14,6 +14,7 @@ from interlock.core.assessment.cluster import (
     get_pod_labels,
     get_scale_target,
     list_containers,
+    name_object,
 )
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.clusters.pod_template import get_pod_spec
@@ -33,6 +34,19 @@ def check_scheduling(change: ClusterChange) -> Iterator[Harm]:
         obstacle = _describe_obstacle(change.after, after)
         if obstacle and not (before and _describe_obstacle(change.before, before)):
             yield Harm("unschedulable", ref, obstacle, level="review")  # an autoscaler may add other nodes
+        elif before and _restricts_nodes(before, after) and not change.after.list_objects("Node", ""):
+            sentence = f"Lets {name_object(ref)} run only on nodes with certain labels, and no node was checked for them."
+            yield Harm("unschedulable", ref, sentence, "nodes", "note")
+
+
+def _restricts_nodes(before: KubeObject, after: KubeObject) -> bool:
+    old_spec = get_pod_spec(before)
+    new_spec = get_pod_spec(after)
+    new_labels = (
+        new_spec.get_string_map("nodeSelector").items() - old_spec.get_string_map("nodeSelector").items()
+    )
+    path = ("affinity", "nodeAffinity", _REQUIRED)
+    return bool(new_labels) or new_spec.get_value(*path) not in (None, old_spec.get_value(*path))
 
 
 def _list_scheduling_inputs(workload: KubeObject) -> list[object]:
@@ -129,7 +143,7 @@ def _iter_autoscaler_faults(state: ClusterState, namespace: str) -> Iterator[Har
         if 0 < maximum < (autoscaler.get_int("spec", "minReplicas") or 1):
             yield Harm("invalid", ref, "minReplicas is above maxReplicas")
         elif 0 < maximum < current_count * _MIN_KEPT_SHARE:
-            text = f"allows {maximum} replicas, and {current_count} run now"
+            text = f"Ends {current_count - maximum} of the {current_count} pods that {name_object(ref)} runs for today's load."
             yield Harm("capacity", ref, text, str(maximum), "review")
         workload = state.list_workloads(namespace).get(get_scale_target(autoscaler), KubeObject({}))
         for metric in autoscaler.get_children("spec", "metrics"):

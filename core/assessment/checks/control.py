@@ -41,7 +41,7 @@ def check_control(change: ClusterChange) -> Iterator[Harm]:
     for ref, before, after in change.iter_versions():
         if not after:
             continue
-        yield from _iter_new_bindings(ref, before, after)
+        yield from _iter_new_bindings(change, ref, before, after)
         if ref.kind in ("Role", "ClusterRole"):
             yield from _iter_new_grants(ref, before, after)
         if before:
@@ -61,14 +61,16 @@ def _describe_role(declaration: KubeObject) -> str:
     return next((role for name, role in _ROLE_BY_GROUP.items() if group.endswith(f".{name}")), "")
 
 
-def _iter_new_bindings(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
+def _iter_new_bindings(
+    change: ClusterChange, ref: ObjectRef, before: KubeObject, after: KubeObject
+) -> Iterator[Harm]:
     role = after.get_text("roleRef", "name")
     if not role:
         return
     holders = _collect_subjects(after)
     if before.get_value("roleRef") == after.get_value("roleRef"):
         holders -= _collect_subjects(before)
-    place = f"in {ref.namespace}" if ref.kind == "RoleBinding" else "in the whole cluster"
+    place = f"in {change.name_namespace(ref)}" if ref.kind == "RoleBinding" else "in the whole cluster"
     for holder in sorted(holders):
         yield Harm(
             "privileged", ref, f"Grants the role {role} {place} to {holder}.", f"{role} {holder}", "review"

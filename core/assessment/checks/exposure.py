@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Iterator
 
 from interlock.core.assessment.cluster import ClusterChange, Harm, name_object
+from interlock.core.assessment.connections import Connection, ConnectionIndex
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.wording import format_name_list
 
@@ -43,6 +44,54 @@ def check_exposure(change: ClusterChange) -> Iterator[Harm]:
             yield from _iter_ingress_routes(ref, before, after)
         if before and after:
             yield from _iter_lost_guards(ref, before, after)
+    for ref, before, after in change.iter_versions("Service", "Ingress"):
+        if _has_allowlist(before) and _has_allowlist(after):
+            yield from _iter_new_ranges(ref, before, after)
+    yield from _iter_new_endpoints(change)
+
+
+def _iter_new_endpoints(change: ClusterChange) -> Iterator[Harm]:
+    for ref, before, after in change.iter_versions("Endpoints", "EndpointSlice"):
+        if addresses := sorted(_collect_addresses(after) - _collect_addresses(before)):
+            service = after.labels.get("kubernetes.io/service-name", ref.name)
+            sentence = f"Sends the traffic of the Service {service} to {format_name_list(addresses)}."
+            yield Harm("redirected", ref, sentence, " ".join(addresses), "review")
+
+
+def _collect_addresses(endpoints: KubeObject) -> set[str]:
+    addresses = {
+        address
+        for entry in endpoints.get_children("endpoints")
+        for address in entry.get_string_list("addresses")
+    }
+    for subset in endpoints.get_children("subsets"):
+        addresses.update(address.get_text("ip") for address in subset.get_children("addresses"))
+    return addresses
+
+
+def _iter_new_ranges(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
+    old_ranges = ConnectionIndex(frozenset(Connection(cidr=cidr) for cidr in _list_allowed_ranges(before)))
+    ranges = [
+        cidr for cidr in _list_allowed_ranges(after) if not old_ranges.list_covers(Connection(cidr=cidr))
+    ]
+    if ranges:
+        ranges.sort(key=lambda cidr: not _is_wide_public_range(cidr))
+        sentence = f"Lets the addresses in {format_name_list(ranges)} reach {name_object(ref)}."
+        yield Harm(
+            "public",
+            ref,
+            sentence,
+            " ".join(ranges),
+            "review" if _is_wide_public_range(ranges[0]) else "note",
+        )
+
+
+def _is_wide_public_range(cidr: str) -> bool:
+    try:
+        network = ipaddress.ip_network(cidr.strip(), strict=False)
+    except ValueError:
+        return False
+    return network.prefixlen <= _WIDEST_SPECIFIC_PREFIX[network.version] and not network.is_private
 
 
 def _iter_service_exposure(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
@@ -92,7 +141,7 @@ def _is_internal(declaration: KubeObject) -> bool:
         and not key.endswith("last-applied-configuration")
         and _configures_balancer(key)
     ]
-    settings.append(declaration.get_text("spec", "ingressClassName"))
+    settings += [declaration.get_text("spec", field) for field in ("ingressClassName", "loadBalancerClass")]
     return _has_private_word(settings) and not any("internet-facing" in setting for setting in settings)
 
 
@@ -167,8 +216,7 @@ def _iter_lost_guards(ref: ObjectRef, before: KubeObject, after: KubeObject) -> 
         )
     for key in sorted(_collect_guards(before) - _collect_guards(after)):
         yield Harm("public", ref, f"Lets requests reach {subject} without the check of {key}.", key, "review")
-    served_hosts = {rule.get_text("host") for rule in after.get_children("spec", "rules")}
-    for host in sorted((_collect_tls_hosts(before) - _collect_tls_hosts(after)) & served_hosts):
+    for host in sorted((_collect_tls_hosts(before) - _collect_tls_hosts(after)) & _collect_hosts(after)):
         yield Harm("public", ref, f"Serves {host} without its TLS certificate.", f"tls {host}", "review")
 
 
@@ -180,13 +228,23 @@ def _collect_guards(ingress: KubeObject) -> set[str]:
     }
 
 
+def _collect_hosts(ingress: KubeObject) -> set[str]:
+    hosts = {rule.get_text("host") or "*" for rule in ingress.get_children("spec", "rules")}
+    return hosts or {"*"}
+
+
 def _collect_tls_hosts(ingress: KubeObject) -> set[str]:
-    return {host for entry in ingress.get_children("spec", "tls") for host in entry.get_string_list("hosts")}
+    """An entry without hosts stands for all of them."""
+    entries = ingress.get_children("spec", "tls")
+    return {host for entry in entries for host in entry.get_string_list("hosts") or _collect_hosts(ingress)}
 
 
 def _iter_ingress_routes(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
     old_routes = _map_routes(before)
     new_routes = _map_routes(after)
+    if old_routes and not new_routes and not after.get_child("spec", "defaultBackend"):
+        sentence = f"Removes every route of {name_object(ref)}, so its hosts stop being served."
+        yield Harm("removed", ref, sentence, "routes", "review")
     for route, backend in new_routes.items():
         if route not in old_routes:
             yield Harm("public", ref, f"Publishes the Service {backend} at {route}.", route, "note")

@@ -5,9 +5,10 @@ Policies add up, so each workload's allowed connections are compared as a whole.
 
 from __future__ import annotations
 
-import ipaddress
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+
+from pydantic import JsonValue
 
 from interlock.core.assessment.checks.exposure import is_open_range
 from interlock.core.assessment.cluster import (
@@ -16,62 +17,34 @@ from interlock.core.assessment.cluster import (
     ClusterState,
     Harm,
     get_pod_labels,
+    list_containers,
+    map_container_ports,
 )
+from interlock.core.assessment.connections import (
+    Connection,
+    ConnectionIndex,
+    build_namespace_terms,
+    covers_port,
+    iter_rule_connections,
+)
+from interlock.core.assessment.label_sets import build_equalities, selects_unlabelled
 from interlock.core.assessment.model import ChangeRule, FindingLevel
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
 from interlock.core.clusters.selectors import format_label_selector, matches_label_selector
 from interlock.core.text.wording import format_name_list
 
-_NAME_LABEL = "kubernetes.io/metadata.name"
 _DNS_PORT = "53"
-Terms = frozenset[str]
-"""The conditions of a label selector. An empty set selects everything."""
+_EVERYTHING = frozenset({Connection()})
+_PortNumbers = frozenset[tuple[str, str]]
+"""The name and the number of each declared port."""
 
 
 @dataclass(frozen=True)
-class _Connection:
-    """What one entry of a rule allows. Without a range, and with no namespaces, it allows every peer."""
+class _Isolation:
+    """What decides a workload's connections in one direction. Workloads that share it are compared once."""
 
-    namespaces: Terms | None = None
-    pods: Terms = frozenset()
-    cidr: str = ""
-    exceptions: Terms = frozenset()
-    port: str = ""
-
-    @property
-    def has_any_peer(self) -> bool:
-        return self.namespaces is None and not self.cidr
-
-    def covers_connection(self, other: _Connection) -> bool:
-        return _covers_port(self.port, other.port) and self.covers_peer(other)
-
-    def covers_peer(self, other: _Connection) -> bool:
-        if self.has_any_peer:
-            return True
-        if self.cidr or other.cidr:
-            return _covers_range(self.cidr, other.cidr) and self.exceptions <= other.exceptions
-        if self.namespaces is None or other.namespaces is None:
-            return False
-        return self.namespaces <= other.namespaces and self.pods <= other.pods
-
-    def describe_peer(self, own_namespace: str) -> str:
-        if self.cidr:
-            exceptions = f" except {format_name_list(sorted(self.exceptions))}" if self.exceptions else ""
-            return f"every address in {self.cidr}{exceptions}"
-        if self.namespaces is None:
-            return "every pod"
-        pods = f"pods with {','.join(sorted(self.pods))}" if self.pods else "every pod"
-        if not self.namespaces:
-            return f"{pods} in every namespace"
-        terms = ",".join(sorted(self.namespaces))
-        if terms == f"{_NAME_LABEL}={own_namespace}" and self.pods:
-            return pods
-        if len(self.namespaces) == 1 and terms.startswith(f"{_NAME_LABEL}="):
-            return f"{pods} in the namespace {terms.partition('=')[2]}"
-        return f"{pods} in namespaces with {terms}"
-
-
-_EVERYTHING = frozenset({_Connection()})
+    policy_refs: tuple[ObjectRef, ...]
+    ports: _PortNumbers
 
 
 @dataclass(frozen=True, order=True)
@@ -96,28 +69,38 @@ def check_network(change: ClusterChange) -> Iterator[Harm]:
             ref for ref in change.sorted_refs if ref.kind == "NetworkPolicy" and ref.namespace == namespace
         ]
         subject = (policy_refs or [ref for ref in relabelled_refs if ref.namespace == namespace])[0]
-        names_by_effect: dict[_Effect, list[str]] = {}
-        for name, old_labels, new_labels in _list_pod_groups(change, namespace):
-            for direction in ("ingress", "egress"):
-                old_connections = _collect_connections(change.before, namespace, old_labels, direction)
-                new_connections = _collect_connections(change.after, namespace, new_labels, direction)
-                for effect in _iter_effects(namespace, direction, old_connections, new_connections):
-                    names_by_effect.setdefault(effect, []).append(name)
-        for effect, names in sorted(names_by_effect.items()):
-            sentence = effect.template.replace("{}", format_name_list(list(dict.fromkeys(names))), 1)
+        for effect, names in sorted(_map_effects(change, namespace).items()):
+            sentence = effect.template.replace("{}", format_name_list(sorted(names)), 1)
             if effect.rule == "blocked-call" and change.live.list_objects("NetworkPolicy", namespace) is None:
                 sentence = f"{sentence[:-1]}, unless a policy outside this change allows it."
             yield Harm(effect.rule, subject, sentence, effect.template, effect.level)
 
 
-def _list_pod_groups(
-    change: ClusterChange, namespace: str
-) -> list[tuple[str, dict[str, str], dict[str, str]]]:
-    """Return the name and labels of each workload, and a stand-in for each selector that matches none of them."""
-    groups = [
-        (ref.name, get_pod_labels(before), get_pod_labels(after))
-        for ref, before, after in change.list_workload_versions(namespace)
-    ]
+def _map_effects(change: ClusterChange, namespace: str) -> dict[_Effect, set[str]]:
+    """Return the names of the workloads that each effect concerns."""
+    names_by_case: dict[tuple[str, _Isolation, _Isolation], set[str]] = {}
+    for name, old_workload, new_workload in _list_pod_groups(change, namespace):
+        for direction in ("ingress", "egress"):
+            old_isolation = _find_isolation(change.before, namespace, old_workload, direction)
+            new_isolation = _find_isolation(change.after, namespace, new_workload, direction)
+            names_by_case.setdefault((direction, old_isolation, new_isolation), set()).add(name)
+    known_peers = [peer for peer, _ in _list_known_peers(change.after, namespace)]
+    names_by_effect: dict[_Effect, set[str]] = {}
+    for (direction, old_isolation, new_isolation), names in names_by_case.items():
+        before = _collect_connections(change.before, namespace, old_isolation, direction)
+        after = _collect_connections(change.after, namespace, new_isolation, direction)
+        if before == after:
+            continue
+        for effect in _iter_effects(
+            namespace, direction, ConnectionIndex(before), ConnectionIndex(after), known_peers
+        ):
+            names_by_effect.setdefault(effect, set()).update(names)
+    return names_by_effect
+
+
+def _list_pod_groups(change: ClusterChange, namespace: str) -> list[tuple[str, KubeObject, KubeObject]]:
+    """Return each workload before and after, and a stand-in for each selector that matches none of them."""
+    groups = [(ref.name, before, after) for ref, before, after in change.list_workload_versions(namespace)]
     new_labels = [get_pod_labels(workload) for workload in change.after.list_workloads(namespace).values()]
     old_labels = [get_pod_labels(workload) for workload in change.before.list_workloads(namespace).values()]
     for ref, before, after in change.iter_versions("NetworkPolicy"):
@@ -125,9 +108,16 @@ def _list_pod_groups(
             selector = policy.get_child("spec", "podSelector")
             if any(matches_label_selector(selector, labels) for labels in (*old_labels, *new_labels)):
                 continue
-            labels = _build_matching_labels(selector)
+            template: JsonValue = {"metadata": {"labels": dict(_build_matching_labels(selector))}}
+            stand_in = KubeObject({"kind": "Deployment", "spec": {"template": template}})
             terms = format_label_selector(selector)
-            groups.append((f"the pods with {terms}" if terms else f"the pods of {namespace}", labels, labels))
+            groups.append(
+                (
+                    f"the pods with {terms}" if terms else f"the pods of {change.name_namespace(ref)}",
+                    stand_in,
+                    stand_in,
+                )
+            )
     return groups
 
 
@@ -141,19 +131,57 @@ def _build_matching_labels(selector: JsonView) -> dict[str, str]:
     return labels
 
 
-def _collect_connections(
-    state: ClusterState, namespace: str, labels: dict[str, str], direction: str
-) -> frozenset[_Connection]:
-    policies = [
-        policy
-        for policy in state.list_objects("NetworkPolicy", namespace).values()
+def _find_isolation(state: ClusterState, namespace: str, workload: KubeObject, direction: str) -> _Isolation:
+    labels = get_pod_labels(workload)
+    policy_refs = tuple(
+        ref
+        for ref, policy in state.list_objects("NetworkPolicy", namespace).items()
         if is_isolating(policy, direction)
         and matches_label_selector(policy.get_child("spec", "podSelector"), labels)
+    )
+    return _Isolation(policy_refs, _collect_ports(workload) if direction == "ingress" else frozenset())
+
+
+def _collect_ports(workload: KubeObject) -> _PortNumbers:
+    return frozenset(map_container_ports(list_containers(workload)).items())
+
+
+def _list_known_peers(state: ClusterState, namespace: str) -> list[tuple[Connection, KubeObject]]:
+    return [
+        (Connection(build_namespace_terms(namespace), build_equalities(get_pod_labels(workload))), workload)
+        for workload in state.list_workloads(namespace).values()
     ]
-    if not policies:
+
+
+def _collect_connections(
+    state: ClusterState, namespace: str, isolation: _Isolation, direction: str
+) -> frozenset[Connection]:
+    if not isolation.policy_refs:
         return _EVERYTHING
-    rules = (rule for policy in policies for rule in policy.get_children("spec", direction))
-    return frozenset(connection for rule in rules for connection in _iter_rule_connections(rule, namespace))
+    policies = state.list_objects("NetworkPolicy", namespace)
+    rules = (rule for ref in isolation.policy_refs for rule in policies[ref].get_children("spec", direction))
+    connections = {connection for rule in rules for connection in iter_rule_connections(rule, namespace)}
+    for connection in [connection for connection in connections if connection.has_named_port]:
+        ports = (
+            isolation.ports if direction == "ingress" else _collect_peer_ports(state, namespace, connection)
+        )
+        name, slash, protocol = connection.port.partition("/")
+        if numbers := [number for port_name, number in ports if port_name == name]:
+            connections.remove(connection)
+            connections.update(replace(connection, port=f"{number}{slash}{protocol}") for number in numbers)
+    return frozenset(connections)
+
+
+def _collect_peer_ports(state: ClusterState, namespace: str, connection: Connection) -> _PortNumbers:
+    """Return the ports of the known workloads that a connection leads to, if it stays in the namespace."""
+    if connection.namespaces != build_namespace_terms(namespace):
+        return frozenset()
+    return frozenset(
+        port
+        for peer, workload in _list_known_peers(state, namespace)
+        if connection.covers_peer(peer, assumes_absence=True)
+        for port in _collect_ports(workload)
+    )
 
 
 def is_isolating(policy: KubeObject, direction: str) -> bool:
@@ -163,140 +191,114 @@ def is_isolating(policy: KubeObject, direction: str) -> bool:
     return direction == "ingress" or bool(policy.get_children("spec", direction))
 
 
-def _iter_rule_connections(rule: JsonView, namespace: str) -> Iterator[_Connection]:
-    peers = [_parse_peer(peer, namespace) for peer in rule.get_children("from") or rule.get_children("to")]
-    ports = [_format_port(port) for port in rule.get_children("ports")]
-    for peer in peers or [_Connection()]:
-        yield from (replace(peer, port=port) for port in ports or [""])
-
-
-def _parse_peer(peer: JsonView, namespace: str) -> _Connection:
-    if block := peer.get_child("ipBlock"):
-        return _Connection(cidr=block.get_text("cidr"), exceptions=frozenset(block.get_string_list("except")))
-    namespaces = frozenset({f"{_NAME_LABEL}={namespace}"})
-    if peer.get_value("namespaceSelector") is not None:
-        namespaces = _collect_terms(peer.get_child("namespaceSelector"))
-    return _Connection(namespaces, _collect_terms(peer.get_child("podSelector")))
-
-
-def _collect_terms(selector: JsonView) -> Terms:
-    labels = [f"{key}={value}" for key, value in selector.get_string_map("matchLabels").items()]
-    expressions = [
-        format_label_selector(JsonView({"matchExpressions": [dict(expression.raw)]}))
-        for expression in selector.get_children("matchExpressions")
-    ]
-    return frozenset((*labels, *expressions))
-
-
-def _format_port(port: JsonView) -> str:
-    """Return '' for every port, or a form such as `443`, `8000-8100` or `53/UDP`."""
-    numbers = "-".join(filter(None, (port.get_text("port"), port.get_text("endPort"))))
-    protocol = port.get_text("protocol")
-    return numbers if protocol in ("", "TCP") else f"{numbers or '0-65535'}/{protocol}"
-
-
-def _covers_port(port: str, other_port: str) -> bool:
-    if not port or port == other_port:
-        return True
-    (numbers, _, protocol), (other_numbers, _, other_protocol) = (
-        port.partition("/"),
-        other_port.partition("/"),
-    )
-    bounds = numbers.split("-")
-    other_bounds = other_numbers.split("-")
-    if protocol != other_protocol or not all(bound.isdecimal() for bound in bounds + other_bounds):
-        return False
-    return int(bounds[0]) <= int(other_bounds[0]) and int(other_bounds[-1]) <= int(bounds[-1])
-
-
-def _covers_range(cidr: str, other_cidr: str) -> bool:
-    try:
-        network = ipaddress.ip_network(cidr, strict=False)
-        other_network = ipaddress.ip_network(other_cidr, strict=False)
-    except ValueError:
-        return cidr == other_cidr
-    return (
-        network.version == other_network.version
-        and other_network[0] in network
-        and other_network[-1] in network
-    )
-
-
 def _iter_effects(
-    namespace: str, direction: str, before: frozenset[_Connection], after: frozenset[_Connection]
+    namespace: str,
+    direction: str,
+    before: ConnectionIndex,
+    after: ConnectionIndex,
+    known_peers: Sequence[Connection],
 ) -> Iterator[_Effect]:
+    widened_connections = _collect_covers(after, before.connections)
     for connection in _list_uncovered(after, before):
         peer = connection.describe_peer(namespace)
         if direction == "egress":
             peer = "every address" if connection.has_any_peer else peer
         path = f"{peer} reach {{}}" if direction == "ingress" else f"{{}} reach {peer}"
-        sentence = f"Lets {path}{_describe_port(connection, before)}."
-        yield _build_effect("public", sentence, is_harmful=_is_broad(connection, before))
+        port = _describe_port(connection) or (" on every port" if before.list_peer_covers(connection) else "")
+        is_broad = _is_open_to_all(connection) or connection in widened_connections
+        is_dns = connection.port.partition("/")[0] == _DNS_PORT
+        yield _build_effect("public", f"Lets {path}{port}.", is_harmful=is_broad and not is_dns)
     lost_connections = _list_uncovered(before, after)
     if not lost_connections:
         return
-    if not after:
-        yield _build_effect(
-            "blocked-call",
-            "Lets nothing reach {}." if direction == "ingress" else "Lets {} reach nothing, not even DNS.",
-            is_harmful=True,
+    if not after.connections:
+        sentence = (
+            "Lets nothing reach {}." if direction == "ingress" else "Lets {} reach nothing, not even DNS."
         )
-    elif before == _EVERYTHING:
-        peers = format_name_list(
-            sorted(
-                {
-                    f"{connection.describe_peer(namespace)}{_describe_port(connection, frozenset())}"
-                    for connection in after
-                }
-            ),
-            4,
-        )
+        yield _build_effect("blocked-call", sentence, is_harmful=True)
+        return
+    if before.connections == _EVERYTHING:
+        descriptions = {
+            f"{entry.describe_peer(namespace)}{_describe_port(entry)}" for entry in after.connections
+        }
+        peers = format_name_list(sorted(descriptions), 4)
         sentence = (
             f"Lets only {peers} reach {{}}." if direction == "ingress" else f"Lets {{}} reach only {peers}."
         )
         yield _build_effect("blocked-call", sentence, is_harmful=False)
     else:
+        narrowed_connections = _collect_covers(before, after.connections)
         for connection in lost_connections:
-            peer = connection.describe_peer(namespace)
-            path = f"{peer} from reaching {{}}" if direction == "ingress" else f"{{}} from reaching {peer}"
-            is_narrowed = any(connection.covers_connection(new_connection) for new_connection in after)
-            sentence = f"Stops {path}{_describe_port(connection, frozenset())}{', with exceptions' if is_narrowed else ''}."
-            yield _build_effect("blocked-call", sentence, is_harmful=False)
-    if after and direction == "egress" and _allows_dns(before) and not _allows_dns(after):
+            is_narrowed = connection in narrowed_connections
+            if is_narrowed or not _is_still_admitted(connection, after, known_peers):
+                sentence = _describe_loss(namespace, direction, connection, after, is_narrowed=is_narrowed)
+                yield _build_effect("blocked-call", sentence, is_harmful=False)
+    if direction == "egress" and _allows_dns(before.connections) and not _allows_dns(after.connections):
         yield _build_effect("blocked-call", "Cuts {} off from DNS.", is_harmful=True)
+
+
+def _describe_loss(
+    namespace: str, direction: str, connection: Connection, after: ConnectionIndex, *, is_narrowed: bool
+) -> str:
+    peer = connection.describe_peer(namespace)
+    path = f"{peer} from reaching {{}}" if direction == "ingress" else f"{{}} from reaching {peer}"
+    path += _describe_port(connection)
+    if is_narrowed:
+        return f"Stops {path}, with exceptions."
+    if any(entry.has_named_port != connection.has_named_port for entry in after.list_peer_covers(connection)):
+        return f"May stop {path}: the number of a named port is unknown."
+    return f"Stops {path}."
+
+
+def _is_still_admitted(
+    connection: Connection, after: ConnectionIndex, known_peers: Sequence[Connection]
+) -> bool:
+    """Return whether other labels admit the peer, or all the known workloads that it stands for."""
+    if after.list_covers(connection, assumes_absence=True):
+        return True
+    peers = [
+        peer
+        for peer in known_peers
+        if connection.pods
+        and connection.namespaces == peer.namespaces
+        and connection.covers_peer(peer, assumes_absence=True)
+    ]
+    return bool(peers) and all(
+        after.list_covers(replace(peer, port=connection.port), assumes_absence=True) for peer in peers
+    )
 
 
 def _build_effect(rule: ChangeRule, template: str, *, is_harmful: bool) -> _Effect:
     return _Effect(not is_harmful, rule, template, "review" if is_harmful else "note")
 
 
-def _list_uncovered(connections: frozenset[_Connection], others: frozenset[_Connection]) -> list[_Connection]:
+def _list_uncovered(index: ConnectionIndex, others: ConnectionIndex) -> list[Connection]:
     """Return the connections that the others do not allow. One that a wider one includes is left out."""
     return [
         connection
-        for connection in connections - others
-        if not any(other.covers_connection(connection) for other in others | (connections - {connection}))
+        for connection in index.connections - others.connections
+        if not others.list_covers(connection)
+        and all(connection in index.list_covers(cover) for cover in index.list_covers(connection))
     ]
 
 
-def _describe_port(connection: _Connection, before: frozenset[_Connection]) -> str:
-    if connection.port:
-        return f" on port {connection.port}"
-    return (
-        " on every port" if any(old_connection.covers_peer(connection) for old_connection in before) else ""
-    )
+def _collect_covers(index: ConnectionIndex, connections: Iterable[Connection]) -> set[Connection]:
+    """Return the connections of the index that include one of the given ones."""
+    return {
+        cover for connection in connections for cover in index.list_covers(connection, assumes_absence=True)
+    }
 
 
-def _is_broad(connection: _Connection, before: frozenset[_Connection]) -> bool:
-    """Return whether a new connection is open to all, or drops a condition of an earlier one."""
-    if connection.port.partition("/")[0] == _DNS_PORT:
-        return False
-    has_every_pod = connection.namespaces == frozenset() and not connection.pods
-    if connection.has_any_peer or has_every_pod or is_open_range(connection.cidr):
-        return True
-    return any(connection.covers_connection(old_connection) for old_connection in before)
+def _describe_port(connection: Connection) -> str:
+    return f" on port {connection.port}" if connection.port else ""
 
 
-def _allows_dns(connections: frozenset[_Connection]) -> bool:
+def _is_open_to_all(connection: Connection) -> bool:
+    if connection.namespaces is None:
+        return connection.has_any_peer or is_open_range(connection.cidr)
+    return selects_unlabelled(connection.namespaces | connection.pods)
+
+
+def _allows_dns(connections: frozenset[Connection]) -> bool:
     dns_ports = (_DNS_PORT, f"{_DNS_PORT}/UDP", "dns/UDP", "dns")
-    return any(_covers_port(connection.port, port) for connection in connections for port in dns_ports)
+    return any(covers_port(connection.port, port) for connection in connections for port in dns_ports)

@@ -16,7 +16,9 @@ from interlock.core.assessment.cluster import (
     list_containers,
     map_container_ports,
 )
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.assessment.documents import pair_containers
+from interlock.core.assessment.model import FindingLevel
+from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.selectors import matches_label_selector
@@ -51,6 +53,8 @@ def check_declarations(change: ClusterChange) -> Iterator[Harm]:
         for check in (_iter_pod_faults, _iter_container_faults, _iter_object_faults):
             old_harms = set(check(ref, before))
             yield from (harm for harm in check(ref, after) if harm not in old_harms)
+        if ref.kind in POD_OWNER_KINDS:
+            yield from _iter_wrong_probe_ports(ref, before, after)
 
 
 def _iter_pod_faults(ref: ObjectRef, workload: KubeObject) -> Iterator[Harm]:
@@ -73,7 +77,6 @@ def _iter_pod_faults(ref: ObjectRef, workload: KubeObject) -> Iterator[Harm]:
 
 
 def _iter_container_faults(ref: ObjectRef, workload: KubeObject) -> Iterator[Harm]:
-    ports = map_container_ports(list_containers(workload))
     for container in list_containers(workload):
         for section in ("requests", "limits"):
             for resource, value in container.get_child("resources", section).raw.items():
@@ -82,13 +85,27 @@ def _iter_container_faults(ref: ObjectRef, workload: KubeObject) -> Iterator[Har
                     yield Harm(
                         "invalid", ref, f"{section}.{resource} has a wrong unit in {value}", str(value)
                     )
+
+
+def _iter_wrong_probe_ports(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
+    """A port may be open without being declared. So a number is a harm only where the probe had a declared port."""
+    old_ports = map_container_ports(list_containers(before))
+    ports = map_container_ports(list_containers(after))
+    for old_container, container in pair_containers(before, after):
         for probe in ("readinessProbe", "livenessProbe", "startupProbe"):
-            port = "".join(
-                container.get_text(probe, method, "port") for method in ("httpGet", "tcpSocket", "grpc")
-            )
-            if port and port not in ports and (ports or not port.isdigit()):
-                text = f"its {probe} uses port {port}, which no container declares"
-                yield Harm("wrong-port", ref, text, port, "review" if port.isdigit() else "stop")
+            port = _get_probe_port(container.spec, probe)
+            old_port = _get_probe_port(old_container.spec, probe) if old_container else ""
+            if not port or port in ports or (port.isdigit() and not ports):
+                continue
+            if port == old_port and old_port not in old_ports:
+                continue
+            level: FindingLevel = "review" if old_port in old_ports else "note"
+            text = f"its {probe} uses port {port}, which no container declares"
+            yield Harm("wrong-port", ref, text, port, level if port.isdigit() else "stop")
+
+
+def _get_probe_port(container: JsonView, probe: str) -> str:
+    return "".join(container.get_text(probe, method, "port") for method in ("httpGet", "tcpSocket", "grpc"))
 
 
 def _iter_object_faults(ref: ObjectRef, declaration: KubeObject) -> Iterator[Harm]:
@@ -105,7 +122,8 @@ def check_fixed_fields(change: ClusterChange) -> Iterator[Harm]:
             fields = ("data", "binaryData")
         for field in fields:
             path = field.split(".")
-            if after.get_value(*path) in (None, before.get_value(*path)):
+            keeps_old_value = after.get_value(*path) is None and not before.get_children(*path)
+            if keeps_old_value or after.get_value(*path) == before.get_value(*path):
                 continue
             live_objects = change.live.list_objects(ref.kind, ref.namespace)
             current = before if live_objects is None else live_objects.get(ref)

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from interlock.core.assessment.cluster import ClusterChange, ClusterState, Harm, get_scale_target, name_object
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.text.wording import format_count
 
 MAX_REPLICAS = 1000
@@ -15,11 +16,28 @@ _MIN_HARMFUL_COUNT = 5
 _MIN_SURGE_COUNT = 50
 _SURGE_FACTOR = 10
 _CEILING_FACTOR = 4
+_COUNT_FIELDS = ("instances", "numberOfInstances", "replicas")
+_PAUSED_COUNT_ANNOTATION = "autoscaling.keda.sh/paused-replicas"
+
+
+def check_recreations(change: ClusterChange) -> Iterator[Harm]:
+    """Find the rollouts that stop all pods before the first new one starts."""
+    for ref, before, after in change.iter_versions("Deployment"):
+        is_rolled_out = (
+            before
+            and get_pod_template(before) != get_pod_template(after)
+            and not after.get_bool("spec", "paused")
+        )
+        is_recreated = after.get_text("spec", "strategy", "type") == "Recreate"
+        if is_rolled_out and is_recreated and change.before.count_replicas(before) > 1:
+            sentence = f"Stops every pod of {name_object(ref)} at once, then starts new ones."
+            yield Harm("capacity", ref, sentence, "recreated", "note")
 
 
 def check_replicas(change: ClusterChange) -> Iterator[Harm]:
     """Compare the declared numbers, which are the same on every route."""
     for ref, before, after in change.iter_versions():
+        yield from _iter_pinned_count(change, before, after)
         if not before or not after:
             continue
         if after.get_bool("spec", "suspend") and not before.get_bool("spec", "suspend"):
@@ -44,6 +62,18 @@ def check_replicas(change: ClusterChange) -> Iterator[Harm]:
             yield from _iter_surge(ref, *counts)
 
 
+def _iter_pinned_count(change: ClusterChange, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
+    """Find the pods that end or start when KEDA is paused at a number."""
+    count = after.annotations.get(_PAUSED_COUNT_ANNOTATION, "")
+    if count == before.annotations.get(_PAUSED_COUNT_ANNOTATION) or not count.isdecimal() or count[9:]:
+        return
+    target = get_scale_target(after)
+    declared_count = change.before.rendered.get(target, KubeObject({})).get_int("spec", "replicas")
+    old_count = declared_count or before.get_int("spec", "minReplicaCount") or 1
+    yield from _iter_ended_pods(target, old_count, int(count))
+    yield from _iter_surge(target, old_count, int(count))
+
+
 def check_running_pods(change: ClusterChange) -> Iterator[Harm]:
     """Find the running pods that the new limits of an autoscaler end."""
     for _, _, after in change.iter_versions("HorizontalPodAutoscaler"):
@@ -61,7 +91,7 @@ def count_autoscaled_pods(state: ClusterState, autoscaler: KubeObject) -> int:
 def _get_declared_counts(
     change: ClusterChange, ref: ObjectRef, before: KubeObject, after: KubeObject
 ) -> tuple[int, int] | None:
-    field = "instances" if before.get_int("spec", "instances") is not None else "replicas"
+    field = next((name for name in _COUNT_FIELDS if before.get_int("spec", name) is not None), "replicas")
     old_count = before.get_int("spec", field)
     new_count = after.get_int("spec", field)
     if old_count is None:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.assessment.checks.storage import is_kept_by_sync
+from interlock.core.assessment.checks.storage import collect_keeping_deployers, describe_loss
 from interlock.core.assessment.cluster import ClusterChange, Harm, get_pod_labels, name_object
-from interlock.core.assessment.documents import Container, list_all_containers
+from interlock.core.assessment.documents import Container, pair_containers
 from interlock.core.assessment.model import FindingLevel
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.quantities import parse_quantity
@@ -29,10 +29,9 @@ def check_safeguards(change: ClusterChange) -> Iterator[Harm]:
             continue
         for key, sentence in _iter_weaker_settings(change, ref, before, after):
             yield Harm("weakened", ref, sentence, key, "review")
-        old_containers = list_all_containers(before)
-        for place, container in sorted(list_all_containers(after).items()):
-            if place in old_containers:
-                yield from _iter_weaker_container(ref, old_containers[place], container)
+        for old_container, container in pair_containers(before, after):
+            if old_container:
+                yield from _iter_weaker_container(ref, old_container, container)
         if ref.kind == "PodDisruptionBudget":
             yield from _iter_weaker_budget(change, ref, before, after)
 
@@ -45,7 +44,10 @@ def _iter_weaker_settings(
         path = field.split(".")
         if after.get_text(*path) == "Delete" and before.get_text(*path) != "Delete":
             yield field, f"Makes {subject} delete its data {occasion}."
-    if is_kept_by_sync(before) and not is_kept_by_sync(after):
+    if _is_recreated_by_sync(after) and not _is_recreated_by_sync(before) and describe_loss(after):
+        yield "recreate", f"Lets a sync delete {subject} with its data, and create it anew."
+    freed_deployers = collect_keeping_deployers(before) - collect_keeping_deployers(after)
+    if freed_deployers and change.deployers.get(ref) not in collect_keeping_deployers(after):
         yield "keep", f"Lets a sync delete {subject}, which was protected from that."
     if _rank_pod_security(after) < _rank_pod_security(before):
         yield (
@@ -66,6 +68,16 @@ def _iter_weaker_settings(
             before.get_child("spec", "hard").raw.keys() - after.get_child("spec", "hard").raw.keys()
         ):
             yield name, f"Removes the limit on {name} from {subject}."
+
+
+def _is_recreated_by_sync(declaration: KubeObject) -> bool:
+    annotations = declaration.annotations
+    return (
+        "Force=true" in annotations.get("argocd.argoproj.io/sync-options", "")
+        or annotations.get("kustomize.toolkit.fluxcd.io/force", "").lower() == "enabled"
+        or annotations.get("argocd.argoproj.io/hook", "Skip") != "Skip"
+        or "helm.sh/hook" in annotations
+    )
 
 
 def _rank_pod_security(namespace: KubeObject) -> int:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
@@ -22,7 +23,10 @@ _SELECTING_KINDS = ("Service", "PodDisruptionBudget", "NetworkPolicy")
 
 def check_selectors(change: ClusterChange) -> Iterator[Harm]:
     yield from _iter_empty_selectors(change)
-    yield from change.iter_new_harms(_iter_wrong_ports, "Service", *POD_OWNER_KINDS)
+    for harm in change.iter_new_harms(_iter_wrong_ports, "Service", *POD_OWNER_KINDS):
+        # A port may be open without being declared.
+        is_doubtful = harm.key.isdigit() and not _loses_declared_target(change, harm.subject)
+        yield replace(harm, level="note") if is_doubtful else harm
     yield from change.iter_new_harms(_iter_route_conflicts, "Ingress")
 
 
@@ -100,6 +104,18 @@ def _iter_wrong_ports(state: ClusterState, namespace: str) -> Iterator[Harm]:
             if target not in declared_ports and (declared_ports or not target.isdigit()):
                 text = f"sends to port {target}, but its pods declare {', '.join(declared_ports) or 'none'}"
                 yield Harm("wrong-port", ref, text, target, "review" if target.isdigit() else "stop")
+
+
+def _loses_declared_target(change: ClusterChange, ref: ObjectRef) -> bool:
+    return _count_declared_targets(change.after, ref) < _count_declared_targets(change.before, ref)
+
+
+def _count_declared_targets(state: ClusterState, ref: ObjectRef) -> int:
+    service = state.find_object(ref) or state.rendered.get(ref, KubeObject({}))
+    containers = [entry for backend in state.select_backends(service) for entry in list_containers(backend)]
+    declared_ports = map_container_ports(containers)
+    ports = service.get_children("spec", "ports")
+    return sum((port.get_text("targetPort") or port.get_text("port")) in declared_ports for port in ports)
 
 
 def _iter_route_conflicts(state: ClusterState, namespace: str) -> Iterator[Harm]:

@@ -11,15 +11,15 @@ from interlock.core.assessment.cluster import (
     get_claim_size,
     name_object,
 )
-from interlock.core.assessment.documents import iter_mappings
+from interlock.core.assessment.documents import iter_mappings, list_all_containers
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
 from interlock.core.text.wording import format_name_list
 
-KEEPING_ANNOTATIONS = {
-    "helm.sh/resource-policy": "keep",
-    "argocd.argoproj.io/sync-options": "Prune=false",
-    "kustomize.toolkit.fluxcd.io/prune": "disabled",
+_KEEPING_ANNOTATION_BY_DEPLOYER = {
+    "helm": ("helm.sh/resource-policy", "keep"),
+    "argocd": ("argocd.argoproj.io/sync-options", "Prune=false"),
+    "flux": ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
 }
 _LOSS_BY_KIND = {
     "PersistentVolumeClaim": "and its data",
@@ -59,14 +59,14 @@ def check_removals(change: ClusterChange) -> Iterator[Harm]:
     for ref, before, after in change.iter_versions():
         if after:
             continue
-        if change.is_pruned and is_kept_by_sync(before):
+        if change.deployers.get(ref) in collect_keeping_deployers(before):
             yield Harm(
                 "removed",
                 ref,
                 f"Stops managing {name_object(ref)}, which stays in the cluster.",
                 level="note",
             )
-        elif loss := _describe_loss(before):
+        elif loss := describe_loss(before):
             yield Harm("data-lost", ref, loss, is_final=True)
         elif readers := _list_optional_readers(change, ref):
             sentence = f"Deletes {name_object(ref)}, so {format_name_list(readers)} will run without it."
@@ -98,11 +98,17 @@ def _list_optional_readers(change: ClusterChange, ref: ObjectRef) -> list[str]:
     )
 
 
-def is_kept_by_sync(declaration: KubeObject) -> bool:
-    return any(value in declaration.annotations.get(name, "") for name, value in KEEPING_ANNOTATIONS.items())
+def collect_keeping_deployers(declaration: KubeObject) -> set[str]:
+    """Return the tools that the object's annotations forbid to delete it. Each tool obeys only its own."""
+    return {
+        deployer
+        for deployer, (name, value) in _KEEPING_ANNOTATION_BY_DEPLOYER.items()
+        if value in map(str.strip, declaration.annotations.get(name, "").split(","))
+    }
 
 
-def _describe_loss(removed: KubeObject) -> str:
+def describe_loss(removed: KubeObject) -> str:
+    """Say which data the deletion of an object destroys, or return ''."""
     subject = name_object(ObjectRef(removed.kind, "", removed.name))
     if removed.get_text("spec", "persistentVolumeReclaimPolicy") == "Retain":
         return ""
@@ -128,9 +134,16 @@ def check_volumes(change: ClusterChange) -> Iterator[Harm]:
             continue
         if ref.kind == "PersistentVolumeClaim":
             yield from _iter_resizing(change, ref, before, after)
-        for claim in sorted(_collect_claims(before) - _collect_claims(after)):
+        lost_claims = _collect_claims(before) - _collect_claims(after)
+        lost_claims |= _collect_mounted_claims(before) - _collect_mounted_claims(after)
+        for claim in sorted(lost_claims):
             sentence = f"Takes the volume claim {claim} and its data away from {name_object(ref)}."
             yield Harm("data-lost", ref, sentence, claim, "review")
+        old_start = before.get_int("spec", "ordinals", "start") or 0
+        new_start = after.get_int("spec", "ordinals", "start") or 0
+        if old_start != new_start and before.get_children("spec", "volumeClaimTemplates"):
+            sentence = f"Numbers the pods of {name_object(ref)} from {new_start}, so a pod with a new number starts without the old data."
+            yield Harm("data-lost", ref, sentence, "ordinals", "review")
         ended_count = (before.get_int("spec", "replicas") or 0) - (after.get_int("spec", "replicas") or 0)
         deletes_claims = (
             after.get_text("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete"
@@ -145,6 +158,27 @@ def _collect_claims(declaration: KubeObject) -> set[str]:
         mapping.get_text("persistentVolumeClaim", "claimName") for _, mapping in iter_mappings(declaration)
     }
     return names - {""}
+
+
+def _collect_mounted_claims(declaration: KubeObject) -> set[str]:
+    """Return the claims and claim templates that a container mounts. An init container alone serves no data."""
+    templates = declaration.get_children("spec", "volumeClaimTemplates")
+    template_names = [template.get_text("metadata", "name") for template in templates]
+    claims = set()
+    for place, container in list_all_containers(declaration).items():
+        if ".initContainers[" in place and container.spec.get_text("restartPolicy") != "Always":
+            continue
+        claim_by_volume = {
+            volume.get_text("name"): volume.get_text("persistentVolumeClaim", "claimName")
+            for volume in container.pod_spec.get_children("volumes")
+        }
+        claim_by_volume |= {name: name for name in template_names}
+        for mount in (
+            *container.spec.get_children("volumeMounts"),
+            *container.spec.get_children("volumeDevices"),
+        ):
+            claims.add(claim_by_volume.get(mount.get_text("name"), ""))
+    return claims - {""}
 
 
 def _iter_resizing(

@@ -180,7 +180,9 @@ def test_an_edit_cannot_uncover_a_secret_by_renaming_its_key():
 
 def test_a_deleted_object_with_a_secret_is_not_stored_and_the_card_says_so():
     shop = Shop()
-    assert "cannot be undone" in shop.preview_action("delete-object", build_args("cm")).warnings[0]
+    preview = shop.preview_action("delete-object", build_args("cm"))
+    assert "cannot be undone" in preview.warnings[0]
+    assert preview.assessment.findings[0].format_sentence().endswith("This cannot be undone.")
     assert shop.apply_action("delete-object", build_args("cm")).inverse.action is None
 
 

@@ -184,3 +184,73 @@ def test_markup_that_the_diff_would_leave_out_is_refused(world, forge):
     forge.push({"apps/shop/index.html": "<p>Back soon</p>\n"})
     new_texts = {"apps/shop/index.html": '<p>Back at noon<script src="a.js"></script></p>\n'}
     assert "every changed byte" in request_draft(world, forge, new_texts).note
+
+
+@pytest.mark.parametrize(
+    ("annotations", "need"),
+    [
+        ({"helm.sh/resource-policy": "keep"}, ("high", 2)),
+        ({"kustomize.toolkit.fluxcd.io/prune": "disabled"}, ("medium", 1)),
+    ],
+)
+def test_flux_keeps_only_a_claim_with_its_own_annotation(world, forge, annotations, need):
+    spec = {
+        "path": "./apps/shop",
+        "prune": True,
+        "sourceRef": {"kind": "GitRepository", "name": "flux-system"},
+    }
+    forge.push(
+        {
+            "clusters/prod/shop.yaml": build_manifest(
+                "kustomize.toolkit.fluxcd.io/v1", "Kustomization", spec=spec
+            ),
+            OTHER: build_manifest("v1", "PersistentVolumeClaim", {"annotations": annotations}),
+        }
+    )
+    assert get_need(request_draft(world, forge, {OTHER: None})) == need
+
+
+def test_a_second_declaration_of_an_object_is_assessed_and_is_a_gap(world, forge):
+    change = request_draft(world, forge, {FILE: f"{PRIVILEGED}---\n{MANIFEST}"})
+    assert [harm.rule for harm in list_harms(change)] == ["privileged"]
+    assert "declares it 2 times" in " ".join(change.card.preview.gaps)
+
+
+def test_an_unchanged_duplicate_is_no_gap(world, forge):
+    forge.push({OTHER: f"{CLAIM}---\n{CLAIM}"})
+    assert get_need(request_draft(world, forge, {FILE: SCALED})) == ("medium", 1)
+
+
+def test_a_removed_route_is_named(world, forge):
+    def build_ingress(*paths):
+        entries = [
+            {"path": path, "backend": {"service": {"name": "web", "port": {"number": 80}}}} for path in paths
+        ]
+        return build_manifest(
+            "networking.k8s.io/v1", "Ingress", spec={"rules": [{"http": {"paths": entries}}]}
+        )
+
+    forge.push({OTHER: build_ingress("/", "/old")})
+    change = request_draft(world, forge, {OTHER: build_ingress("/")})
+    assert get_need(change) == ("medium", 1)
+    assert change.card.findings[0].text == "Removes the route */old to the Service web:80."
+
+
+def test_a_grant_to_a_masked_address_leads_and_states_no_guessed_namespace(world, forge):
+    binding = build_manifest(
+        "rbac.authorization.k8s.io/v1",
+        "RoleBinding",
+        roleRef={"kind": "ClusterRole", "name": "view"},
+        subjects=[{"kind": "User", "name": "jane.doe@acme.io"}],
+    )
+    forge.push({OTHER: binding})
+    change = request_draft(world, forge, {OTHER: binding.replace("view", "admin").replace("ledger", "other")})
+    assert list_harms(change)[0].text.startswith(
+        "Grants the role admin in the namespace where it is deployed to the User <email"
+    )
+
+
+def test_naming_an_unknown_namespace_is_a_doubt_and_no_deletion(world, forge):
+    change = request_draft(world, forge, {FILE: move_to_namespace(MANIFEST, "shop")})
+    assert list_harms(change) == []
+    assert "whether Deployment web moves to another namespace" in " ".join(change.card.preview.gaps)

@@ -54,14 +54,15 @@ def patch_object(document, **fields):
     return apply_merge_patch(deepcopy(document), fields)
 
 
-def list_findings(before, after, neighbours=()):
+def list_findings(before, after, neighbours=(), *, deployer=""):
     def map_objects(document):
         documents = [*neighbours, document] if document else neighbours
         return {build_ref(KubeObject(entry)): KubeObject(entry) for entry in documents}
 
-    return assess_cluster_change(
-        ClusterChange(LiveObjects(), map_objects(before), map_objects(after), {})
-    ).findings
+    old_objects = map_objects(before)
+    deployers = dict.fromkeys(old_objects, deployer)
+    change = ClusterChange(LiveObjects(), old_objects, map_objects(after), {}, deployers=deployers)
+    return assess_cluster_change(change).findings
 
 
 def list_harms(before, after, neighbours=()):

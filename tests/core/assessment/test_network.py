@@ -2,7 +2,14 @@
 
 import pytest
 
-from tests.core.assessment.objects import build_object, build_workload, list_harms, list_notes, patch_object
+from tests.core.assessment.objects import (
+    build_object,
+    build_workload,
+    list_findings,
+    list_harms,
+    list_notes,
+    patch_object,
+)
 
 WORKLOADS = (build_workload(), build_workload(name="web"))
 WEB = {"podSelector": {"matchLabels": {"app": "web"}}}
@@ -93,3 +100,58 @@ def test_an_egress_rule_needs_dns():
     assert list_notes(closed, working, WORKLOADS) == [
         "Lets api reach every pod in every namespace on port 53/UDP."
     ]
+
+
+def build_selector(key, operator, *values):
+    return {"matchExpressions": [{"key": key, "operator": operator, "values": list(values)}]}
+
+
+def build_admission(*peers, port=8080):
+    return build_policy(ingress=[{"from": list(peers), "ports": [{"port": port}]}])
+
+
+@pytest.mark.parametrize(
+    "peer",
+    [
+        {"namespaceSelector": build_selector("kubernetes.io/metadata.name", "Exists")},
+        {"namespaceSelector": build_selector("kubernetes.io/metadata.name", "NotIn", "nowhere")},
+        {"namespaceSelector": {}, "podSelector": build_selector("zz", "DoesNotExist")},
+        {"podSelector": build_selector("app", "NotIn", "job")},
+    ],
+)
+def test_a_selector_that_only_excludes_opens_the_pods_and_stops_nobody(peer):
+    (finding,) = list_findings(build_admission(WEB), build_admission(peer), WORKLOADS)
+    assert finding.is_harm
+    assert finding.text.startswith("Lets ")
+
+
+def test_selectors_are_compared_by_meaning():
+    job = {"podSelector": {"matchLabels": {"app": "job"}}}
+    both = build_admission({"podSelector": build_selector("app", "In", "web", "job")})
+    assert list_notes(build_admission(WEB, job), both, WORKLOADS) == []
+    assert list_notes(both, build_admission(WEB), WORKLOADS) == [
+        f"Stops pods with app=job from reaching api on port 8080{ELSEWHERE}"
+    ]
+
+
+def test_a_caller_that_another_label_admits_is_not_stopped():
+    team = build_admission({"podSelector": {"matchLabels": {"team": "shop"}}})
+    assert list_notes(build_admission(WEB), team, WORKLOADS) == [
+        "Lets pods with team=shop reach api on port 8080."
+    ]
+
+
+def test_a_named_port_is_resolved_or_doubted():
+    api = build_workload(container={"ports": [{"name": "http", "containerPort": 8080}]})
+    versions = (build_admission(WEB), build_admission(WEB, port="http"))
+    assert list_notes(*versions, [api]) == []
+    assert list_notes(*versions)[0].startswith("May stop pods with app=web")
+
+
+def test_each_of_many_replaced_ranges_is_found():
+    def build_ranges(network):
+        return build_admission(
+            *({"ipBlock": {"cidr": f"{network}.{n // 256}.{n % 256}.0/24"}} for n in range(1000))
+        )
+
+    assert len(list_notes(build_ranges(11), build_ranges(12), WORKLOADS)) == 2000

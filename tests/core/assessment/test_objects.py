@@ -55,11 +55,24 @@ def test_a_removal_says_what_is_lost(removed, harm):
     assert list_harms(removed, None) == [harm]
 
 
-def test_an_object_that_a_sync_keeps_or_that_nothing_needs_is_no_loss():
-    kept_claim = patch_object(CLAIM, metadata={"annotations": {"helm.sh/resource-policy": "keep"}})
-    assert list_notes(kept_claim, None) == [
-        "Stops managing the volume claim api, which stays in the cluster."
-    ]
+@pytest.mark.parametrize("deployer", ["helm", "argocd", "flux", "kustomize", ""])
+@pytest.mark.parametrize(
+    ("owner", "annotations"),
+    [
+        ("helm", {"helm.sh/resource-policy": "keep"}),
+        ("argocd", {"argocd.argoproj.io/sync-options": "Validate=false, Prune=false"}),
+        ("flux", {"kustomize.toolkit.fluxcd.io/prune": "disabled"}),
+    ],
+)
+def test_only_the_annotation_of_its_own_deployer_keeps_an_object(deployer, owner, annotations):
+    kept_claim = patch_object(CLAIM, metadata={"annotations": annotations})
+    (finding,) = list_findings(kept_claim, None, deployer=deployer)
+    assert (finding.rule, finding.is_harm) == (
+        ("removed", False) if deployer == owner else ("data-lost", True)
+    )
+
+
+def test_an_object_that_nothing_needs_is_no_loss():
     settings = build_object("ConfigMap", data={"a": "b"})
     assert list_notes(settings, None, [API]) == ["Deletes the ConfigMap api."]
     reader = build_workload(container={"envFrom": [{"configMapRef": {"name": "api"}}]})

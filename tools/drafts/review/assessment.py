@@ -20,13 +20,19 @@ from interlock.core.formats.placeholders import is_known
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.review.rendered_objects import (
+    GUESSED_NAMESPACE,
     PlacedUnit,
     group_by_environment,
+    iter_placement_gaps,
     join_units,
     split_rival_units,
 )
 from interlock.tools.drafts.review.terraform import iter_terraform_namespaces, list_terraform_findings
-from interlock.tools.values.basis.unknowns import format_placeholders, restore_personal_markers
+from interlock.tools.values.basis.unknowns import (
+    build_placeholder,
+    format_placeholders,
+    restore_personal_markers,
+)
 from interlock.tools.values.kubernetes.objects import remove_name_hash
 
 _JUDGED_FIELD_PATTERN = re.compile(
@@ -56,7 +62,7 @@ def assess_units_offline(units: Sequence[UnitComparison], namespace: str = "") -
     `namespace` is for the objects to which neither they nor their unit give one.
     """
     placed_units = [
-        PlacedUnit.from_comparison(unit, namespace or "default") for unit in units if not unit.error
+        PlacedUnit.from_comparison(unit, namespace or GUESSED_NAMESPACE) for unit in units if not unit.error
     ]
     changes = [
         join_units(part, LiveObjects())
@@ -85,10 +91,9 @@ def assess_units(
             if finding.rule != "removed" or finding.subject not in superseded_subjects
         ]
         namespaces.update(assessment.namespaces)
-    findings = [
-        finding.model_copy(update={"text": restore_personal_markers(finding.text)}) for finding in findings
-    ]
+    findings = [finding.model_copy(update={"text": _restore_addresses(finding.text)}) for finding in findings]
     gaps = [*_iter_unknown_harms(findings), *(gap for unit in units for gap in _iter_unknown_fields(unit))]
+    gaps += [gap for unit in units if not unit.error for gap in iter_placement_gaps(unit)]
     return AssessedUnits(
         assessment=ChangeAssessment.from_findings(
             filter(_is_finding_known, findings),
@@ -119,8 +124,16 @@ def _collect_superseded_subjects(change: ClusterChange) -> set[str]:
         if ref in change.after.rendered
     }
     return {
-        str(ref) for ref in change.refs if (ref.kind, ref.namespace, remove_name_hash(ref.name)) in new_names
+        str(ref)
+        for ref in change.refs
+        if ref not in change.after.rendered
+        and (ref.kind, ref.namespace, remove_name_hash(ref.name)) in new_names
     }
+
+
+def _restore_addresses(text: str) -> str:
+    """Show a masked address as its marker, with or without a number, so that its finding is still said."""
+    return restore_personal_markers(text).replace(build_placeholder("redacted email"), "<email>")
 
 
 def _is_finding_known(finding: ChangeFinding) -> bool:

@@ -11,7 +11,12 @@ from interlock.core.formats.placeholders import is_known
 from interlock.tools.dependencies.inventory import Inventory
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.review.cluster import LiveCluster
-from interlock.tools.drafts.review.rendered_objects import PlacedUnit, join_units, split_rival_units
+from interlock.tools.drafts.review.rendered_objects import (
+    GUESSED_NAMESPACE,
+    PlacedUnit,
+    join_units,
+    split_rival_units,
+)
 from interlock.tools.tool import Context
 from interlock.tools.values.basis.environments import (
     find_environment_word,
@@ -85,4 +90,4 @@ def _find_namespace(unit: UnitComparison, live: LiveCluster) -> str:
         for name in namespaces
         if not (find_environment_word(name) and find_environment_word(environment))
     ]
-    return candidates[0] if len(candidates) == 1 else "default"
+    return candidates[0] if len(candidates) == 1 else GUESSED_NAMESPACE

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from posixpath import basename
 
-from interlock.core.assessment.cluster import ClusterChange
+from interlock.core.assessment.cluster import ClusterChange, has_same_group
 from interlock.core.assessment.live_objects import LiveObjects, Objects
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.formats.placeholders import is_known
@@ -13,6 +14,8 @@ from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.knowledge.drift.manifests import Manifest
 from interlock.tools.values.basis.model import Evaluation
 
+GUESSED_NAMESPACE = "default"
+"""Where an object is placed if nothing names its namespace."""
 _CLUSTER_KINDS = (
     "Namespace", "PersistentVolume", "StorageClass", "PriorityClass", "IngressClass", "RuntimeClass", "ClusterRole",
     "ClusterRoleBinding", "ClusterIssuer", "ValidatingWebhookConfiguration", "MutatingWebhookConfiguration", "Node",
@@ -29,19 +32,50 @@ class PlacedUnit:
     environment: str
     before: Objects
     after: Objects
+    deployers: Mapping[ObjectRef, str]
+    unplaced_refs: frozenset[ObjectRef]
 
     @classmethod
     def from_comparison(cls, unit: UnitComparison, namespace: str) -> PlacedUnit:
         """Place the objects. `namespace` is for those to which neither they nor their unit give one."""
         target = unit.pair.target
-        new_namespace = target.namespace or namespace
-        before = _map_objects(unit.before, (unit.pair.before or target).namespace or namespace)
-        after = _map_objects(unit.after, new_namespace)
+        old_versions, new_versions = _place_versions(unit, namespace)
+        before = _select_versions(old_versions, new_versions)
+        after = _select_versions(new_versions, old_versions)
+        old_deployer = (unit.pair.before or target).deployer
+        deployers = {ref: _find_deployer(old_deployer, old_versions[ref][-1].manifest) for ref in before}
+        unplaced_refs = frozenset(
+            ref
+            for ref, versions in (old_versions | new_versions).items()
+            if ref.namespace == GUESSED_NAMESPACE
+            and not (target.namespace or _get_known_namespace(versions[-1].manifest))
+        )
         if not unit.after.is_complete:
             after = before | after
         if not unit.before.is_complete:
             before = after | before
-        return cls(target.environment, before, after)
+        return cls(target.environment, before, after, deployers=deployers, unplaced_refs=unplaced_refs)
+
+
+@dataclass(frozen=True)
+class _Version:
+    """One declaration of an object."""
+
+    placed_object: KubeObject
+    manifest: Manifest = field(compare=False)
+
+
+_Versions = dict[ObjectRef, list[_Version]]
+
+
+def iter_placement_gaps(unit: UnitComparison) -> Iterator[str]:
+    """Yield a gap for each changed object of which the files do not say what the cluster holds."""
+    old_versions, new_versions = _place_versions(unit, GUESSED_NAMESPACE)
+    for ref, versions in new_versions.items():
+        if len(versions) > 1 and versions != old_versions.get(ref):
+            yield f"which {ref.kind} {ref.name} is deployed: {unit.label} declares it {len(versions)} times"
+    for (kind, name), namespace in _infer_namespaces(unit).items():
+        yield f"whether {kind} {name} moves to another namespace, which would delete it: only one version names {namespace}"
 
 
 def split_rival_units(units: Sequence[PlacedUnit]) -> list[list[PlacedUnit]]:
@@ -68,6 +102,8 @@ def join_units(units: Sequence[PlacedUnit], live: LiveObjects) -> ClusterChange:
         before={ref: entry for unit in units for ref, entry in unit.before.items()},
         after={ref: entry for unit in units for ref, entry in unit.after.items()},
         environments={ref: unit.environment for unit in units for ref in (*unit.before, *unit.after)},
+        deployers={ref: deployer for unit in units for ref, deployer in unit.deployers.items()},
+        unplaced_refs=frozenset(ref for unit in units for ref in unit.unplaced_refs),
     )
 
 
@@ -83,19 +119,82 @@ def _has_rivals(units: Sequence[PlacedUnit]) -> bool:
     return False
 
 
-def _map_objects(evaluation: Evaluation, default_namespace: str) -> dict[ObjectRef, KubeObject]:
-    objects = {}
+def _find_deployer(unit_deployer: str, manifest: Manifest) -> str:
+    """Helm deploys the objects of a chart, also for Flux and Helmfile. Argo CD only has it render them."""
+    is_from_chart = basename(manifest.path) == "Chart.yaml"
+    return "helm" if is_from_chart and unit_deployer != "argocd" else unit_deployer
+
+
+def _place_versions(unit: UnitComparison, namespace: str) -> tuple[_Versions, _Versions]:
+    target = unit.pair.target
+    inferred_namespaces = _infer_namespaces(unit)
+    return (
+        _group_versions(
+            unit.before, (unit.pair.before or target).namespace or namespace, inferred_namespaces
+        ),
+        _group_versions(unit.after, target.namespace or namespace, inferred_namespaces),
+    )
+
+
+def _infer_namespaces(unit: UnitComparison) -> dict[tuple[str, str], str]:
+    """Return, by kind and name, the namespace of each object that has a known one on only one side."""
+    target = unit.pair.target
+    old_namespaces = _map_namespaces(unit.before, (unit.pair.before or target).namespace)
+    new_namespaces = _map_namespaces(unit.after, target.namespace)
+    return {
+        identity: namespace or new_namespaces[identity]
+        for identity, namespace in old_namespaces.items()
+        if identity in new_namespaces and bool(namespace) != bool(new_namespaces[identity])
+    }
+
+
+def _map_namespaces(evaluation: Evaluation, unit_namespace: str) -> dict[tuple[str, str], str]:
+    return {
+        (manifest.kind, manifest.name): _get_known_namespace(manifest) or unit_namespace
+        for manifest in evaluation.manifests.values()
+        if not _is_cluster_scoped(manifest)
+    }
+
+
+def _get_known_namespace(manifest: Manifest) -> str:
+    return manifest.namespace if is_known(manifest.namespace) else ""
+
+
+def _group_versions(
+    evaluation: Evaluation, default_namespace: str, inferred_namespaces: Mapping[tuple[str, str], str]
+) -> _Versions:
+    versions: _Versions = {}
     for manifest in evaluation.manifests.values():
         if manifest.get_string("metadata", "annotations", "helm.sh/hook").startswith("test"):
             continue
-        namespace = manifest.namespace
-        if _is_cluster_scoped(manifest):
-            namespace = ""
-        elif not namespace or not is_known(namespace):
-            namespace = default_namespace
-        metadata = {**KubeObject(manifest.document).get_child("metadata").raw, "namespace": namespace}
+        namespace = _get_known_namespace(manifest) or inferred_namespaces.get(
+            (manifest.kind, manifest.name), default_namespace
+        )
+        metadata = {
+            **KubeObject(manifest.document).get_child("metadata").raw,
+            "name": manifest.name or manifest.get_string("metadata", "generateName"),
+            "namespace": "" if _is_cluster_scoped(manifest) else namespace,
+        }
         placed_object = KubeObject({**manifest.document, "metadata": metadata})
-        objects[build_ref(placed_object)] = placed_object
+        versions.setdefault(build_ref(placed_object), []).append(_Version(placed_object, manifest))
+    return versions
+
+
+def _select_versions(side: _Versions, other_side: _Versions) -> dict[ObjectRef, KubeObject]:
+    """Take one declaration of each object: one that changes, or else the counterpart of one that does."""
+    objects = {}
+    for ref, versions in side.items():
+        other_versions = other_side.get(ref, [])
+        candidates = [version for version in versions if version not in other_versions]
+        if not candidates:
+            rivals = [version for version in other_versions if version not in versions] or other_versions
+            candidates = [
+                version
+                for version in versions
+                if has_same_group(version.placed_object, rivals[-1].placed_object)
+            ]
+        if candidates:
+            objects[ref] = candidates[-1].placed_object
     return objects
 
 

@@ -45,18 +45,31 @@ def remove_name_hash(name: str) -> str:
 
 
 def name_objects(manifests: Sequence[Manifest]) -> dict[str, Manifest]:
-    """Key objects by kind and name. The namespace is added only where needed, since environments differ in it."""
+    """Key objects by kind and name. The namespace is added only where needed, since environments differ in it.
+
+    Of several declarations of one object, the last has the plain name, and the others are numbered.
+    """
     names = [
         f"{manifest.kind} {remove_name_hash(manifest.name) or manifest.get_string('metadata', 'generateName')}"
         for manifest in manifests
     ]
-    counts = Counter(names)
-    return {
-        name
-        if counts[name] == 1
-        else f"{name} in {manifest.namespace} ({manifest.api_group})".removesuffix(" ()"): manifest
+    identities = {
+        (name, manifest.namespace, manifest.api_group)
         for name, manifest in zip(names, manifests, strict=True)
     }
+    counts = Counter(name for name, _, _ in identities)
+    subjects = [
+        name
+        if counts[name] == 1
+        else f"{name} in {manifest.namespace} ({manifest.api_group})".removesuffix(" ()")
+        for name, manifest in zip(names, manifests, strict=True)
+    ]
+    later_counts = Counter(subjects)
+    objects = {}
+    for subject, manifest in zip(subjects, manifests, strict=True):
+        later_counts[subject] -= 1
+        objects[f"{subject} (copy {later_counts[subject]})" if later_counts[subject] else subject] = manifest
+    return objects
 
 
 def merge_object_runs(first: Mapping[str, Manifest], second: Mapping[str, Manifest]) -> dict[str, Manifest]:
