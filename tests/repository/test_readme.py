@@ -125,7 +125,7 @@ def test_the_demo_runs_from_the_wheel_in_a_browser(interlock, demo_environment, 
             assert "recorded cluster" in tab.text()
             assert tab.script("document.documentElement.scrollWidth") <= width, step
         tab.open(f"{url}/incidents")
-        assert "Firing" not in tab.text()
+        assert "Firing\n\nNone" in tab.text()
     assert (fact_by_step, tab.complaints) == ({}, [])
     assert run_program([interlock, "audit", "verify", "--demo"], demo_environment, tmp_path).startswith("ok")
 
