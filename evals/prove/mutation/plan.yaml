@@ -53,12 +53,20 @@ targets:
     tests:
       - tests/approvals/gate/test_judging_rights.py
       - tests/approvals/gate/test_judging_standing.py
+      - tests/approvals/gate/test_judging_deciders.py
+      - tests/approvals/gate/test_judging_loading.py
+      - tests/approvals/gate/test_live_rules.py -k "not postgres"
   - module: interlock.approvals.clusters.access_review
     tests:
       - tests/approvals/gate/test_judging_rights.py
   - module: interlock.approvals.execution.preflight
     tests:
       - tests/approvals/gate/test_judging_execution.py
+      - tests/approvals/gate/test_same_on_every_route.py::test_a_harm_that_appears_after_the_approval_makes_the_change_stale
+      - tests/approvals/gate/test_same_on_every_route.py::test_a_live_figure_that_moves_after_the_approval_voids_nothing
+      - tests/approvals/gate/test_same_on_every_route.py::test_a_change_waits_while_it_would_hit_far_more_pods_than_its_approvers_saw
+      - tests/approvals/gate/test_same_on_every_route.py::test_a_signed_harm_does_not_make_its_own_change_stale
+      - tests/approvals/pull_requests/test_moving_base.py::test_a_proposal_that_signed_its_commit_holds_only_while_the_base_stands_still[never-SUCCEEDED]
   - module: interlock.approvals.state.store
     tests:
       - tests/approvals/gate/test_judging_ledger.py
@@ -74,6 +82,8 @@ targets:
   - module: interlock.approvals.review.proposal_builder
     tests:
       - tests/approvals/gate/test_judging_drafting.py
+      - tests/approvals/pull_requests/test_card_restrictions.py
+      - tests/approvals/gate/test_related_fields.py::test_a_resized_workload_shows_its_settings_without_their_secrets
   - module: interlock.approvals.execution.recorder
     tests:
       - tests/approvals/gate/test_judging_endings.py
@@ -88,10 +98,7 @@ targets:
   - module: interlock.approvals.framework.assessment
     tests: [tests/approvals/test_write_findings.py]
 explained:
-  "_is_medium_risk: return False: return -> return None": the caller only tests whether it is true
   "_is_medium_risk: return False  # A key of a ConfigMap may be a variable, through envFrom.: return -> return None": the caller only tests whether it is true
-  "_gives_host_access: return False: return -> return None": the caller only tests whether it is true
-  "_collect_references: references = set(_iter_references(\"\", dict(document))): '' -> 'XX'": the root has no key, and neither text names a reference
   "_parse_last_applied: manifest = json.loads(subject.annotations.get(LAST_APPLIED_ANNOTATION, \"\")): '' -> 'XX'": neither text is JSON
   ": _MAX_ADJOINING_WINDOWS = 400: 400 -> 401": a bound on a search that otherwise need not end; any number near a year of days does
   "Weekly._compute_window_on_day: if end < start:: end < start -> end <= start": start and end are never the same, the validator of the model refuses it

@@ -103,3 +103,12 @@ def test_an_unchanged_image_does_not_hide_the_new_image_of_a_later_container():
     containers.append({"name": "proxy", "image": "proxy:1"})
     with pytest.raises(BadInput, match="'proxy:2' for proxy"):
         shop.preview_patch("deploy", build_pod_fields(containers=[{"name": "proxy", "image": "proxy:2"}]))
+
+
+def test_no_setting_allows_a_cloud_identity():
+    after = {"metadata": {"labels": {"aadpodidbinding": "admin"}}}
+    with pytest.raises(PolicyDenied) as refusal:
+        reject_new_privileges(
+            Target("prod", "any", "shop", "web"), {}, after, EditSettings(service_accounts=["shop/*"])
+        )
+    assert refusal.value.hint.endswith("; or make it in Git")

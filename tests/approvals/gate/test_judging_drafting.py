@@ -131,3 +131,11 @@ def test_an_owner_that_puts_nothing_back_is_named_and_counts_for_no_rule(world: 
     world.around.owned["web"] = ManagedBy("helm", "shop", "it is of a release", reverts=False)
     made = drafted(world, request())
     assert not made.proposal.owned and made.card.owner == "helm shop: it is of a release"
+
+
+def test_a_harm_that_the_preview_finds_is_signed_and_the_policy_is_asked_again(world: World) -> None:
+    world.board.workload(replicas=40)
+    policy = Says()
+    proposal = drafted(world, request(), effective_policy(policy)).proposal
+    assert (proposal.risk, len(proposal.harms)) == ("high", 1)
+    assert [authz_request.risk for _, authz_request in policy.asked] == ["medium", "high"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import shutil
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, fields, replace
 from pathlib import Path
 from typing import Any
 
@@ -16,7 +16,8 @@ from interlock.approvals.clusters.connector import ClusterConnection, ClusterCon
 from interlock.approvals.execution.preflight import ExecutionResult, PreflightValidator, ValidatedProposal
 from interlock.approvals.framework.errors import Conflict, NotSent
 from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
-from interlock.approvals.policy.checks import ProposalInvalid, RetryLater
+from interlock.approvals.framework.repositories import PullRequest
+from interlock.approvals.policy.checks import NoAnswer, ProposalInvalid, RetryLater
 from interlock.approvals.policy.effective_policy import EffectivePolicy
 from interlock.approvals.state.decisions import Decision, SignedDecision
 from interlock.approvals.state.proposal import Proposal, parse_and_verify_proposal
@@ -470,3 +471,50 @@ def test_an_outcome_names_what_would_undo_it_when_something_was_changed(
         "changed": changed, "verified": verified, "evidence": "cleaned", "inverse": undo if changed else None,
     }  # fmt: skip
     assert ExecutionResult(changed, verified, Untrusted("raw"), "note").to_outcome_json("")["inverse"] is None
+
+
+def test_an_outcome_names_its_pull_request() -> None:
+    values: dict[str, Any] = {field.name: field.name for field in fields(PullRequest)}
+    outcome = ExecutionResult(True, True, Untrusted("raw"), "note", pull_request=PullRequest(**values))
+    assert outcome.to_outcome_json("")["pull_request"] == values
+
+
+@pytest.mark.parametrize(
+    ("action", "has_steps"), [("scale", False), ("unknown", False), ("drain", True), ("steps", True)]
+)
+def test_the_signed_action_says_whether_a_change_has_steps(
+    action: str, has_steps: bool, stage: Stage
+) -> None:
+    stage.reseal(action=action)
+    row = replace(stage.row, plan={"progress": []})
+    assert stage.judge.is_multi_step_change(row) is has_steps
+    assert stage.judge.is_sequence(row) is (action == "steps")
+
+
+@pytest.mark.parametrize(
+    ("plan", "is_sequence"), [(None, False), ({"steps": []}, False), ({"progress": []}, True)]
+)
+def test_the_plan_tells_whether_an_altered_proposal_was_a_sequence(
+    plan: Any, is_sequence: bool, stage: Stage
+) -> None:
+    row = replace(stage.row, proposal=b"{}", plan=plan)
+    assert stage.judge.is_sequence(row) is is_sequence
+    assert stage.judge.is_multi_step_change(row) is False
+
+
+@pytest.mark.parametrize("error", [Unreachable("away"), BadInput("away")])
+def test_only_a_silent_cluster_counts_as_no_answer(error: InterlockError, stage: Stage) -> None:
+    stage.connector = Moved(stage.world, raises(error))
+    with pytest.raises(RetryLater, match=r"^away$") as delay:
+        stage.judge.load_proposal_for_reading(stage.row)
+    assert isinstance(delay.value, NoAnswer) is isinstance(error, Unreachable)
+
+
+def test_a_change_that_is_rated_higher_than_it_was_signed_is_stale(stage: Stage) -> None:
+    stage.world.board.edit(*WEB, {"spec": {"replicas": 40}})
+    change = stage.world.scale()
+    stage.row, _ = stage.world.change_store.get(change.id)
+    stage.reseal(risk="medium")
+    with pytest.raises(ProposalInvalid, match="falls under stricter rules now") as refusal:
+        stage.judge.validate_for_execution(stage.row, stage.signed)
+    assert refusal.value.event == "stale"

@@ -17,6 +17,7 @@ from interlock.approvals.clusters.access_review import (
 )
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.context import EMPTY_OBJECT, ObservedState
+from interlock.approvals.framework.model import Assessment
 from interlock.approvals.framework.steps import ActionStep, StepsAction
 from interlock.approvals.framework.writes import (
     Create,
@@ -35,6 +36,7 @@ from interlock.approvals.policy.effective_policy import (
 )
 from interlock.core.errors import PolicyDenied, Unreachable
 from interlock.core.identity import Principal
+from interlock.core.policy.change_rules import ImpliedAction
 from tests.approvals.gate.judging import PROPOSAL, Says, effective_policy, proposal
 
 WHAT = ActionScope("scale", "medium", "prod", "shop")
@@ -278,3 +280,30 @@ def test_a_drain_needs_evictions_in_each_namespace_once() -> None:
         Access("create", "pods", "shop", "", "eviction"),
         Access("create", "pods", "web", "", "eviction"),
     )
+
+
+def test_an_assessment_tightens_a_scope_and_never_loosens_it() -> None:
+    implied_actions = (ImpliedAction("label", "low", "bank"),)
+    scope = WHAT.apply_assessment(Assessment("high", implied_actions, min_quorum=2, step_count=3))
+    assert scope == ActionScope("scale", "high", "prod", "shop", implied_actions, 2, 3)
+    assert scope.apply_assessment(Assessment()) == scope
+    assert [(request.tool, request.namespace) for request in scope.list_authz_requests("decide")] == [
+        ("scale", "shop"),
+        ("label", "bank"),
+    ]
+
+
+def test_what_an_assessment_added_to_a_proposal_reaches_the_rules() -> None:
+    implied_actions = (ImpliedAction("label", "low", "bank"),)
+    tightened = proposal(implied_actions=implied_actions, min_quorum=2, step_count=3)
+    attributes = effective_policy().build_attributes_from_proposal(tightened)
+    assert (attributes.implied_actions, attributes.min_quorum, attributes.step_count) == (
+        implied_actions,
+        2,
+        3,
+    )
+
+
+def test_a_person_whom_the_provider_confirms_may_ask() -> None:
+    policy = effective_policy(Says(may={"stray": {"request"}}), is_confirmed_by_provider=lambda _: True)
+    authorize_change_request(policy, Principal("stray"), WHAT, break_glass=False)

@@ -1,0 +1,55 @@
+"""Which policy is in force without a bundle, under `policy.access`, and as a bundle's folder changes."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from interlock.approvals.policy.effective_policy import EffectivePolicy, PolicyReloader
+from interlock.core.errors import BadInput
+from interlock.core.identity import Principal
+from interlock.core.identity.last_signins import LastSignIns
+from interlock.core.identity.oidc import Claims
+from interlock.core.policy.authorization import AuthzDecision, AuthzRequest
+from interlock.core.settings import Settings
+from tests.approvals.gate.alone import store_kind  # noqa: F401  a fixture
+from tests.approvals.gate.world import World
+
+
+def load_policy(world: World, settings: dict[str, Any], *, solo: bool = False) -> EffectivePolicy:
+    return PolicyReloader(
+        Settings(settings), world.store, world.audit, world.clock, world.people, solo=solo
+    )()
+
+
+@pytest.mark.parametrize(("solo", "version"), [(False, "default"), (True, "solo")])
+def test_without_a_bundle_only_solo_mode_allows_a_request(solo: bool, version: str, world: World) -> None:
+    policy = load_policy(world, {}, solo=solo)
+    decision = policy.policy.rule(Principal("local:ana"), AuthzRequest("scale", "prod", act="request"))
+    assert (policy.solo, policy.version, decision.allowed) == (solo, version, solo)
+    assert not solo or decision == AuthzDecision(allowed=True, rule="solo", version="solo")
+    assert policy.policy.by_namespace is False
+
+
+def test_under_access_the_provider_confirms_people_and_addresses_link_them(world: World) -> None:
+    for subject in ("eve", "eve2"):
+        claims = Claims(subject, ("sre",), 0, None, "", {"email": "eve@example.com"})
+        LastSignIns(world.store, world.clock).record_signin(claims)
+    policy = load_policy(world, {"policy": {"access": {"ask": ["dev"], "approve": ["sre"]}}})
+    assert policy.login_groups == {"sre"}
+    assert policy.is_confirmed_by_provider("oidc:eve")
+    assert not policy.is_confirmed_by_provider("slack:eve")
+    assert policy.collect_linked_ids("oidc:eve") == {"oidc:eve", "oidc:eve2"}
+    assert policy.lacks_address("oidc:stray")
+
+
+def test_a_folder_within_a_bundle_is_no_change_of_it(world: World) -> None:
+    policy = world.rules()
+    (world.folder / "policy" / "notes").mkdir()
+    assert world.rules() is policy
+
+
+def test_a_bundle_that_is_a_file_gives_no_policy(world: World) -> None:
+    with pytest.raises(BadInput):
+        load_policy(world, {"policy": {"bundle": str(world.folder / "policy" / "policy.yaml")}})
