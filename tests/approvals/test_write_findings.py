@@ -2,8 +2,10 @@
 
 import pytest
 
-from interlock.approvals.framework.assessment import WriteFindings, assess_written_objects
+from interlock.approvals.framework.assessment import WriteFindings, add_findings, assess_written_objects
 from interlock.approvals.framework.context import ActionContext
+from interlock.approvals.framework.model import Assessment
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import Forbidden, Unreachable
@@ -99,3 +101,17 @@ def test_a_kept_revision_does_not_excuse_a_field_outside_its_template():
     before = build_workload(strategy={"type": "RollingUpdate"})
     after = build_workload(strategy={"type": "Recreate"})
     assert list_levels(assess_versions((before, after), revisions=[after])) == [("weakened", "review")]
+
+
+@pytest.mark.parametrize("is_final", [True, False])
+def test_the_findings_of_a_write_join_the_actions_own_and_only_a_removal_becomes_final(is_final):
+    own_finding, *write_findings = (
+        ChangeFinding(rule=rule, level=level, subject="api", text="A finding.")
+        for rule, level in (("no-effect", "note"), ("removed", "review"), ("public", "stop"))
+    )
+    assessment = add_findings(Assessment(findings=(own_finding,), is_removal_final=is_final), write_findings)
+    assert [(finding.rule, finding.is_final) for finding in assessment.findings] == [
+        ("public", False),
+        ("removed", is_final),
+        ("no-effect", False),
+    ]

@@ -112,3 +112,10 @@ def test_no_setting_allows_a_cloud_identity():
             Target("prod", "any", "shop", "web"), {}, after, EditSettings(service_accounts=["shop/*"])
         )
     assert refusal.value.hint.endswith("; or make it in Git")
+
+
+def test_the_hint_names_the_entry_that_would_allow_a_secret():
+    after = {"spec": {"secretName": "login"}}
+    with pytest.raises(PolicyDenied) as refusal:
+        reject_new_privileges(Target("prod", "any", "shop", "web"), {}, after, EditSettings())
+    assert refusal.value.hint.endswith("; or add shop/login to approvals.edits.secrets")

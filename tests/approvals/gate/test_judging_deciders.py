@@ -131,3 +131,8 @@ def test_a_person_votes_once_under_all_linked_ids() -> None:
     with pytest.raises(PolicyDenied, match=r"^you have decided on this already \(") as refusal:
         require_first_vote(decider("ben"), [decision("cho")], policy)
     assert refusal.value.rule == "one-decision-each"
+
+
+def test_an_unlisted_person_whom_the_provider_confirms_is_known() -> None:
+    policy = effective_policy(is_confirmed_by_provider=lambda alias: alias == "oidc:ben")
+    require_known_person(decider(known=False), policy)

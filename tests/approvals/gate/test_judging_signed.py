@@ -50,6 +50,7 @@ OTHER: dict[str, Any] = {
     "v": 2,
     "min_quorum": 2,
     "step_count": 2,
+    "harms": ("a" * 64,),
     "implied_actions": (ImpliedAction("label", "medium", "shop"),),
 }
 
@@ -261,3 +262,8 @@ def test_the_digest_without_autoscaled_replicas_is_signed_only_where_there_is_on
     assert set(json.loads(PROPOSAL.to_canonical_json())["preconditions"]) == {"uid", "generation", "fields"}
     autoscaled = proposal(preconditions=replace(PROPOSAL.preconditions, unscaled="a" * 64))
     assert parse_and_verify_proposal(autoscaled.to_canonical_json(), autoscaled.digest) == autoscaled
+
+
+def test_a_later_field_is_signed_only_where_it_is_set() -> None:
+    later_fields = {"implied_actions", "min_quorum", "step_count", "harms"}
+    assert later_fields.isdisjoint(json.loads(PROPOSAL.to_canonical_json()))

@@ -9,6 +9,7 @@ import pytest
 
 from interlock.approvals.policy.checks import (
     HOUR,
+    NoAnswer,
     ProposalInvalid,
     RetryLater,
     describe_missing_approvals,
@@ -254,3 +255,14 @@ def test_nobody_needs_an_address_in_solo_mode() -> None:
     with pytest.raises(PolicyDenied) as refusal:
         effective_policy(lacks_address=lambda _: True).require_linkable_ids(["ana"])
     assert refusal.value.rule == "no-address"
+
+
+def test_a_decision_counts_for_the_id_and_the_groups_that_signed_in() -> None:
+    policy = Says()
+    vote = decision("former", alias="slack:ben", groups=("sre",))
+    assert describe_missing_approvals(proposal(), [vote], effective_policy(policy)) is None
+    assert [(principal.id, principal.groups) for principal, _ in policy.asked] == [("ben", ("sre",))]
+
+
+def test_no_answer_exits_like_an_unreachable_service() -> None:
+    assert NoAnswer.exit_code == Unreachable.exit_code
