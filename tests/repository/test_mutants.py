@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import ast
 from pathlib import Path
+from typing import Literal
 
 import pytest
 
+from evals.prove.mutation.failures import RecentFailures
 from evals.prove.mutation.mutants import mutants
 from evals.prove.mutation.trial import only_bodies
 from evals.prove.mutation.watch import Watched
@@ -72,3 +74,17 @@ def test_the_tests_that_call_a_function_are_run_the_quickest_first() -> None:
     assert seen.reaching(["f"]) == ["quick", "slow"]
     assert seen.reaching(["none"]) == []
     assert seen.patience(["slow"]) == 20.0
+
+
+def test_the_latest_failure_runs_first_and_no_test_is_dropped() -> None:
+    tests = ["first", "second", "third", "fourth"]
+    failures = RecentFailures(tests)
+    reports: tuple[tuple[str, Literal["passed", "failed"]], ...] = (
+        ("third", "failed"),
+        ("second", "passed"),
+        ("unwatched", "failed"),
+        ("fourth", "failed"),
+    )
+    for test, outcome in reports:
+        failures.pytest_runtest_logreport(pytest.TestReport(test, ("", 0, ""), {}, outcome, None, "call"))
+    assert failures.sort_tests(tests) == ["fourth", "third", "first", "second"]

@@ -71,11 +71,11 @@ def mutants(source: str) -> Iterator[Mutant]:
     tree, lines = ast.parse(source), source.splitlines()
     for path, node, where in _places(tree, (), ""):
         for change, replacement in _faults(node):
-            broken = copy.deepcopy(tree)
-            _put(broken, path, replacement)
+            _put(tree, path, replacement)
+            broken_source = ast.unparse(tree)
+            _put(tree, path, node)
             line = getattr(node, "lineno", 0)
-            said = ast.unparse(ast.fix_missing_locations(broken))
-            yield Mutant(where, line, lines[line - 1].strip(), change, said)
+            yield Mutant(where, line, lines[line - 1].strip(), change, broken_source)
 
 
 def _places(node: ast.AST, path: Path, where: str) -> Iterator[tuple[Path, ast.AST, str]]:

@@ -13,6 +13,7 @@ import ast
 import gc
 import os
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from importlib import import_module
@@ -28,6 +29,7 @@ from pydantic import BaseModel, ConfigDict
 from evals.bench.report import Figure, report
 from evals.commits import commit_of_checkout
 from evals.places import ROOT
+from evals.prove.mutation.failures import RecentFailures
 from evals.prove.mutation.mutants import Mutant, mutants
 from evals.prove.mutation.trial import (
     collected,
@@ -98,18 +100,21 @@ class MutationBench:
     source: str
     session: pytest.Session
     seen: Watched
+    failures: RecentFailures
 
     def begun(self, mutant: Mutant, functions: Mapping[str, Sequence[FunctionType]]) -> int:
         """A mutant's run; its process."""
         target, seen = self.target, self.seen
         bodies = only_bodies(self.source, mutant.source, target.file)
         if bodies is None:
-            order = seen.quickest(seen.seconds)
+            order = self.failures.sort_tests(seen.quickest(seen.seconds))
             return forked(
                 seen.patience(order),
-                lambda: imported(target.module, target.file, mutant.source, target.tests, order),
+                lambda: imported(
+                    target.module, target.file, mutant.source, target.tests, order, plugins=[self.failures]
+                ),
             )
-        tests = seen.reaching(bodies)
+        tests = self.failures.sort_tests(seen.reaching(bodies))
         return forked(seen.patience(tests), lambda: swapped(self.session, functions, bodies, tests))
 
 
@@ -126,12 +131,16 @@ def tried(target: MutationTarget, workers: int) -> MutationOutcome:
         # The catalogue imports actions on first use, and only the functions of a loaded module can be swapped.
         import_module(target.module)
         seen = watched(session, target.file, MOST_SECONDS)
+        for name in seen.late_modules:  # once here, instead of once for each mutant
+            with suppress(ImportError):
+                import_module(name)
         failed.extend(seen.failed or _control(target, source, seen))
         if seen.seconds and not failed:
             click.echo(f"{target.module}: {len(all_)} mutants, {len(seen.seconds)} tests", err=True)
-            left = sorted(
-                _left(MutationBench(target, source, session, seen), all_, workers), key=lambda m: m.line
-            )
+            failures = RecentFailures(list(seen.seconds))
+            session.config.pluginmanager.register(failures)
+            bench = MutationBench(target, source, session, seen, failures)
+            left = sorted(_left(bench, all_, workers), key=lambda m: m.line)
             outcomes.append(MutationOutcome(target, len(all_), tuple(left)))
 
     collected(target.module, target.file, source, target.tests, go_on)

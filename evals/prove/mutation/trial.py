@@ -1,7 +1,8 @@
 """Runs tests against mutants, each in a process of its own, forked when the tests are collected and the libraries loaded.
 
 A mutant that changes function bodies alone gets its code put into the functions that are there, and only tests that call
-one of them are run, the quickest first; any other is imported in place of the module, with the tests collected anew.
+one of them are run; any other is imported in place of the module, with the tests collected anew. Tests that noticed
+recent mutants run first, then the quickest.
 Nothing on disk is changed. A run that does not end counts as noticed.
 """
 
@@ -42,6 +43,7 @@ _LIBRARIES = (
 _QUIET = (
     "-x",
     "-q",
+    "--tb=no",
     "-p",
     "no:cacheprovider",
     "-W",
@@ -110,28 +112,49 @@ def only_bodies(whole: str, broken: str, file: Path) -> dict[str, CodeType] | No
     return {one.co_qualname: other for one, other in pairs if _all_of(one) != _all_of(other)}
 
 
-def collected(module: str, file: Path, source: str, tests: Sequence[str], then: Collected) -> None:
+def collected(
+    module: str,
+    file: Path,
+    source: str,
+    tests: Sequence[str],
+    then: Collected,
+    *,
+    keeps_earlier_modules: bool = False,
+    plugins: Sequence[object] = (),
+) -> None:
     """Collect the tests around a module, and go on from there."""
     import pytest
 
-    for name, held in list(sys.modules.items()):
-        if name.partition(".")[0] == "interlock" or _is_test(held):
-            del sys.modules[name]
+    _unload_modules(module if keeps_earlier_modules else None)
     # The package puts its finder of former names first, and that one would load the file instead of the mutant.
     importlib.import_module("interlock")
     sys.meta_path.insert(0, InPlace(module, file, source))
-    plugins = [word for name in _PLUGINS for word in ("-p", name)]
+    plugin_options = [word for name in _PLUGINS for word in ("-p", name)]
     words = [
         *_QUIET,
-        *plugins,
+        *plugin_options,
         "--hypothesis-profile=mutation",
         *(word for each in tests for word in shlex.split(each)),
     ]
-    pytest.main(words, plugins=[_AtCollection(then)])
+    pytest.main(words, plugins=[_AtCollection(then), *plugins])
 
 
-def _is_test(module: ModuleType) -> bool:
-    return str(getattr(module, "__file__", None) or "").startswith(str(Path.cwd() / "tests"))
+def _unload_modules(first_module: str | None) -> None:
+    """Unload the tests, and the product from `first_module` on, or all of it.
+
+    `sys.modules` is in the order in which imports ended, so an earlier module has imported nothing from that one.
+    """
+    product_names = [name for name in sys.modules if name.partition(".")[0] == "interlock"]
+    start = product_names.index(first_module) if first_module else 0
+    for name in product_names[start:]:
+        del sys.modules[name]
+        package_name, _, attribute = name.rpartition(".")
+        if package := sys.modules.get(package_name):
+            vars(package).pop(attribute, None)
+    tests_folder = str(Path.cwd() / "tests")
+    for name, loaded_module in list(sys.modules.items()):
+        if str(getattr(loaded_module, "__file__", None) or "").startswith(tests_folder):
+            del sys.modules[name]
 
 
 def forked(seconds: float, run: Callable[[], int]) -> int:
@@ -189,10 +212,26 @@ def ran(session: pytest.Session, tests: Sequence[str] | None = None) -> int:
     return 1 if session.testsfailed else _PASSED
 
 
-def imported(module: str, file: Path, source: str, tests: Sequence[str], order: Sequence[str]) -> int:
+def imported(
+    module: str,
+    file: Path,
+    source: str,
+    tests: Sequence[str],
+    order: Sequence[str],
+    *,
+    plugins: Sequence[object] = (),
+) -> int:
     """Import a mutant in place of the module and run the tests; what cannot be imported is noticed."""
     codes: list[int] = []
-    collected(module, file, source, tests, lambda session: codes.append(ran(session, order)))
+    collected(
+        module,
+        file,
+        source,
+        tests,
+        lambda session: codes.append(ran(session, order)),
+        keeps_earlier_modules=True,
+        plugins=plugins,
+    )
     return codes[0] if codes else 1
 
 

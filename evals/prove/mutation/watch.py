@@ -29,6 +29,8 @@ class Watched:
     seconds: Mapping[str, float] = field(default_factory=dict)
     calls: Mapping[str, frozenset[str]] = field(default_factory=dict)
     failed: tuple[str, ...] = ()
+    late_modules: tuple[str, ...] = ()
+    """The modules that the tests imported while they ran."""
 
     def reaching(self, functions: Collection[str]) -> list[str]:
         """The tests that call one of these functions, the quickest first."""
@@ -55,15 +57,23 @@ def watched(session: pytest.Session, file: Path, seconds: float) -> Watched:
         return Watched(failed=("they do not end",))
     report = json.loads(said)
     calls = {name: frozenset(called) for name, called in report["calls"].items()}
-    return Watched(report["seconds"], calls, tuple(report["failed"]))
+    return Watched(report["seconds"], calls, tuple(report["failed"]), tuple(report["late_modules"]))
 
 
 def _watching(session: pytest.Session, file: Path, to: int) -> int:
     watch = _Watch(str(file))
     session.config.pluginmanager.register(watch)
+    early_modules = set(sys.modules)
     code = ran(session)
+    late_modules = [name for name in sys.modules if name not in early_modules]
+    report = {
+        "seconds": watch.seconds,
+        "calls": watch.calls,
+        "failed": watch.failed,
+        "late_modules": late_modules,
+    }
     with os.fdopen(to, "w", encoding="utf-8") as pipe:
-        json.dump({"seconds": watch.seconds, "calls": watch.calls, "failed": watch.failed}, pipe)
+        json.dump(report, pipe)
     return code
 
 
