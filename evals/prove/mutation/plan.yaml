@@ -97,6 +97,8 @@ targets:
     tests: [tests/approvals/test_bound_objects.py]
   - module: interlock.approvals.framework.assessment
     tests: [tests/approvals/test_write_findings.py]
+  - module: interlock.core.assessment.rights
+    tests: [tests/core/assessment/test_gained_rights.py]
 explained:
   "_is_medium_risk: return False  # A key of a ConfigMap may be a variable, through envFrom.: return -> return None": the caller only tests whether it is true
   "_parse_last_applied: manifest = json.loads(subject.annotations.get(LAST_APPLIED_ANNOTATION, \"\")): '' -> 'XX'": neither text is JSON

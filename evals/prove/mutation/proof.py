@@ -131,9 +131,7 @@ def tried(target: MutationTarget, workers: int) -> MutationOutcome:
         # The catalogue imports actions on first use, and only the functions of a loaded module can be swapped.
         import_module(target.module)
         seen = watched(session, target.file, MOST_SECONDS)
-        for name in seen.late_modules:  # once here, instead of once for each mutant
-            with suppress(ImportError):
-                import_module(name)
+        _prepare_shared_state(seen)
         failed.extend(seen.failed or _control(target, source, seen))
         if seen.seconds and not failed:
             click.echo(f"{target.module}: {len(all_)} mutants, {len(seen.seconds)} tests", err=True)
@@ -150,6 +148,14 @@ def tried(target: MutationTarget, workers: int) -> MutationOutcome:
             f"the tests of {target.module} say nothing of faults: {failed or 'none could be run'}"
         )
     return outcomes[0]
+
+
+def _prepare_shared_state(seen: Watched) -> None:
+    """Do once, before forking, what the run of each mutant would otherwise repeat."""
+    for name in seen.late_modules:
+        with suppress(ImportError):
+            import_module(name)
+    import_module("tests.support.database.migrated").database_bytes()
 
 
 def _control(target: MutationTarget, source: str, seen: Watched) -> list[str]:

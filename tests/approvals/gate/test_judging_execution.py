@@ -518,3 +518,9 @@ def test_a_change_that_is_rated_higher_than_it_was_signed_is_stale(stage: Stage)
     with pytest.raises(ProposalInvalid, match="falls under stricter rules now") as refusal:
         stage.judge.validate_for_execution(stage.row, stage.signed)
     assert refusal.value.event == "stale"
+
+
+def test_an_action_of_another_version_waits_for_that_version(stage: Stage) -> None:
+    stage.reseal(action="unknown")
+    with pytest.raises(RetryLater, match=r"^this version cannot make it"):
+        stage.judge.load_proposal_for_reading(stage.row)
