@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pydantic import JsonValue
 
 from interlock.agent.answers.charts import ChartMark, MarkKind
+from interlock.agent.context.suspect_activity import select_suspect_activity
 from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.model import Evidence
 from interlock.core.text.linear_regex import contains_whole_name
@@ -19,7 +20,7 @@ from interlock.tools.diagnose.problem import Problem, RemedyKind
 from interlock.tools.diagnose.report.data import DiagnosisReport
 
 _MAX_LABEL_LENGTH, _MAX_OTHER_CHANGES, _MAX_ALERTS = 90, 3, 3
-_MIN_SUSPECT_RELEVANCE, _MIN_MARKED_RELEVANCE = 0.65, 0.45
+_MIN_MARKED_RELEVANCE = 0.45
 
 
 def label_change(change: Change) -> str:
@@ -67,20 +68,6 @@ def iter_diagnosis_marks(diagnosis: Evidence) -> Iterator[ChartMark]:
                 is_suspect = entry.is_cause or change.subject in reverted_objects
                 kind = "suspect" if is_suspect else "change"
                 yield ChartMark(kind=kind, at=change.at, label=label_change(change))
-
-
-def select_suspect_activity(activities: Sequence[Activity], model_text: str | None = None) -> Activity | None:
-    """Return the suspect among the ranked activities, or None.
-
-    In a language model's answer, it is the most relevant change to an object that `model_text` names. Otherwise
-    it is the most relevant change, if that is close to the subject and to the onset.
-    """
-    if model_text is not None:
-        return next(
-            (row for row in activities if contains_whole_name(model_text, row.subject.name)),
-            None,
-        )
-    return activities[0] if activities and activities[0].relevance >= _MIN_SUSPECT_RELEVANCE else None
 
 
 def iter_activity_marks(dependencies: Evidence, model_text: str | None) -> Iterator[ChartMark]:

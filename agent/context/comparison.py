@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-from interlock.agent.charts.marks import select_suspect_activity
 from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.reader import Reader
+from interlock.agent.context.suspect_activity import select_suspect_activity
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import JsonView, ObjectRef
 from interlock.core.text.wording import shorten_with_ellipsis

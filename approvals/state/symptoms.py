@@ -23,7 +23,7 @@ class SymptomProbe(StrictModel):
         default="", description="logs: RE2 for all attempts, good and bad. It gives a share, 0 to 1"
     )
     query: str = Field(
-        "", description="or PromQL over a short range, which gives 0 and not nothing when healthy"
+        default="", description="or PromQL over a short range, which gives 0 and not nothing when healthy"
     )
     queue: str = Field(default="", description="or the RabbitMQ queue or Kafka group whose backlog it is")
     source: str = Field(default="", description="the store or broker, if there are several")

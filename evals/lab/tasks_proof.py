@@ -275,7 +275,7 @@ def _open_task_lab(cluster: Cluster) -> Iterator[TaskLab]:
         stack.callback(cluster.kubectl, "delete", "--ignore-not-found", "-f", "-", stdin=manifests)
         cluster.kubectl("apply", "-f", "-", stdin=manifests)
         access: dict[str, Any] = {"approve": [f"user:{name}" for name in _APPROVERS]}
-        people = {name: [name] for name in (_REQUESTER.id, *_APPROVERS)}
+        people: dict[str, Any] = {name: [name] for name in (_REQUESTER.id, *_APPROVERS)}
         settings = Settings(
             {
                 "approvals": section,

@@ -37,7 +37,9 @@ def build_role_router(runtime: Runtime) -> APIRouter:
     async def switch_role(request: Request) -> Response:
         form = await read_form(request)
         role = APPROVER if form.get("role") == APPROVER else REQUESTER
-        next_path = form.get("back") or await run_in_threadpool(_find_page_of_role, runtime, role)
+        next_path = form.get("back", "")
+        if not next_path:
+            next_path = await run_in_threadpool(_find_page_of_role, runtime, role)
         response = RedirectResponse(sanitize_return_path(next_path), 303)
         response.set_cookie(_ROLE_COOKIE, role, httponly=True, samesite="lax")
         return response

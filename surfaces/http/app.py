@@ -153,7 +153,7 @@ def create_app(
         SourceRefresh(runtime.knowledge),
         ClusterWatches(runtime),
         incident_worker,
-        *filter(None, [DemoFollowUpWorker(runtime) if runtime.demo else create_follow_up_worker(runtime)]),
+        *_create_follow_up_workers(runtime),
     ]
 
     @asynccontextmanager
@@ -270,6 +270,13 @@ def _open_tracing_if_configured(runtime: Runtime, settings: ServeSettings) -> Qu
     from interlock.surfaces.http.traces import start_question_tracing
 
     return start_question_tracing(runtime, settings.traces)
+
+
+def _create_follow_up_workers(runtime: Runtime) -> list[_BackgroundWorker]:
+    if runtime.demo:
+        return [DemoFollowUpWorker(runtime)]
+    worker = create_follow_up_worker(runtime)
+    return [worker] if worker else []
 
 
 def _create_incident_worker(runtime: Runtime, incidents: IncidentClient) -> IncidentWorker:

@@ -322,11 +322,14 @@ def _write_edit_setup(output: Path, existing_file: Path | None, account: str) ->
 
 def _print_hint_if_changes_are_off(settings_file: Path) -> None:
     from interlock.core.clusters.objects import JsonView
+    from interlock.core.formats.text_file import read_text_file
     from interlock.surfaces.cli.settings_insertion import parse_settings_text
 
-    settings = JsonView(
-        parse_settings_text(settings_file.read_text("utf-8")) if settings_file.exists() else {}
-    )
+    settings = JsonView({})
+    if settings_file.exists():
+        settings = JsonView(
+            parse_settings_text(read_text_file(settings_file, "settings file", may_be_empty=True))
+        )
     if not settings.get_bool("approvals", "enabled"):
         click.echo('changes are still off in this file: see "Try it alone" in docs/guides/approvals.md')
 

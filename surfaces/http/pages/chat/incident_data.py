@@ -6,7 +6,8 @@ import re
 from dataclasses import dataclass
 from functools import cached_property
 
-from interlock.agent.charts.marks import is_first_problem_named, select_suspect_activity
+from interlock.agent.charts.marks import is_first_problem_named
+from interlock.agent.context.suspect_activity import select_suspect_activity
 from interlock.core.clusters.objects import JsonView, ObjectRef
 from interlock.core.text.linear_regex import contains_whole_name
 from interlock.surfaces.http.pages.chat.answer import TurnView
