@@ -64,7 +64,7 @@ def test_a_neighbour_that_may_not_be_read_is_a_warning():
     assert warnings[0].startswith("not checked: ConfigMap")
 
 
-def test_a_deletion_is_direct_and_a_creation_removes_nothing():
+def test_a_deletion_loses_data_and_a_creation_removes_nothing():
     kept = {"annotations": {"helm.sh/resource-policy": "keep"}}
     claim = build_object("PersistentVolumeClaim", metadata=kept)
     assert list_levels(assess_versions((claim, {}))) == [("data-lost", "stop")]
@@ -115,3 +115,14 @@ def test_the_findings_of_a_write_join_the_actions_own_and_only_a_removal_becomes
         ("removed", is_final),
         ("no-effect", False),
     ]
+
+
+def test_a_deleted_service_loses_its_address():
+    service = build_object("Service", spec={"selector": {"app": "api"}, "ports": [{"port": 80}]})
+    assert "another address" in assess_versions((service, {})).findings[0].text
+
+
+def test_a_kept_revision_does_not_excuse_a_safeguard_removed_outside_its_template():
+    before = build_workload("Pool", concurrencyPolicy="Forbid")
+    after = build_workload("Pool")
+    assert list_levels(assess_versions((before, after), revisions=[after])) == [("weakened", "review")]

@@ -108,6 +108,10 @@ explained:
   ": SealKind = Literal[\"card\", \"plan\"]: 'card' -> 'XXcard'": *type
   ": SealKind = Literal[\"card\", \"plan\"]: 'plan' -> 'XXplan'": *type
   ": PolicyLoader = Callable[[], EffectivePolicy]: PolicyLoader = None": *type
+  ": BundleFingerprint = tuple[tuple[str, int, int, int, int], ...]: BundleFingerprint = None": *type
+  ": FieldPath = tuple[str, ...]: FieldPath = None": *type
+  "PolicyReloader.__call__: self._cached = None: self._cached = None": the mutant is the same code
+  "_fingerprint_folder_files: return (): return -> return None": fingerprints are only compared with each other, and an empty folder gives no policy to keep
   "ChangeTransaction._notify_conversation: event=event.model_dump(mode=\"json\"),: without mode='json'": &text all of it is text, numbers and mappings already, which are the same in either mode
   "ChangeTransaction._notify_conversation: event=event.model_dump(mode=\"json\"),: 'json' -> 'XXjson'": *text
   "serialize_write_intent: document: JsonValue = _INTENT_ADAPTER.dump_python(intent, mode=\"json\"): without mode='json'": *text
@@ -128,3 +132,14 @@ explained:
   "SequenceRun.build_result: if intent.inverse.action and intent.inverse.reason:: intent.inverse.action and intent.inverse.reason -> intent.inverse.reason": only the wording of a report after the steps have ended
   "SequenceRun.build_result: report += f\"\\n{intent.inverse.reason}\": '\\n' -> 'XX\\n'": only the wording of a report after the steps have ended
   "SequenceRun._build_intent: version=\"\",: '' -> 'XX'": a sequence sends no write of its own; each step has its version
+  "_list_autoscalers: if subject.kind == \"ReplicaSet\" and subject.controller:: subject.kind == 'ReplicaSet' and subject.controller -> subject.kind == 'ReplicaSet'": a missing controller equals no pair of kind and name
+  "_list_autoscalers: return []: return -> return None": the caller returns at once if it is not true
+  "assess_written_objects: if any(finding.is_harm and finding.rule in _RESTORABLE_RULES for finding in findings):: if -> if True": &shortcut the condition only saves work, because no other finding can change its level
+  "assess_written_objects: if any(finding.is_harm and finding.rule in _RESTORABLE_RULES for finding in findings):: finding.is_harm and finding.rule in _RESTORABLE_RULES -> finding.is_harm or finding.rule in _RESTORABLE_RULES": *shortcut
+  "assess_written_objects: if any(finding.is_harm and finding.rule in _RESTORABLE_RULES for finding in findings):: finding.is_harm and finding.rule in _RESTORABLE_RULES -> finding.rule in _RESTORABLE_RULES": *shortcut
+  "assess_written_objects: if any(finding.is_harm and finding.rule in _RESTORABLE_RULES for finding in findings):: finding.is_harm and finding.rule in _RESTORABLE_RULES -> finding.is_harm": *shortcut
+  ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: RightKind = None": *type
+  ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: 'account' -> 'XXaccount'": *type
+  ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: 'secret' -> 'XXsecret'": *type
+  ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: 'host' -> 'XXhost'": *type
+  ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: 'other' -> 'XXother'": *type

@@ -53,3 +53,8 @@ def test_a_folder_within_a_bundle_is_no_change_of_it(world: World) -> None:
 def test_a_bundle_that_is_a_file_gives_no_policy(world: World) -> None:
     with pytest.raises(BadInput):
         load_policy(world, {"policy": {"bundle": str(world.folder / "policy" / "policy.yaml")}})
+
+
+def test_the_rules_for_changes_come_from_the_bundle(world: World) -> None:
+    world.changes(rules=[{"name": "two", "quorum": 2}])
+    assert [rule.name for rule in world.rules().changes.rules] == ["two"]

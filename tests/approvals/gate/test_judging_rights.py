@@ -49,7 +49,7 @@ def test_policy_is_asked_about_the_very_change() -> None:
     policy = Says()
     assert build_action_scope(PROPOSAL) == WHAT
     assert effective_policy(policy).is_allowed("ana", "request", WHAT)
-    assert not effective_policy(policy).is_allowed("ana", "breakGlass", WHAT)
+    assert effective_policy(policy).is_allowed("ana", "breakGlass", WHAT) is False
     assert not effective_policy(policy).is_allowed("eve", "request", WHAT, kind="service")
     assert [(who, ask.act) for who, ask in policy.asked] == [
         (Principal("ana", "person"), "request"),
