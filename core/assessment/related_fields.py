@@ -192,9 +192,12 @@ def _format_plain_value(value: JsonValue) -> str:
 
 def _mentions_term(field: str, term: str) -> bool:
     """Return whether the field's value has the term as a whole word."""
-    return term in field and bool(
-        re.search(rf"(?<![\w.-]){re.escape(term)}(?![\w-]|\.\w|://)", field.partition(": ")[2])
-    )
+    if term not in field:
+        return False
+    text = field.partition(": ")[2]
+    # A hyphen continues a Kubernetes name, but not a shell variable, as in `${NAME-default}`.
+    name_pattern = rf"(?<![\w.-]){re.escape(term)}(?![\w-]|\.\w|://)|\$\{{?{re.escape(term)}(?!\w)"
+    return bool(re.search(name_pattern, text))
 
 
 def _cut_to_term(field: str, term: str) -> str:

@@ -35,7 +35,8 @@ Cards = dict[str, dict[str, dict[str, str]]]
     "--cases", type=click.Path(exists=True, path_type=Path), default=Path(__file__).with_name("first.yaml")
 )
 @click.option("--unseen", is_flag=True, help="This is the first run on these cases.")
-def main(folder: Path, cases: Path, *, unseen: bool) -> None:
+@click.option("--made-by", default="", help="The commit that wrote FOLDER/cards.json, if it is another one.")
+def main(folder: Path, cases: Path, made_by: str, *, unseen: bool) -> None:
     """Write FOLDER/reader-N.txt. Once each has its answer in FOLDER/reader-N.json, run this again to score them."""
     folder.mkdir(parents=True, exist_ok=True)
     if not (folder / "cards.json").exists():
@@ -60,6 +61,7 @@ def main(folder: Path, cases: Path, *, unseen: bool) -> None:
             f"give each {folder}/reader-N.txt to another reader, and save the answer as reader-N.json"
         )
     current_result().unseen = unseen
+    current_result().commit = made_by
     current_result().cases = cases.name
     report_refusals(cards, refusals, gate_counts)
 

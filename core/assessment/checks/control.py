@@ -88,21 +88,25 @@ def _collect_subjects(binding: KubeObject) -> set[str]:
 def _iter_new_grants(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
     old_grants = _collect_grants(before)
     verbs_by_resource: dict[str, set[str]] = {}
+    names_by_resource: dict[str, set[str]] = {}
     for grant in _collect_grants(after):
         wider_grants = product(*((part, "*") for part in grant))
         if old_grants.isdisjoint(wider_grants):
-            verb, _, resource, _ = grant
+            verb, _, resource, name = grant
+            names_by_resource.setdefault(resource, set()).add(name or "*")
             verbs_by_resource.setdefault(resource, set()).add("do anything with" if verb == "*" else verb)
     # Secrets and wildcards come first, because the list is cut.
     resources = sorted(verbs_by_resource, key=lambda name: (name not in ("*", "secrets"), name))
     for resource in resources:
         verbs = format_name_list(sorted(verbs_by_resource[resource]), 8)
         target = "every kind of object" if resource == "*" else resource
+        if "*" not in names_by_resource[resource]:
+            target += f" named {format_name_list(sorted(names_by_resource[resource]))}"
         yield Harm(
             "privileged",
             ref,
             f"Lets the holders of {name_object(ref)} {verbs} {target}.",
-            f"{verbs} {resource}",
+            f"{verbs} {target}",
             "review",
         )
     aggregation_labels = {key for key in after.labels.keys() - before.labels.keys() if "aggregate-to-" in key}

@@ -1,5 +1,7 @@
 """A card shows the unchanged fields that give a change its meaning, and none of their secrets."""
 
+import pytest
+
 from interlock.core.assessment.related_fields import MAX_LINES, list_related_lines
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_summary import format_request_lines
@@ -82,3 +84,12 @@ def test_an_edit_of_a_long_text_shows_the_lines_around_it():
     (line,) = list_related_lines({"ConfigMap a": before}, {"ConfigMap a": after})
     assert line.startswith("ConfigMap a data.file will read, from line 6: line 6 ⏎")
     assert line.endswith("line 9 ⏎ edited ⏎ line 11 ⏎ line 12 ⏎ line 13 ⏎ line 14")
+
+
+@pytest.mark.parametrize("use", ["$AREA", "${AREA-scratch}", "$AREA.bak", "$(AREA)"])
+def test_a_variable_is_found_in_each_form_of_expansion(use):
+    before = build_workload(container={"args": [use], "env": [{"name": "AREA", "value": "x"}]})
+    after = build_workload(container={"args": [use]})
+    assert list_related_lines({"api": before}, {"api": after}) == [
+        f"api containers[app]: args: {use}; name: app"
+    ]

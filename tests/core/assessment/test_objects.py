@@ -178,3 +178,10 @@ def test_a_lost_volume_leads_the_findings():
         "Takes the volume claim api and its data away from the Deployment api.",
         "Ends 1 of the 3 pods of the Deployment api, and leaves 2.",
     ]
+
+
+def test_a_rule_for_named_objects_names_them():
+    rule = {"apiGroups": [""], "resources": ["configmaps"], "resourceNames": ["flags"], "verbs": ["get"]}
+    assert list_harms(ROLE, patch_object(ROLE, rules=[rule])) == [
+        "Lets the holders of the Role api get configmaps named flags."
+    ]
