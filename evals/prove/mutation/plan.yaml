@@ -83,6 +83,7 @@ targets:
     tests:
       - tests/approvals/gate/test_judging_drafting.py
       - tests/approvals/pull_requests/test_card_restrictions.py
+      - tests/approvals/pull_requests/test_signed_assessments.py
       - tests/approvals/gate/test_related_fields.py::test_a_resized_workload_shows_its_settings_without_their_secrets
   - module: interlock.approvals.execution.recorder
     tests:
@@ -143,3 +144,4 @@ explained:
   ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: 'secret' -> 'XXsecret'": *type
   ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: 'host' -> 'XXhost'": *type
   ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: 'other' -> 'XXother'": *type
+  "_describe_host_access: return \"\": return -> return None": the caller only tests whether it is true

@@ -135,7 +135,7 @@ def test_an_annotation_names_a_secret_unless_it_only_restarts_pods(key, texts):
     [
         *(
             (key, "login", Right("secret", "login", "the Secret login"))
-            for key in ("secretName", "secretRef", "existingSecret", "credentialName", "pullSecrets")
+            for key in ("secretName", "secretRef", "existingSecret", "credentialName", "registryPullSecrets")
         ),
         ("certificateRefs", [{"namespace": "ca", "name": "a"}], Right("secret", "ca/a", "the Secret ca/a")),
         ("clientSecret", "text", Right("secret", "text", "a new secret under clientSecret")),
@@ -284,3 +284,26 @@ def test_an_added_container_is_held_to_what_its_pod_forbids_unless_the_pod_is_ne
         ("other", "the root user")
     ]
     assert list_texts({}, after) == []
+
+
+@pytest.mark.parametrize(
+    ("source", "is_gained"),
+    [
+        ({"serviceAccountToken": {"path": "token"}}, True),
+        ({"serviceAccountToken": {"audience": "https://kubernetes.default.svc"}}, True),
+        ({"serviceAccountToken": {"audience": "vault"}}, False),
+        ({"configMap": {"name": "flags"}}, False),
+    ],
+)
+def test_only_a_projected_token_for_the_api_replaces_the_mounted_one(source, is_gained):
+    volumes = [{"name": "token", "projected": {"sources": [source]}}]
+    before = build_pod(automountServiceAccountToken=False)
+    after = build_pod(automountServiceAccountToken=False, volumes=volumes)
+    assert (("other", "its account's token for the Kubernetes API") in list_texts(before, after)) is is_gained
+
+
+def test_a_mounted_path_is_named_in_full():
+    volumes = [{"name": "logs", "hostPath": {"path": "/opt/X"}}]
+    assert list_texts(build_pod(volumes=volumes), build_pod(build_mounts(), volumes=volumes)) == [
+        ("host", "write access to the node's path /opt/X")
+    ]
