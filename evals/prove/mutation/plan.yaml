@@ -145,3 +145,4 @@ explained:
   ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: 'host' -> 'XXhost'": *type
   ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: 'other' -> 'XXother'": *type
   "_describe_host_access: return \"\": return -> return None": the caller only tests whether it is true
+  "ProposalBuilder.build_proposal: if preview.versions:: if -> if True": without versions there are no related lines, which the card says already
