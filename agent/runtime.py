@@ -94,7 +94,7 @@ class Runtime(Services):
         return bool(self.model or self.limits.model)
 
     def recorded_alert(self) -> Alert:
-        """Return the alert that is stored in the replay.
+        """Return the alert that is stored in the replay. The demo's alert is resolved after its recovery.
 
         Raises BadInput if there is no replay, or if its alert is missing, unreadable or invalid.
         """
@@ -103,9 +103,12 @@ class Runtime(Services):
             message = "this replay holds no alert" if replay else "no alert was given"
             raise BadInput(message, hint="name an alert file: interlock triage alert.json")
         try:
-            return parse_alert(replay.alert.read_bytes())
+            alert = parse_alert(replay.alert.read_bytes())
         except OSError as error:
             raise BadInput(f"cannot read the alert {replay.alert}: {error.strerror}") from None
+        if self.demo and self.demo.now() >= (resolved_at := self.demo.recording.fix.alert_resolved_at):
+            return alert.copy_as_resolved(resolved_at)
+        return alert
 
     def search(self, query: str, k: int = 10) -> list[Hit]:
         """Search runbooks and code, and return the `k` best pages.

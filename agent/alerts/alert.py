@@ -8,7 +8,7 @@ Alert text is untrusted. It is data to match and redact, never an instruction.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Literal, TypeGuard
 
@@ -56,6 +56,10 @@ class Alert:
 
     The sender truncated them, there were too many, or they were malformed.
     """
+
+    def copy_as_resolved(self, ends_at: datetime) -> Alert:
+        members = tuple(member.copy_as_resolved(ends_at) for member in self.members)
+        return replace(self, status="resolved", ends_at=ends_at, members=members)
 
     def label(self, name: str) -> str:
         """Return the value of a label that describes the alert's subject.

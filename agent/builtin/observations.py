@@ -3,20 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from datetime import datetime
 
 from interlock.agent.builtin.intents.knowledge import fetch_runbook_section
-from interlock.agent.builtin.model import (
-    ParsedQuestion,
-    Reply,
-    Section,
-    Statement,
-    drop_none_statements,
-)
+from interlock.agent.builtin.model import ParsedQuestion, Reply, Section, Statement, drop_none_statements
 from interlock.agent.builtin.situation import Situation, Sources
 from interlock.agent.builtin.wording import describe_problem, describe_unrelated_problems
 from interlock.agent.charts.marks import label_activity
 from interlock.agent.context.comparison import SubjectComparison
+from interlock.agent.context.ended_harm import find_ending_change
 from interlock.agent.context.names import CONTROLLER_KINDS
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.suspect_change import read_suspect_sources, suggest_rollback
@@ -103,23 +97,20 @@ def lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
         return reply
     now = comparison.reader.now
     facts = tuple(comparison.list_significant_differences())
-    derived_values: tuple[str | datetime, ...] = (*list_derived_values(difference), difference.at or now)
+    derived_values = (*list_derived_values(difference), difference.at or now, difference.ended_at or now)
     statements = [Statement(describe_difference(difference, now), facts[:1], derived_values=derived_values)]
-    if suspect := comparison.find_suspect():
-        text = f"The main suspect is a change at {format_time_of_day(suspect.at, now)}, the {label_activity(suspect)}."
-        statements.append(Statement(text, (comparison.dependencies.build_fact(render_activity(suspect)),)))
+    if change := find_ending_change(comparison) or comparison.find_suspect():
+        lead = "The main suspect is" if change == comparison.find_suspect() else "It ended after"
+        text = f"{lead} a change at {format_time_of_day(change.at, now)}, the {label_activity(change)}."
+        statements.append(Statement(text, (comparison.dependencies.build_fact(render_activity(change)),)))
         statements.append(Statement("Its timing points to it; no check confirms it."))
-        reply = replace(
-            reply,
-            subjects=tuple(dict.fromkeys((*reply.subjects, suspect.workload))),
-            suggested_actions=suggest_rollback(suspect, comparison.reader),
-        )
+        actions = () if difference.is_over else suggest_rollback(change, comparison.reader)
+        subjects = tuple(dict.fromkeys((*reply.subjects, change.workload)))
+        reply = replace(reply, subjects=subjects, suggested_actions=actions)
     else:
         statements.append(Statement("No change near that time stands out, so I cannot tell the cause."))
-        statements += [
-            Statement(f"Also: {truncate_words_with_ellipsis(fact.text, 170)}.", (fact,))
-            for fact in facts[1:2]
-        ]
+        for fact in facts[1:2]:
+            statements.append(Statement(f"Also: {truncate_words_with_ellipsis(fact.text, 170)}.", (fact,)))
     sections = (
         Section("What differs", facts),
         Section("What happened nearby", tuple(comparison.iter_activity_facts())),

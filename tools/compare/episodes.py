@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 from itertools import pairwise
+from math import inf
 
 from interlock.tools.compare.field_shifts import TopicShifts
 from interlock.tools.compare.model import Difference
@@ -43,7 +44,21 @@ class TopicEpisodes:
         candidates = [turn for turn in worsenings if turn.is_significant] or worsenings
         reference_time = stated_time.timestamp() if stated_time else self.stream.end
         worsening = min(candidates, key=lambda turn: abs(_get_time(turn) - reference_time))
-        return worsening.model_copy(update={"is_over": self._has_recovered(worsenings[0], turns[-1])})
+        if not self._has_recovered(worsenings[0], turns[-1]):
+            return worsening
+        next_start = min(
+            (_get_time(turn) for turn in worsenings if _get_time(turn) > _get_time(worsening)), default=inf
+        )
+        return self._end_worsening(worsening, [turn for turn in turns if _get_time(turn) < next_start])
+
+    def _end_worsening(self, worsening: Difference, turns: Sequence[Difference]) -> Difference:
+        """Mark a worsening as ended by the last of `turns`. Its shift leaves out the healthy lines after it."""
+        earlier_times = [_get_time(turn) for turn in turns if _get_time(turn) < _get_time(worsening)]
+        start = max(earlier_times, default=self.samples[0].time)
+        measured_turn = self._find_turn(worsening, start, _get_time(turns[-1])) if worsening.shift else None
+        has_shift = measured_turn and measured_turn.trend == "worse" and measured_turn.kind == worsening.kind
+        shift = measured_turn.shift if measured_turn and has_shift else worsening.shift
+        return worsening.model_copy(update={"is_over": True, "ended_at": turns[-1].at, "shift": shift})
 
     def _list_turns(self, turn: Difference, start: float, end: float, depth: int) -> list[Difference]:
         """Return the turn and the others of its feature between `start` and `end`, oldest first."""

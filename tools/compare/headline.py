@@ -25,6 +25,11 @@ def describe_difference(difference: Difference, now: datetime) -> str:
     detail = truncate_words_with_ellipsis(difference.text, 130)
     if difference.at is None:
         return f"The pods of {name} differ from each other in their {lines}: {detail}."
+    if difference.ended_at:
+        period = (
+            f"from {format_time_of_day(difference.at, now)} to {format_time_of_day(difference.ended_at, now)}"
+        )
+        return f"{_describe_ended_harm(difference, lines, period)} That is over."
     since = f"since {format_time_of_day(difference.at, now)}"
     if difference.shift and difference.kind == "share":
         return _describe_share(difference, difference.shift, lines, since)
@@ -90,7 +95,20 @@ def format_share(share: float) -> str:
     return f"{min(max(round(100 * share), 1), 99)} %"
 
 
-def _describe_share(difference: Difference, shift: Shift, lines: str, since: str) -> str:
+def _describe_ended_harm(difference: Difference, lines: str, period: str) -> str:
+    name, shift = difference.workload.name, difference.shift
+    if shift and difference.kind == "share":
+        return _describe_share(difference, shift, lines, period)
+    if shift:
+        values = f"was {format_number(shift.after)}; before that, it was {format_number(shift.before)}"
+        return f"The {lines} of {name} were slow {period}: the median {difference.feature} {values}."
+    if difference.kind == "new":
+        return f"{name} logged lines like `{truncate_words_with_ellipsis(difference.example, 130)}` {period}."
+    return f"The {lines} of {name} were worse {period}: {truncate_words_with_ellipsis(difference.text, 130)}."
+
+
+def _describe_share(difference: Difference, shift: Shift, lines: str, period: str) -> str:
+    be_form, have_form = ("were", "had") if difference.ended_at else ("have been", "have had")
     if collection := _COLLECTION_PATTERN.fullmatch(difference.topic):
         lines = collection[1]
     article = "the " if shift.after in (0, 1) else ""
@@ -100,9 +118,9 @@ def _describe_share(difference: Difference, shift: Shift, lines: str, since: str
     if participle and is_outcome_field(difference.feature):
         verb = "were" if shift.before else "was"
         outcome = shift.value if shift.value == participle[0] else f"{participle[0]} ({shift.value})"
-        return f"{subject} have been {outcome} {since}; before that, {before} {verb}."
+        return f"{subject} {be_form} {outcome} {period}; before that, {before} {verb}."
     value = truncate_words_with_ellipsis(shift.value, 60)
-    return f"{subject} have had {difference.feature} {value} {since}; before that, {before} had."
+    return f"{subject} {have_form} {difference.feature} {value} {period}; before that, {before} had."
 
 
 def _describe_median(difference: Difference, shift: Shift, lines: str, since: str) -> str:

@@ -77,6 +77,8 @@ class Difference(StrictModel):
     has_returned: bool = Field(default=False, exclude_if=lambda has_returned: not has_returned)
     """Whether this worsening follows a recovery."""
     is_over: bool = Field(default=False, exclude_if=lambda is_over: not is_over)
+    ended_at: datetime | None = Field(default=None, exclude_if=lambda ended_at: ended_at is None)
+    """When a worsening that is over got better for the last time."""
 
     @property
     def is_current_harm(self) -> bool:

@@ -15,14 +15,16 @@ from interlock.agent.builtin.intents.cause import build_diagnosis_reply, fetch_p
 from interlock.agent.builtin.intents.cloud import describe_cloud_resource
 from interlock.agent.builtin.intents.knowledge import fetch_runbook_section
 from interlock.agent.builtin.model import Reply, Statement, build_cannot_tell_reply, drop_none_statements
-from interlock.agent.builtin.observations import name_suspect_of_alert
+from interlock.agent.builtin.observations import lead_with_comparison, name_suspect_of_alert
 from interlock.agent.builtin.situation import Situation, Sources
 from interlock.agent.context.cloud import get_alert_resource
+from interlock.agent.context.comparison import SubjectComparison
 from interlock.agent.context.diagnosis import CitedProblem, Diagnosis
+from interlock.agent.context.ended_harm import has_harm_ended
 from interlock.agent.context.names import CONTROLLER_KINDS, parse_object_ref
 from interlock.agent.context.ranking import NAME_WEIGHT, rank_problems_and_workloads
 from interlock.agent.context.reader import Reader
-from interlock.agent.context.suspects import select_suspect_problems
+from interlock.agent.context.suspects import is_only_logged_warning, select_suspect_problems
 from interlock.agent.question.words import extract_content_words, select_topic_words, tokenize_text
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.cloud.model import ALERT_RESOURCE_LABEL
@@ -62,6 +64,10 @@ def diagnose_alert(alert_fields: Mapping[str, JsonValue], sources: Sources) -> R
             problems, tokenize_text(alert.full_text), alert.starts_at, reader.now
         )
     namespace = scope.namespaces[0] if len(scope.namespaces) == 1 else ""
+    is_quiet = not alert.firing and all(is_only_logged_warning(cited.problem) for cited in problems)
+    if is_quiet and subject and has_harm_ended(comparison := SubjectComparison(reader, subject.namespace)):
+        reply = lead_with_comparison(Reply((), subjects=(subject,)), comparison)
+        return replace(reply, statements=(_state_resolution(alert), *reply.statements[:2]))
     subject_object = reader.get_object(subject) if subject else None
     situation = Situation(
         reader.now,
@@ -78,9 +84,8 @@ def diagnose_alert(alert_fields: Mapping[str, JsonValue], sources: Sources) -> R
     # If no problem explains the alert, the alert's own runbook is the best next step.
     has_runbook = any("book" in key.lower() for member in alert.self_and_firing_alerts for key in member.tags)
     if has_runbook or not situation.is_matched:
-        return replace(
-            reply, sections=(*reply.sections, fetch_runbook_section(reader, build_alert_query(alert)))
-        )
+        runbook = fetch_runbook_section(reader, build_alert_query(alert))
+        return replace(reply, sections=(*reply.sections, runbook))
     return reply
 
 
@@ -92,11 +97,8 @@ def build_alert_triage_reply(alert: AlertIn, situation: Situation) -> Reply:
     unrelated_problems = wording.describe_unrelated_problems(diagnosis.ongoing_problems)
     if meaning := _GRAFANA_ALERT_MEANINGS.get(alert.name):
         rule = f"“{alert.labels['rulename']}”" if "rulename" in alert.labels else "behind it"
-        return Reply(
-            drop_none_statements(
-                Statement(f"{alert_phrase} {meaning.format(rule=rule)}."), unrelated_problems
-            )
-        )
+        meaning_statement = Statement(f"{alert_phrase} {meaning.format(rule=rule)}.")
+        return Reply(drop_none_statements(meaning_statement, unrelated_problems))
     if has_heartbeat_labels({"alertname": alert.name}) and not situation.namespace:
         always_firing_statement = Statement(
             f"{alert_phrase} is meant to fire always: it shows that alerts arrive."
@@ -105,7 +107,7 @@ def build_alert_triage_reply(alert: AlertIn, situation: Situation) -> Reply:
             drop_none_statements(always_firing_statement, unrelated_problems),
             diagnosis_id="" if unrelated_problems else diagnosis.display_id,
         )
-    resolved_statement = None if alert.firing else Statement(f"{alert_phrase} is resolved.")
+    resolved_statement = None if alert.firing else _state_resolution(alert)
     if diagnosis.state and not situation.is_matched:
         summary_suffix = f" (“{shorten_with_ellipsis(alert.summary, 120)}”)" if alert.summary else ""
         return build_cannot_tell_reply(
@@ -114,11 +116,12 @@ def build_alert_triage_reply(alert: AlertIn, situation: Situation) -> Reply:
             unrelated_problems,
         )
     reply = build_diagnosis_reply(situation)
-    return (
-        reply
-        if reply.verdict
-        else replace(reply, statements=drop_none_statements(resolved_statement, *reply.statements))
-    )
+    statements = drop_none_statements(resolved_statement, *reply.statements)
+    return reply if reply.verdict else replace(reply, statements=statements)
+
+
+def _state_resolution(alert: AlertIn) -> Statement:
+    return Statement(f"The alert {alert.name}".rstrip() + " is resolved.")
 
 
 def _find_problems_caused_by_resource(resource_id: str, diagnosis: Diagnosis) -> tuple[CitedProblem, ...]:
