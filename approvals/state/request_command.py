@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from pydantic import JsonValue
 
 
-def format_request_command(request: Mapping[str, JsonValue]) -> str:
+def format_request_command(request: Mapping[str, JsonValue], *, is_demo: bool = False) -> str:
     """Return the shell command that requests `{action, args}`, or an empty string if the request is
     incomplete.
     """
@@ -19,7 +19,8 @@ def format_request_command(request: Mapping[str, JsonValue]) -> str:
     arg_flags = [
         f"--arg {shlex.quote(f'{name}={_format_argument_value(value)}')}" for name, value in args.items()
     ]
-    return " ".join(["interlock request", shlex.quote(str(action)), *arg_flags, "--reason '...'"])
+    command = "interlock request --demo" if is_demo else "interlock request"
+    return " ".join([command, shlex.quote(str(action)), *arg_flags, "--reason '...'"])
 
 
 def _format_argument_value(value: JsonValue) -> str:

@@ -1,7 +1,8 @@
 """The demo's cluster: a Kubernetes API over the recorded incident that also takes dry runs and writes.
 
-Guarantee: the recorded recovery is served only after the writes have made exactly the recorded fix. Any other
-write is kept and served, but nothing follows from it: no controller runs, and the clock stands still.
+Guarantee: the recorded recovery is served only after a write made the recorded fix, and only while every object is
+as it was recorded then. Otherwise the incident is served, with the written objects. Nothing else follows from a
+write: no controller runs, and the clock stands still.
 Nothing is validated or admitted as an API server would.
 """
 
@@ -121,9 +122,10 @@ class DemoCluster:
         else:
             raise build_read_only_error()
         if not is_dry_run:
+            old_template = self._read_fix_template(state)
             written_objects = state.objects.setdefault(kind.qualified_name, {})
             written_objects[format_object_key(kube_object)] = None if is_deletion else kube_object
-            self._switch_to_recovery_if_fixed(state)
+            self._select_recording(state, has_new_template=self._read_fix_template(state) != old_template)
         return kube_object
 
     def _patch_object(self, current_object: Json, patch: JsonValue) -> Json:
@@ -137,30 +139,56 @@ class DemoCluster:
             metadata["generation"] += 1
         return patched_object
 
-    def _switch_to_recovery_if_fixed(self, state: WrittenState) -> None:
-        """Switch if the fix is written, and every other written object is as it was when the fix was recorded."""
-        fix = self.recording.fix
-        fix_key = f"{fix.namespace}/{fix.deployment}"
-        written_deployment = state.objects.get(_DEPLOYMENTS.qualified_name, {}).get(fix_key)
-        if state.is_fixed or written_deployment is None:
-            return
-        for kind in self._recovery_view.dump.kinds.values():
-            for key, kube_object in state.objects.get(kind.qualified_name, {}).items():
-                if _extract_content(kube_object) != _extract_content(self._find_recovered_object(kind, key)):
-                    return
-        recovered_deployment = self._find_recovered_object(_DEPLOYMENTS, fix_key)
-        assert recovered_deployment
-        metadata = recovered_deployment["metadata"]
-        state.is_fixed = True
-        state.fix_annotations = written_deployment["metadata"]["annotations"] | metadata["annotations"]
-        annotated_metadata = metadata | {"annotations": state.fix_annotations}
-        state.objects = {
-            _DEPLOYMENTS.qualified_name: {fix_key: recovered_deployment | {"metadata": annotated_metadata}}
-        }
+    @property
+    def _fix_key(self) -> str:
+        return f"{self.recording.fix.namespace}/{self.recording.fix.deployment}"
 
-    def _find_recovered_object(self, kind: Kind, key: str) -> Json | None:
-        recorded_objects = self._recovery_view.dump.get_recorded_objects(kind)
-        return recorded_objects.by_key.get(key) if recorded_objects else None
+    def _find_fix_deployment(self, state: WrittenState) -> Json | None:
+        written_deployments = state.objects.get(_DEPLOYMENTS.qualified_name, {})
+        if self._fix_key in written_deployments:
+            return written_deployments[self._fix_key]
+        return _find_recorded_object(self.incident_view, _DEPLOYMENTS, self._fix_key)
+
+    def _read_fix_template(self, state: WrittenState) -> JsonValue:
+        deployment = self._find_fix_deployment(state)
+        return deployment["spec"]["template"] if deployment else None
+
+    def _select_recording(self, state: WrittenState, *, has_new_template: bool) -> None:
+        """Choose the recording after a write. Only a write of the pod template makes the fix, or takes it back."""
+        is_as_recovered = _matches_recording(state, self._recovery_view)
+        if has_new_template:
+            deployment = self._find_fix_deployment(state)
+            state.fix_annotations = (
+                deployment["metadata"]["annotations"] if deployment and is_as_recovered else {}
+            )
+        was_fixed = state.is_fixed
+        state.is_fixed = is_as_recovered and bool(state.fix_annotations)
+        if state.is_fixed != was_fixed:
+            _adopt_recorded_status(state, self._recovery_view if state.is_fixed else self.incident_view)
+
+
+def _find_recorded_object(view: ReplayState, kind: Kind, key: str) -> Json | None:
+    recorded_objects = view.dump.get_recorded_objects(kind)
+    return recorded_objects.by_key.get(key) if recorded_objects else None
+
+
+def _matches_recording(state: WrittenState, view: ReplayState) -> bool:
+    return all(
+        _extract_content(kube_object) == _extract_content(_find_recorded_object(view, kind, key))
+        for kind in view.dump.kinds.values()
+        for key, kube_object in state.objects.get(kind.qualified_name, {}).items()
+    )
+
+
+def _adopt_recorded_status(state: WrittenState, view: ReplayState) -> None:
+    """Give each written Deployment that equals a recorded one the status and revision that were recorded for it."""
+    written_deployments = state.objects.get(_DEPLOYMENTS.qualified_name, {})
+    for key, written in written_deployments.items():
+        recorded = _find_recorded_object(view, _DEPLOYMENTS, key)
+        if written and recorded and _extract_content(written) == _extract_content(recorded):
+            metadata = written["metadata"]
+            metadata["annotations"] = metadata["annotations"] | recorded["metadata"]["annotations"]
+            written["status"] = recorded["status"] | {"observedGeneration": metadata["generation"]}
 
 
 def _create_object(request: Json, target: ResourcePath, now: datetime) -> Json:

@@ -14,7 +14,7 @@ from interlock.replay.files.objects import Json
 class WrittenState(BaseModel):
     """The objects that differ from the recording, by resource and `namespace/name`. None marks a deleted one.
 
-    Once `is_fixed`, the recording is the recovery. `fix_annotations` name the proposal that made the fix.
+    While `is_fixed`, the recording is the recovery. `fix_annotations` name the proposal that made the fix.
     """
 
     objects: dict[str, dict[str, Json | None]] = Field(default_factory=dict)

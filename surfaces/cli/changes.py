@@ -95,16 +95,16 @@ def get_change_exit_code(change: ChangeDocument) -> int:
     return _EXIT_CODES_BY_STATE.get(str(change["state"]), EXIT_FAILED)
 
 
-def print_change(change: ChangeDocument, *, as_json: bool) -> None:
+def print_change(change: ChangeDocument, *, as_json: bool, is_demo: bool = False) -> None:
     """Print a change as text or as JSON."""
     if as_json:
         click.echo(json.dumps(change))
     else:
-        for line in format_change_details(change):
+        for line in format_change_details(change, is_demo=is_demo):
             click.echo(line)
 
 
-def format_change_details(change: ChangeDocument) -> Iterable[str]:
+def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> Iterable[str]:
     """Yield the lines that describe a change to a person."""
     yield f"{change['id']}  {change['state']}"
     if change["note"]:
@@ -126,7 +126,7 @@ def format_change_details(change: ChangeDocument) -> Iterable[str]:
         person = _format_person(change, decision["principal"])
         decision_line = f"{decision['verdict']} by {person} over {decision['channel']}: {decision['reason']}"
         yield escape_invisible_chars(decision_line, multiline=False)
-    yield from _format_change_outcome(change.get("outcome"))
+    yield from _format_change_outcome(change.get("outcome"), is_demo=is_demo)
     if follow_up := change.get("follow_up"):
         from interlock.approvals.state.follow_ups import FollowUp
 
@@ -226,7 +226,7 @@ def _format_person(change: ChangeDocument, person_id: str) -> str:
     return str(change.get("names", {}).get(person_id, person_id))
 
 
-def _format_change_outcome(outcome: Mapping[str, Any] | None) -> Iterable[str]:
+def _format_change_outcome(outcome: Mapping[str, Any] | None, *, is_demo: bool) -> Iterable[str]:
     if not outcome:
         return
     change_labels = {True: "changed", False: "nothing was changed", None: "not known whether it was changed"}
@@ -234,5 +234,5 @@ def _format_change_outcome(outcome: Mapping[str, Any] | None) -> Iterable[str]:
     yield escape_invisible_chars(
         f"\noutcome: {change_labels[outcome['changed']]}, {verification_label}: {outcome['evidence']}"
     )
-    if outcome.get("inverse") and (command := format_request_command(outcome["inverse"])):
+    if outcome.get("inverse") and (command := format_request_command(outcome["inverse"], is_demo=is_demo)):
         yield escape_invisible_chars(f"to undo: {command}", multiline=False)

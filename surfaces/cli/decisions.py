@@ -82,7 +82,7 @@ def submit_approval_decision(
             if runtime.demo and error.rule == "own-request":
                 error.hint = "somebody else decides; in the demo, add --as approver"
             raise
-        print_change(decided_change, as_json=as_json)
+        print_change(decided_change, as_json=as_json, is_demo=bool(runtime.demo))
         if runtime.demo and not as_json:
             print_recovery_reports(runtime, id)
     return (

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 import shutil
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -12,12 +13,11 @@ import click
 
 from interlock.surfaces.cli.terminal_text import print_wrapped
 from interlock.surfaces.demo.roles import APPROVER
+from interlock.surfaces.demo.wording import RECORDING_NOTICE, list_approval_arguments
 
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
-    from interlock.approvals.state.changes import Change
 
-RECORDING_NOTICE = "Demo: the cluster is a recording of a real one, and nothing here reaches yours."
 OTHER_COMMANDS = {
     "A runbook": "ask --demo 'how do I void authorisations?'",
     "Logs": "logs --demo acquirer -n wisteria --grep approved --limit 5",
@@ -45,11 +45,23 @@ def print_demo_question(runtime: Runtime, question: str) -> None:
     click.echo()
 
 
-def print_approval_command(change: Change) -> None:
+def print_approval_command(change_id: str, digest: str) -> None:
     """Print the command with which the user approves a proposal in the second role."""
     print_wrapped(f"You asked for it, so you are refused unless you add --as {APPROVER}:")
-    arguments = f"{change.id} --digest {change.digest[:12]} --reason 'fits the runbook' --as {APPROVER}"
-    click.echo(f"  {format_program_name()} approve --demo {arguments}")
+    parts = [f"  {format_program_name()}", *list_approval_arguments(change_id, digest)]
+    width = shutil.get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
+    click.echo(format_shell_lines(parts, width))
+
+
+def format_shell_lines(parts: Sequence[str], width: int) -> str:
+    """Join the parts of a command. If it is too wide, break it between parts, so that it still pastes as one."""
+    lines = [parts[0]]
+    for part in parts[1:]:
+        if len(f"{lines[-1]} {part} \\") < width:
+            lines[-1] += f" {part}"
+        else:
+            lines.append(f"    {part}")
+    return " \\\n".join(lines)
 
 
 def print_other_commands() -> None:

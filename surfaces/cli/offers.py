@@ -40,9 +40,9 @@ def prompt_for_offered_change(runtime: Runtime, answer: Mapping[str, JsonValue])
     turns = runtime.continue_last() if is_foreground_terminal() else []
     if not turns or parse_answer_offers(turns[-1].answer) != offers:
         for offer in offers:
-            command = format_request_command({"action": offer.action, "args": offer.args})
-            if runtime.demo:
-                command = f"{command} --demo"
+            command = format_request_command(
+                {"action": offer.action, "args": offer.args}, is_demo=bool(runtime.demo)
+            )
             click.echo(escape_invisible_chars(f"{offer.label}: {command}", multiline=False))
         return
     if (offer_index := _prompt_for_offer_index(offers)) is not None:
@@ -85,7 +85,7 @@ def request_and_print_offer(
         return
     if runtime.demo:
         if change.state == "PROPOSED":
-            print_approval_command(change)
+            print_approval_command(change.id, change.digest)
         return
     if change.state in ("REQUESTED", "PROPOSED"):
         link = load_change_document(runtime, change.id)["link"]

@@ -15,6 +15,7 @@ import click
 
 import interlock
 from interlock.core.errors import BadInput
+from interlock.surfaces.demo.wording import RECORDING_NOTICE
 
 if TYPE_CHECKING:
     from click.shell_completion import CompletionItem
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     from interlock.core.settings import Settings
 
 P = ParamSpec("P")
+_COMMANDS_WITH_OWN_NOTICE = ("ask", "approve", "deny")
 R = TypeVar("R")
 _SHIPPED_REPLAYS_DIR = Path(interlock.__file__).parent / "replay" / "incidents"
 
@@ -189,6 +191,8 @@ def add_source_and_demo_options(command: Callable[..., R]) -> Callable[..., R]:
         role = other_options.pop("demo_role", None)
         if role and not demo:
             raise BadInput("--as is a role of the demo", hint="add --demo, or sign in with --token-file FILE")
+        if demo and click.get_current_context().command.name not in _COMMANDS_WITH_OWN_NOTICE:
+            click.echo(RECORDING_NOTICE, err=True)
         return with_source(*args, demo_role=(role or "requester") if demo else "", **other_options)
 
     return add_demo_flags(call_with_demo_role)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from datetime import datetime
 from typing import TYPE_CHECKING
 
@@ -36,8 +35,5 @@ def resolve_recorded_alert(runtime: Runtime, resolved_at: datetime) -> None:
     client = IncidentClient(runtime)
     if not client.incidents.list(states=["firing"], limit=1):
         return
-    alert = runtime.recorded_alert()
-    resolved_alerts = [
-        replace(member, status="resolved", ends_at=resolved_at) for member in alert.members or (alert,)
-    ]
-    client.receive_alerts(resolved_alerts, runtime.principal)
+    alert = runtime.recorded_alert().copy_as_resolved(resolved_at)
+    client.receive_alerts(alert.members or (alert,), runtime.principal)

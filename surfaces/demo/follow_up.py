@@ -13,11 +13,13 @@ from typing import TYPE_CHECKING
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.follow_up.recovery import add_sample
 from interlock.agent.follow_up.worker import POLL_SECONDS, FollowUpWorker
-from interlock.approvals.state.follow_ups import FollowUpStore, Progress
+from interlock.agent.offers.symptoms import measure_difference
+from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.leased_jobs import JobLoop
 from interlock.surfaces.demo.alerts import resolve_recorded_alert
 from interlock.surfaces.demo.folder import DemoFolder
+from interlock.tools.compare.model import ComparisonReport
 
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
@@ -25,7 +27,8 @@ if TYPE_CHECKING:
 
 NO_RECOVERY_TEXT = (
     "The cluster is a recording, and it holds nothing that follows this change. So nothing is measured, and no "
-    "recovery is shown. Only the rollback of acquirer alone was recorded; --reset-demo starts anew."
+    "recovery is shown. The recording of the incident applies unless the rollback of acquirer alone is in effect; "
+    "--reset-demo starts anew."
 )
 _CHECK_INTERVAL = timedelta(seconds=15)
 _TIME_BEFORE_FIX = timedelta(minutes=2)
@@ -90,6 +93,7 @@ class DemoFollowUpWorker:
         recording = self._cluster.recording
         progress, _ = self._follow_ups.get(change.id)
         if not progress.milestones:
+            self._store_alert_symptom(change)
             self._sample_before_fix(change, progress)
         elif not progress.waiting:
             return
@@ -102,6 +106,23 @@ class DemoFollowUpWorker:
                     start_change_follow_up(self._runtime.store, change.id, clock=self._cluster)
                 while self._worker.run_next_due_job(worker_name):
                     pass
+
+    def _store_alert_symptom(self, change: Change) -> None:
+        """Measure the incident's symptom for a fix that was requested without one, such as by hand."""
+        _, symptom = self._follow_ups.get(change.id)
+        if symptom and symptom.measured:
+            return
+        fix = self._cluster.recording.fix
+        with self._cluster.rewind_to(fix.fixed_at - _TIME_BEFORE_FIX):
+            tool_runner = self._runtime.calls(self._runtime.principal, change.conversation)
+            comparison = tool_runner.call_tool("compare", {"namespace": fix.namespace})
+            difference = comparison.parse_data(ComparisonReport).find_strongest_difference()
+            measured = measure_difference(difference, change.cluster, tool_runner) if difference else None
+        with self._runtime.store.write() as connection:
+            self._follow_ups.create_follow_up(connection, change.id)
+            self._follow_ups.save_symptom(
+                connection, change.id, SymptomToEnd(measured=measured), replace=True
+            )
 
     def _sample_before_fix(self, change: Change, progress: Progress) -> None:
         """Take the samples that the follow-up takes while a change waits for its approval."""

@@ -88,6 +88,7 @@ def request(
         resolve_current_user,
     )
     from interlock.surfaces.cli.decisions import read_token_file
+    from interlock.surfaces.cli.demo import print_approval_command
 
     action_definition = find_action(action)
     if pull_request and action not in GIT_CAPABLE_ACTIONS:
@@ -132,7 +133,10 @@ def request(
         change_json = build_change_document(
             change_client.get(requester, change.id), change_client.build_approval_page_url(change)
         )
-    print_change(change_json, as_json=as_json)
+    print_change(change_json, as_json=as_json, is_demo=bool(source.demo_role))
+    if source.demo_role and not (source.replay or as_json) and change_json["state"] == "PROPOSED":
+        click.echo()
+        print_approval_command(change.id, str(change_json["digest"]))
     return get_change_exit_code(change_json)
 
 

@@ -38,4 +38,4 @@ def revoke(
         change_json = select_approval_backend(runtime, read_token_file(token_file)).revoke_change(
             change_id, reason
         )
-    print_change(change_json, as_json=as_json)
+    print_change(change_json, as_json=as_json, is_demo=bool(source.demo_role))

@@ -39,4 +39,4 @@ def settle(
         change_json = select_approval_backend(runtime, read_token_file(token_file)).record_change_outcome(
             change_id, reason, applied=applied
         )
-    print_change(change_json, as_json=as_json)
+    print_change(change_json, as_json=as_json, is_demo=bool(source.demo_role))

@@ -19,4 +19,4 @@ def show(change_id: str, source: RuntimeOptions, as_json: bool) -> None:
 
     with source.open_runtime() as runtime:
         change_json = load_change_document(runtime, change_id)
-    print_change(change_json, as_json=as_json)
+    print_change(change_json, as_json=as_json, is_demo=bool(source.demo_role))

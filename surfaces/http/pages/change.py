@@ -101,7 +101,7 @@ def render_change_page(
         None if awaits_decision else standing,
         render_section("What followed", render_follow_up_list(change)) if change.follow_up else None,
         render_undo_form(change) if CHAT_NAV in view.site.nav_items else None,
-        _render_execution_outcome(change.outcome) if change.outcome else None,
+        _render_execution_outcome(change.outcome, is_demo=view.site.is_demo) if change.outcome else None,
         _render_approval_card(change.card, summary)
         if change.card
         else _render_request_without_preview(change, view),
@@ -327,9 +327,9 @@ def _render_decisions_table(change: Change, view: ChangePageView) -> Html:
     )
 
 
-def _render_execution_outcome(outcome: Outcome) -> Html:
+def _render_execution_outcome(outcome: Outcome, *, is_demo: bool) -> Html:
     changed_label = {True: "yes", False: "no", None: "not known"}[outcome.changed]
-    undo_command = format_request_command(outcome.inverse) if outcome.inverse else ""
+    undo_command = format_request_command(outcome.inverse, is_demo=is_demo) if outcome.inverse else ""
     return render_section(
         "Outcome",
         render_definition_list(

@@ -1,0 +1,60 @@
+"""The recorded recovery belongs to the recorded fix, and lasts only while the cluster stays as recorded."""
+
+import json
+import re
+import shlex
+
+import pytest
+
+from tests.surfaces.demo.test_story import QUESTION, has_recovered, list_changes
+
+pytestmark = pytest.mark.system
+
+
+@pytest.fixture
+def fix_approval(request_change, decide):
+    return decide("approve", request_change("rollout-undo", "acquirer", "revision=1"))
+
+
+def test_a_rollback_that_was_requested_by_hand_is_measured(fix_approval):
+    assert "The symptom is gone: “declined requests in arcades-api”" in fix_approval.out
+
+
+def test_the_printed_undo_brings_the_incident_back(interlock, decide, fix_approval):
+    undo_command = re.search(r"to undo: interlock (.*)", fix_approval.out)[1]
+    undo = json.loads(interlock(*shlex.split(undo_command), "--json").out)
+    approval = decide("approve", undo)
+    assert approval.code == 0, approval.out
+    assert "recording of the incident applies" in approval.out
+    assert not has_recovered(interlock)
+
+    interlock("ask", "--demo", QUESTION)
+    (second_fix,) = [change for change in list_changes(interlock) if change["state"] == "PROPOSED"]
+    assert "The symptom is gone" in decide("approve", second_fix).out
+
+
+def test_the_recovery_pauses_while_another_change_is_in_effect(
+    interlock, request_change, decide, fix_approval
+):
+    decide("approve", request_change("scale", "acquirer", "replicas=2"))
+    assert not has_recovered(interlock)
+    approval = decide("approve", request_change("scale", "acquirer", "replicas=1"))
+    assert "is gone" not in approval.out
+    assert has_recovered(interlock)
+
+
+def test_a_scale_that_completes_the_recorded_state_is_not_the_fix(interlock, request_change, decide):
+    decide("approve", request_change("scale", "acquirer", "replicas=2"))
+    decide("approve", request_change("rollout-undo", "acquirer", "revision=1"))
+    decide("approve", request_change("scale", "acquirer", "replicas=1"))
+    assert not has_recovered(interlock)
+
+
+@pytest.mark.parametrize("command", [("ask", QUESTION), ("triage",)], ids=lambda command: command[0])
+def test_after_the_recovery_the_answer_says_when_the_trouble_ended(interlock, fix_approval, command):
+    answer = json.loads(interlock(*command, "--demo", "--json").out)
+    assert re.search(r"from 13:2[01] UTC to 13:2[56] UTC.* That is over", answer["brief"])
+    assert "It ended after a change at 13:25 UTC, the acquirer rollback" in answer["brief"]
+    assert ("PaymentsDeclined is resolved" in answer["brief"]) == (command == ("triage",))
+    assert not answer.get("offers")
+    assert all(claim["verified"] for claim in answer["claims"])
