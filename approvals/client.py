@@ -40,7 +40,7 @@ from interlock.approvals.policy.source_readers import SourceFinder, require_sour
 from interlock.approvals.registry import find_action
 from interlock.approvals.state.card import parse_stored_card
 from interlock.approvals.state.card_restriction import parse_card_restriction
-from interlock.approvals.state.changes import Change, Outcome
+from interlock.approvals.state.changes import Change, Outcome, list_shown_namespaces
 from interlock.approvals.state.decisions import SignedDecision, parse_unverified_decision
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.state.prediction import Prediction
@@ -216,9 +216,20 @@ class ChangeClient(ChangeReader):
             + min(PREVIEW_TIMEOUT, effective_policy.changes.request_max_age),
         )
         try:
-            return self._preview(change_id)
+            change = self._preview(change_id)
         except TransitionNotAllowed:
-            return self.get_redacted_change(change_id)  # The worker previewed the request first.
+            change = self.get_redacted_change(change_id)  # The worker previewed the request first.
+        return self._hide_unreadable_neighbours(change, principal, effective_policy.policy)
+
+    def _hide_unreadable_neighbours(self, change: Change, principal: Principal, policy: Policy) -> Change:
+        """Keep a request from being a way to read: the right to request shows only the requested difference."""
+        if not change.card or not (change.card.related or change.card.findings):
+            return change
+        row, _ = self._change_store.get(change.id)
+        if _can_read_namespaces(policy, principal, row):
+            return change
+        card = replace(change.card, related=(), findings=(), warnings=change.card.other_warnings)
+        return replace(change, card=card)
 
     def predict_change(
         self, principal: Principal, action: str, args: Mapping[str, JsonValue], context: ActionContext
@@ -289,7 +300,8 @@ class ChangeClient(ChangeReader):
         """
         row, decisions = self._change_store.get(change_id)
         policy = self._get_policy().policy
-        enforce(policy, principal, _build_read_authz_request(row))
+        for authz_request in _list_read_requests(row):
+            enforce(policy, principal, authz_request)
         require_source_reader(policy, principal, parse_stored_request(row.request).sources)
         return self._build_redacted_change(
             row,
@@ -309,9 +321,9 @@ class ChangeClient(ChangeReader):
 
         def is_visible(row: ChangeRow) -> bool:
             try:
-                return authorize(
-                    policy, principal, _build_read_authz_request(row)
-                ).allowed and _can_read_sources(policy, principal, row)
+                return _can_read_namespaces(policy, principal, row) and _can_read_sources(
+                    policy, principal, row
+                )
             except (BadInput, UnknownName):
                 return False
 
@@ -514,8 +526,13 @@ def _dump_explicit_args(args: ActionArgs) -> dict[str, JsonValue]:
     return args.model_dump(mode="json", exclude_unset=True)
 
 
-def _build_read_authz_request(row: ChangeRow) -> AuthzRequest:
-    return AuthzRequest(TOOL, row.cluster, namespace=row.namespace)
+def _list_read_requests(row: ChangeRow) -> list[AuthzRequest]:
+    namespaces = list_shown_namespaces(row.namespace, parse_stored_request(row.request).args)
+    return [AuthzRequest(TOOL, row.cluster, namespace=namespace) for namespace in namespaces]
+
+
+def _can_read_namespaces(policy: Policy, principal: Principal, row: ChangeRow) -> bool:
+    return all(authorize(policy, principal, request).allowed for request in _list_read_requests(row))
 
 
 def _can_read_sources(policy: Policy, principal: Principal, row: ChangeRow) -> bool:

@@ -21,11 +21,17 @@ class ChangeVisibilityServices(VisibilityServices, HasApprovals, HasConversation
     """What decides who may see a change."""
 
 
+def can_all_read_namespaces(
+    runtime: VisibilityServices, readers: Sequence[Principal], change: Change
+) -> bool:
+    return all(can_all_read_namespace(runtime, readers, change.cluster, name) for name in change.namespaces)
+
+
 def can_all_see_change(
     runtime: ChangeVisibilityServices, readers: Sequence[Principal], change: Change
 ) -> bool:
     """Return whether all may read the change's namespace and, for a draft, its repository and its answers."""
-    if not can_all_read_namespace(runtime, readers, change.cluster, change.namespace):
+    if not can_all_read_namespaces(runtime, readers, change):
         return False
     if change.action != PULL_REQUEST_DRAFT:
         return True

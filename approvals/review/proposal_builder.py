@@ -27,7 +27,7 @@ from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.clusters.object_diff import Diff
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
-from interlock.core.policy.changes import over_cap, owned_allowed
+from interlock.core.policy.changes import Freeze, frozen, over_cap, owned_allowed
 from interlock.core.redaction import Redactor
 
 
@@ -113,6 +113,8 @@ class ProposalBuilder:
         )
         requirements = get_proposal_approval_requirements(proposal, effective_policy)
         proposal = replace(proposal, expires_at=now + requirements.max_age)
+        if freeze := frozen(effective_policy.changes, attributes, now):
+            preview = replace(preview, warnings=(_describe_freeze(freeze, proposal), *preview.warnings))
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
         if preview.versions:
             card = replace(
@@ -129,6 +131,12 @@ class ProposalBuilder:
         field_changes = tuple(change for change in preview.diff.changes if change not in preview.quoted_lines)
         public_diff = render_diff_lines(Diff(field_changes), self._redactor)
         return ProposalDraft(proposal, card, CardRestriction(sources=tuple(sources), public_diff=public_diff))
+
+
+def _describe_freeze(freeze: Freeze, proposal: Proposal) -> str:
+    if freeze.until and freeze.until < proposal.expires_at:
+        return f"it waits until {freeze.until:%Y-%m-%d %H:%M} UTC, because {freeze.name} freezes such changes"
+    return f"it will expire without running, because {freeze.name} freezes such changes for longer"
 
 
 def _preview_change(

@@ -15,6 +15,7 @@ from interlock.approvals.state.follow_ups import FollowUp
 from interlock.approvals.state.proposal import format_stored_time
 from interlock.approvals.state.request_command import format_request_command
 from interlock.approvals.state.states import OPEN_STATES, State
+from interlock.core.clusters.objects import JsonView
 
 NOT_WORKING_NOTE = "made and not working"
 """The note on a change that was applied but whose pods do not run."""
@@ -38,12 +39,16 @@ class Outcome:
         """Return the outcome in the JSON form in which it is stored and shown."""
         return {key: value for key, value in asdict(self).items() if value or key != "pull_request"}
 
-    def format_lines(self) -> list[str]:
+    def format_lines(self, *, is_demo: bool = False) -> list[str]:
         """Return the evidence, if there is any, as a line of text.
 
         Add a line with the undo command if the change is not verified and can be undone.
         """
-        undo_command = format_request_command(self.inverse) if self.inverse and not self.verified else ""
+        undo_command = (
+            format_request_command(self.inverse, is_demo=is_demo)
+            if self.inverse and not self.verified
+            else ""
+        )
         return [line for line in (self.evidence, undo_command and f"to undo: {undo_command}") if line]
 
 
@@ -74,6 +79,11 @@ class Change:
     follow_up: FollowUp | None = None
 
     @property
+    def namespaces(self) -> list[str]:
+        """The namespaces that a viewer must be allowed to read."""
+        return list_shown_namespaces(self.namespace, self.args)
+
+    @property
     def should_offer_undo(self) -> bool:
         """Whether to suggest undoing the change.
 
@@ -100,20 +110,25 @@ class Change:
         """Whether an executor is executing the change now."""
         return self.state == "CLAIMED"
 
-    def render_text(self, decision_url: str) -> str:
+    def render_text(self, decision_url: str, *, is_demo: bool = False) -> str:
         """Render the change as plain text.
 
         The text has its state, its note, its card (the summary that approvers read), its outcome or where
         people decide on it, and its follow-up. `decision_url` is empty if no approval page is known.
         """
         if self.is_open:
-            next_step = f"people decide at {decision_url or f'interlock show {self.id}'}"
+            show_command = f"interlock show --demo {self.id}" if is_demo else f"interlock show {self.id}"
+            next_step = f"people decide at {decision_url or show_command}"
         elif self.is_running:
             next_step = "it is being executed"
         else:
             next_step = "nothing will happen"
         card_text = self.card.render_text() if self.card else ""
-        closing_lines = self.outcome.format_lines() if self.outcome and self.outcome.changed else [next_step]
+        closing_lines = (
+            self.outcome.format_lines(is_demo=is_demo)
+            if self.outcome and self.outcome.changed
+            else [next_step]
+        )
         lines = [
             f"{self.id} is {self.state}: {self.action} {self.target}",
             self.note,
@@ -157,3 +172,10 @@ class Change:
             "outcome": self.outcome.to_json() if self.outcome else None,
             **({"follow_up": self.follow_up.model_dump(mode="json")} if self.follow_up else {}),
         }
+
+
+def list_shown_namespaces(namespace: str, args: Mapping[str, JsonValue]) -> list[str]:
+    """Return a change's own namespace and those of its steps. No rule about a namespace matches ''."""
+    steps = JsonView(args).get_children("steps")
+    step_namespaces = filter(None, (step.get_text("args", "namespace") for step in steps))
+    return list(dict.fromkeys((namespace, *step_namespaces)))

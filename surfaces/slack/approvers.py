@@ -13,7 +13,7 @@ from itertools import islice
 
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
-from interlock.agent.visibility.audience import can_all_read_namespace
+from interlock.agent.visibility.changes import can_all_read_namespaces
 from interlock.approvals.client import ChangeClient
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import SystemClock
@@ -127,7 +127,7 @@ class SlackApprovers:
             principal = self._people.resolve_person(user).principal
         except (PolicyDenied, BadInput):
             return ""
-        can_read = can_all_read_namespace(self._runtime, [principal], change.cluster, change.namespace)
+        can_read = can_all_read_namespaces(self._runtime, [principal], change)
         return principal.id if can_read and self._client.is_eligible_approver(principal, change) else ""
 
     def _iter_channel_approvers(self, change: Change) -> Iterator[str]:

@@ -139,3 +139,18 @@ def test_a_harm_that_the_preview_finds_is_signed_and_the_policy_is_asked_again(w
     proposal = drafted(world, request(), effective_policy(policy)).proposal
     assert (proposal.risk, len(proposal.harms)) == ("high", 1)
     assert [authz_request.risk for _, authz_request in policy.asked] == ["medium", "high"]
+
+
+@pytest.mark.parametrize(
+    ("end", "warning"),
+    [
+        ("12:59", "it waits until 2026-11-23 12:59 UTC, because lunch freezes such changes"),
+        ("13:00", "it will expire without running, because lunch freezes such changes for longer"),
+    ],
+)
+def test_a_card_warns_of_a_freeze_before_anybody_signs(world, end, warning):
+    window = {"days": ["mon"], "start": "11:00", "end": end, "zone": "UTC"}
+    world.changes(freezes=[{"name": "lunch", "weekly": [window]}])
+    args = {"cluster": "prod", "namespace": "shop", "kind": "Deployment", "name": "web", "replicas": 4}
+    change = world.change_client.request_change(world.who("ana"), "scale", args, reason="load")
+    assert change.card.warnings == (warning,)

@@ -3,10 +3,12 @@
 import pytest
 
 from interlock.core.assessment.related_fields import MAX_LINES, list_related_lines
+from interlock.core.errors import PolicyDenied
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_summary import format_request_lines
 from tests.approvals.edits.shop import PASSWORD
 from tests.approvals.gate.test_same_on_every_route import Effect, build_edit, open_gate, request_as_draft
+from tests.approvals.gate.world import HEADER, PEOPLE, RULES
 from tests.approvals.tasks.gate import build_step
 from tests.core.assessment.objects import build_object, build_workload, patch_object
 
@@ -93,3 +95,26 @@ def test_a_variable_is_found_in_each_form_of_expansion(use):
     assert list_related_lines({"api": before}, {"api": after}) == [
         f"api containers[app]: args: {use}; name: app"
     ]
+
+
+def test_only_readers_of_a_namespace_see_its_neighbours():
+    ban = '@id("no-shop") forbid(principal, action == Interlock::Action::"read", resource) when { context.namespace == "shop" };'
+    with open_gate(build_workload(container={"args": ["--quorum=3"]})) as gate:
+        gate.board.workload(namespace="open")
+        gate.bundle(HEADER, RULES + ban)
+        gate.restart(PEOPLE)
+        scaling = build_step("scale", kind="Deployment", name="api", replicas=2)
+        single_change = gate.request_action(scaling)
+        assert (single_change.state, single_change.card.related, single_change.card.findings) == (
+            "PROPOSED",
+            (),
+            (),
+        )
+        assert gate.change_client.get_redacted_change(single_change.id).card.related
+        steps = gate.request_steps(
+            scaling, build_step("scale", "open", kind="Deployment", name="web", replicas=2)
+        )
+        assert steps.namespaces == ["", "shop", "open"]
+        with pytest.raises(PolicyDenied, match="no-shop"):
+            gate.change_client.get(gate.who("ben"), steps.id)
+        assert gate.change_client.list_visible_changes(gate.who("ben")) == []
