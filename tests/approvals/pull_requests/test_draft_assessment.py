@@ -254,3 +254,21 @@ def test_naming_an_unknown_namespace_is_a_doubt_and_no_deletion(world, forge):
     change = request_draft(world, forge, {FILE: move_to_namespace(MANIFEST, "shop")})
     assert list_harms(change) == []
     assert "whether Deployment web moves to another namespace" in " ".join(change.card.preview.gaps)
+
+
+@pytest.mark.system
+@pytest.mark.parametrize(
+    ("line", "quorum"), [("namespace: payments\n", 3), ("", 3), ("namespace: shop\n", 2)]
+)
+@pytest.mark.parametrize("resource", ["https://git.example/x/y//z?ref=v1", "missing.yaml"])
+def test_an_overlay_that_cannot_be_rendered_meets_the_rules_of_its_namespace(
+    shop_world, forge, line, quorum, resource
+):
+    path = "apps/remote/kustomization.yaml"
+    overlay = f"{line}resources: ['{resource}']\nreplicas: [{{name: api, count: 3}}]\n"
+    shop_world.changes(rules=[{"name": "three", "namespaces": ["payments"], "quorum": 3}])
+    forge.push({path: overlay})
+    change = request_draft(
+        shop_world, forge, {path: overlay.replace("count: 3", "count: 0")}, namespace="shop"
+    )
+    assert get_need(change) == ("high", quorum)

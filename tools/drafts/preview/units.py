@@ -26,9 +26,10 @@ from interlock.tools.drafts.preview.unrendered_sources import (
     iter_users_of_changed_charts,
 )
 from interlock.tools.values.basis.environments import find_environment_word, matches_environment
-from interlock.tools.values.basis.model import Evaluation, Files
+from interlock.tools.values.basis.model import Evaluation, Files, Target
 from interlock.tools.values.kubernetes.helm import REMOTE_CHART_NOTE, HelmRelease
 from interlock.tools.values.kubernetes.helmfile import HelmfileEnvironment
+from interlock.tools.values.kubernetes.kustomize import Overlay
 
 
 @dataclass
@@ -45,6 +46,8 @@ class UnitComparison:
     key_uses: dict[str, bool] = field(default_factory=dict)
     gap: str = ""
     error: str = ""
+    unrendered_namespaces: set[str] = field(default_factory=set)
+    """Where the objects of an overlay go that could not be rendered. '' stands for any namespace."""
     terraform: TerraformCheck | None = None
 
     @property
@@ -62,6 +65,10 @@ def compare_unit(
         unit.error = after.error
         return unit
     unit.differences = compare_evaluations(before, after)
+    unit.unrendered_namespaces = {
+        *_list_unrendered_namespaces(pair.before, evaluator.base.files, before),
+        *_list_unrendered_namespaces(pair.after, evaluator.files, after),
+    }
     for evaluation in (before, after):
         if not evaluation.is_complete:
             notes = [note for note in evaluation.notes if note not in pair.target.notes]
@@ -90,6 +97,12 @@ def compare_unit(
     if unit.gap and _has_only_prose_edits(evaluator, pair):
         unit.gap = ""
     return unit
+
+
+def _list_unrendered_namespaces(target: Target | None, files: Files, evaluation: Evaluation) -> set[str]:
+    if not isinstance(target, Overlay) or evaluation.is_complete or target.namespace:
+        return set()
+    return target.list_named_namespaces(files) or {""}
 
 
 def _describe_unrendered_inputs(evaluator: ChangedEvaluator, unit: UnitComparison) -> str:

@@ -163,6 +163,7 @@ def _iter_unknown_fields(unit: UnitComparison) -> Iterator[str]:
 def _iter_unrendered_namespaces(unit: UnitComparison) -> Iterator[str]:
     """Yield the namespaces that a unit changes although no placed object says so."""
     yield from iter_terraform_namespaces(unit)
+    yield from unit.unrendered_namespaces
     if unit.gap:
         targets = (unit.pair.before, unit.pair.after)
         yield from (target.namespace for target in targets if target and target.namespace)

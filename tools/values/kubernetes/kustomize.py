@@ -30,6 +30,7 @@ from interlock.tools.values.kubernetes.substitution import Substitution, read_su
 FLUX_GROUP = "kustomize.toolkit.fluxcd.io"
 _TOP_FOLDER = "top"
 _REMOTE_PATTERN = re.compile(r"://|^git@|^github\.com/")
+_NAMESPACE_PATTERN = re.compile(rb"""(?m)^namespace: *["']?([a-z0-9-]+)["']?[ \r]*(?:#|$)""")
 _MIN_SHORTENED_BYTES = 20_000
 
 
@@ -68,6 +69,11 @@ class Overlay(Target):
         )
         settings = list_object_settings(manifests, trace.find_assignments)
         return Evaluation(tuple(settings), manifests, notes=tuple(notes), is_complete=not notes)
+
+    def list_named_namespaces(self, files: Files) -> set[str]:
+        """Return the namespaces that its kustomizations set, which hold for objects that cannot be rendered too."""
+        paths = (path for path in self.paths if basename(path) in KUSTOMIZATION_FILE_NAMES and path in files)
+        return {match[1].decode() for path in paths for match in _NAMESPACE_PATTERN.finditer(files[path])}
 
     def _render_objects(self, inputs: Files) -> dict[str, Manifest]:
         if not (self.overrides or self.substitution) and self.paths.issuperset(self.resources):
