@@ -10,6 +10,10 @@ postgres-end-session:
     transaction_start: &transaction-start
       description: as database_status shows it; none for an idle session
       pattern: '\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{6})?Z|none'
+    statement_start:
+      description: for an idle session, as database_status shows it
+      pattern: '\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{6})?Z|any'
+      default: any
     login: &shown {description: as database_status shows it, pattern: '.+', default: any}
     database: *shown
     statement: *shown

@@ -119,8 +119,13 @@ def test_a_postgres_session_is_ended_only_in_the_transaction_that_the_reader_saw
 
 
 def test_an_idle_postgres_session_is_ended_without_a_transaction(database, pooled_session):
-    _, read_session = pooled_session
+    client, read_session = pooled_session
     url = build_postgres_url(database, "signaller")
+    (start,) = client.execute("SELECT statement_timestamp()").fetchone()
+    earlier_work = {"transaction_start": "none", "statement_start": f"{start.astimezone(UTC):%FT%T.%fZ}"}
+    client.execute("SELECT pg_advisory_lock(2)")
+    refusal = signal_session("postgres-end-session", url, read_session(), exit_code=1, **earlier_work)
+    assert "no longer in that statement" in refusal
     assert "was idle" in signal_session("postgres-end-session", url, read_session(), transaction_start="none")
 
 

@@ -198,7 +198,7 @@ def _build_session(row: Row, locks: Sequence[Row]) -> Session:
         database=row["datname"] or "",
         statement=statement,
         transaction_start=row["xact_start"],
-        statement_start=row["query_start"] if row["state"] == "active" else None,
+        statement_start=row["query_start"] if row["state"] in ("active", IDLE) else None,
     )
     return Session(
         id=row["pid"],
