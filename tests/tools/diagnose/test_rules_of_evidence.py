@@ -142,6 +142,13 @@ def test_errors_that_were_there_while_all_worked_are_noise(diagnose: Diagnose, t
     assert "steady rate" in parse_log_noise(told.data)[0].summary
 
 
+def test_calls_that_failed_now_and_then_all_along_are_no_past_outage(problems: Problems) -> None:
+    failure = 'level=warning msg="call failed" url=http://bank/v1/pay attempt=1 error="HTTP 503"'
+    lines = [(minute, f'INFO "GET /cart HTTP/1.1" 200 {size}') for minute in range(30) for size in range(9)]
+    lines += [(minute, failure) for minute in range(2, 30, 3)]
+    assert not problems(app(Dump()).log(NS, POD, *sorted(lines, reverse=True)))
+
+
 @pytest.mark.parametrize(
     ("errors", "status"), [(range(1, 12, 2), 400), (range(1, 61, 2), 500)], ids=["new", "with 5xx"]
 )

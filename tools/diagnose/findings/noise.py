@@ -36,6 +36,7 @@ _STARTUP_PERIOD, _MIN_QUIET_AFTER_STARTUP = timedelta(minutes=3), timedelta(minu
 _INSTALLATION_PERIOD, _SETTLING_PERIOD = timedelta(minutes=15), timedelta(minutes=30)
 _MIN_OBSERVATION_TIME = timedelta(minutes=10)
 _POST_RELEASE_WINDOW = timedelta(minutes=30)
+_STEADY_RATE_REASON = "it does so at a steady rate while its requests succeed"
 
 
 def demote_if_log_noise(context: DiagnosisContext, finding: Finding) -> Finding:
@@ -55,6 +56,8 @@ def demote_if_log_noise(context: DiagnosisContext, finding: Finding) -> Finding:
         return _mark_finding_as_noise(finding, "it only fails to export telemetry")
     if noise_reason := _explain_cluster_setup_noise(context, finding):
         return _mark_finding_as_noise(finding, noise_reason)
+    if _is_sporadic_call_failure(context, finding):
+        return _mark_finding_as_noise(finding, _STEADY_RATE_REASON)
     if not _can_be_noise(finding):
         return finding
     noise_reason = _explain_why_errors_are_harmless(context, finding)
@@ -74,6 +77,16 @@ def _mark_finding_as_noise(finding: Finding, noise_reason: str) -> Finding:
 def _can_be_noise(finding: Finding) -> bool:
     has_unknown_peer = finding.check == "connection_failure" and not finding.facts["peers"]
     return finding.check in select_check_ids(Trait.UNSPECIFIC) or has_unknown_peer
+
+
+def _is_sporadic_call_failure(context: DiagnosisContext, finding: Finding) -> bool:
+    """Return whether calls to a peer failed now and then all along, so that their span is no past outage."""
+    error_times = sorted(line.at for line in finding.lines if line.at)
+    return (
+        finding.check == "connection_failure"
+        and finding.state != "active"
+        and _has_steady_error_rate(context, finding, error_times)
+    )
 
 
 def _explain_cluster_setup_noise(context: DiagnosisContext, finding: Finding) -> str:
@@ -158,7 +171,7 @@ def _explain_why_errors_are_harmless(context: DiagnosisContext, finding: Finding
     ):
         return "it did so at one moment only"
     if _has_steady_error_rate(context, finding, error_times):
-        return "it does so at a steady rate while its requests succeed"
+        return _STEADY_RATE_REASON
     return ""
 
 
