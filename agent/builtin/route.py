@@ -244,7 +244,7 @@ def _answer_single_question(
         else _refine_question_label(question, sources),
     )
     reply = (
-        incident.answer_follow_up(question, previous_answer, sources)
+        incident.answer_follow_up(text, question, previous_answer, sources)
         or remedy.offer_requested_action(question, sources)
         or (build_needs_model_reply("a draft of a code change") if is_draft_request(text) else None)
         or _decline_live_question_without_cluster(question, sources)

@@ -305,14 +305,7 @@ def _find_situation_by_keywords(
     """
     reader = sources.reader
     diagnosis = reader.diagnose()
-    # Add the first part of the guessed name, so that it matches even if the user misspelled or shortened it.
-    name_prefixes = (
-        name_prefix
-        for ref in question.partial_matches[:1]
-        for name_prefix in ref.name.split("-")[:1]
-        if len(question.topic_words) <= 1
-    )
-    words = tuple(dict.fromkeys((*question.topic_words, *name_prefixes)))
+    words = question.topic_words
     workloads = [ref for ref in reader.names.objects if ref.kind in CONTROLLER_KINDS]
     similarity = partial(sources.similarity, question.text) if sources.similarity and len(words) > 1 else None
     passages = reader.search_passages(question.topic_words) if question.topic_words else ()

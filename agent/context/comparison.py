@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from datetime import datetime
 
 from interlock.agent.context.calls import CompletedCall, Fact
@@ -15,6 +15,7 @@ from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.compare.model import ComparisonReport, Observation
 from interlock.tools.dependencies.activity import Activity
 from interlock.tools.dependencies.tool import DependencyReport, render_activity
+from interlock.tools.tool import ToolCall
 
 _DETAILED_DIFFERENCES, _MAX_UNREAD_LENGTH = 2, 400
 _MIN_RELEVANCE, _MIN_CLOSE_RELEVANCE, _MAX_DISTANT_ACTIVITIES = 0.15, 0.25, 3
@@ -30,10 +31,17 @@ class EarlierComparison:
     name: str
     stated_onset: datetime | None
     about: Sequence[str]
+    cited_calls: Mapping[str, ToolCall] = field(default_factory=dict)
+    """The call behind each display id, in the newest answer that has that id."""
 
 
 def find_earlier_comparison(stored_answers: Sequence[JsonView]) -> EarlierComparison | None:
     """Return the newest comparison of a conversation."""
+    cited_calls = {
+        evidence.get_text("id"): ToolCall(evidence.get_text("tool"), evidence.get_child("args").raw)
+        for answer in stored_answers
+        for evidence in answer.get_children("evidence")
+    }
     for answer in reversed(stored_answers):
         for evidence in answer.get_children("evidence"):
             if evidence.get_text("tool") == "compare":
@@ -42,6 +50,7 @@ def find_earlier_comparison(stored_answers: Sequence[JsonView]) -> EarlierCompar
                     name=evidence.get_text("args", "name"),
                     stated_onset=evidence.get_time("args", "at"),
                     about=answer.get_string_list("about"),
+                    cited_calls=cited_calls,
                 )
     return None
 

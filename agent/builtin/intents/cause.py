@@ -44,7 +44,6 @@ from interlock.agent.question.vocabulary import OUTAGE_WORDS, RELEASE_WORDS
 from interlock.agent.question.words import extract_content_words, select_topic_words
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
-from interlock.tools.diagnose.problem import COMPARISON_CHECK_ID
 from interlock.tools.diagnose.report.sentences import describe_problem_state, format_name_with_namespace
 from interlock.tools.logs.lines import parse_log_line
 
@@ -585,7 +584,7 @@ def find_investigation_leads(
 ) -> tuple[Statement, ...]:
     """Return statements that may help when no check finds the reported fault.
 
-    They cover logged errors, a recent change and other problems in the namespace.
+    They cover logged errors and a recent change.
     """
     subject_object = situation.subject
     # The status of the pods settles whether they crash, wait or were evicted.
@@ -600,28 +599,11 @@ def find_investigation_leads(
         for cited_change in reader.list_object_changes(ref)
         if _is_recent_manual_change(cited_change, situation)
     ]
-    other_problems = (
-        reader.diagnose(namespace=ref.namespace).ongoing_problems
-        if ref.namespace and not subject_object.is_paused
-        else ()
-    )
-    if situation.diagnosis.caveat:  # it already states the harm that the comparison finds in the subject
-        other_problems = tuple(
-            other
-            for other in other_problems
-            if (other.problem.check, other.problem.subject) != (COMPARISON_CHECK_ID, ref)
-        )
-    other_problem_statement = (
-        wording.describe_problem(other_problems[0], prefix="Unrelated, as far as I can see: ")
-        if len(other_problems) == 1
-        else wording.describe_unrelated_problems(other_problems)
-    )
     return drop_none_statements(
         *describe_healthy_workload_log_errors(question, situation, reader),
         wording.describe_change(recent_changes[0], reader.now, "Its last change: ")
         if recent_changes
         else None,
-        other_problem_statement,
     )
 
 
@@ -723,9 +705,5 @@ def _answer_related_problems_question(question: ParsedQuestion, sources: Sources
     ):
         problems = [*diagnose_question_subject(question_without_suspect, sources).problems, *problems]
     if not problems:
-        return build_diagnosis_reply(
-            situation,
-            question,
-            drop_none_statements(wording.describe_unrelated_problems(reader.diagnose().ongoing_problems)),
-        )
+        return build_diagnosis_reply(situation, question)
     return judge_suspected_cause(suspect, problems[0], question)

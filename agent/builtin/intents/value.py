@@ -126,9 +126,8 @@ def select_best_matching_passages(
             and (match_count > 1 or len(words) == 1 or bool(question.subjects))
         )
         if question.label == "expiry":
-            is_match = any(contains_word_or_synonym(word, passage.stems) for word in _EXPIRY_WORDS) and bool(
-                match_count or question.subjects
-            )
+            names_expiry = any(contains_word_or_synonym(word, passage.stems) for word in _EXPIRY_WORDS)
+            is_match = names_expiry and (match_count > (passage.kind == "log") or bool(question.subjects))
         elif question.label == "amount" and not _has_number_near_words(passage, words):
             is_match = False
         elif question.label in ("setting", "version") and passage.kind == "log":

@@ -18,7 +18,14 @@ CONVERSATIONS = {
         "is there a runbook for OOMKilled?": "pod-oom-killed.md",
         "which services call acquirer?": "is used by arcades-api",
         "could it be the bank?": NEEDS_MODEL,
-        "what does declined_issuer mean?": NEEDS_MODEL,
+        "what does declined_issuer mean?": "reply is not an approval",
+        "why acquirer and not arcades-scoring?": "nearest to the symptom",
+        "so you're only guessing from the timing": "not proof",
+        "any other namspaces affected?": "I compared only wisteria",
+        "show me the diff pls": "is now called `status`",
+        "diff for 1234567abc pls": NEEDS_MODEL,
+        "is a rollback safe? how long does it take?": "Not answered: “how long does it take”",
+        "I need an ETA for the VP": NEEDS_MODEL,
         "give web 3 replicas in staging": f"a draft of a code change {NEEDS_MODEL}",
         "is acquirer healthy?": "It is not over",
         "ok, roll it back": "roll acquirer back to revision 1",
@@ -48,7 +55,7 @@ def test_a_conversation_keeps_its_incident(open_recording, recording):
     for index, (question, fact) in enumerate(CONVERSATIONS[recording].items()):
         text = list(runtime.ask(question, continued=index > 0))[-1].answer["answer"]
         if fact not in text or any(
-            wrong in text for wrong in ("unverified", "is healthy", "replicas-mismatch")
+            wrong in text for wrong in ("unverified", "is healthy", "replicas-mismatch", "Unrelated")
         ):
             misses[question] = text[:500]
     assert not misses
