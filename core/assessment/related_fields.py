@@ -9,13 +9,16 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import filterfalse
 from os.path import commonprefix
 
 from pydantic import JsonValue
 
-from interlock.core.assessment.documents import Container, list_all_containers, place_list_entries
+from interlock.core.assessment.documents import list_all_containers, place_list_entries
+from interlock.core.assessment.size_settings import describe_size_settings, is_quantity
 from interlock.core.clusters.object_diff import FieldChange, Object, diff_objects
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.redaction.markers import MARKER_TEXT_PATTERN
 from interlock.core.text.excerpts import shorten_middle
 
 MAX_LINES = 6
@@ -40,6 +43,8 @@ _UNTELLING_FIELDS = frozenset(
         ),
     )
 )
+_NAMING_FIELDS = ("name", "host", "path", "mountPath", "subPath")
+"""Beside a match, only these and quantities are shown, because other text may be an unrecognised secret."""
 _POD_PLACE_PATTERN = re.compile(r"^spec\.(?:jobTemplate\.spec\.)?(?:template\.spec\.)?")
 Documents = Mapping[str, Object]
 """Kubernetes objects or Terraform resources, by the name that people see."""
@@ -54,7 +59,7 @@ class _Block:
     fields: tuple[str, ...]
 
     def format_line(self, term: str) -> str:
-        text = "; ".join(self.fields)
+        text = "; ".join(field for field in self.fields if _mentions_term(field, term) or _is_plain(field))
         if len(text) > _MAX_LINE_LENGTH or "\n" in text:
             text = "; ".join(
                 _cut_to_term(field, term) for field in self.fields if _mentions_term(field, term)
@@ -178,8 +183,18 @@ def _list_blocks(subject: str, document: Object) -> list[_Block]:
             fields = (
                 f"{key}: {text}" for key, child in entries.items() if (text := _format_plain_value(child))
             )
-            blocks.append(_Block(subject, place, tuple(fields)))
+            blocks.append(_Block(subject, place, tuple(filterfalse(_is_redacted, fields))))
     return blocks
+
+
+def _is_redacted(field: str) -> bool:
+    """A field in which one secret was found may hold another. Rendered objects have placeholders for markers."""
+    return bool(MARKER_TEXT_PATTERN.search(field)) or "UNKNOWN__redacted" in field
+
+
+def _is_plain(field: str) -> bool:
+    key, _, text = field.partition(": ")
+    return key.rpartition(".")[2] in _NAMING_FIELDS or is_quantity(text)
 
 
 def _format_plain_value(value: JsonValue) -> str:
@@ -213,18 +228,5 @@ def _iter_settings(resized: KubeObject, documents: Documents) -> Iterator[str]:
     target = resized.get_child("spec", "scaleTargetRef")
     workload = objects.get((target.get_text("kind"), target.get_text("name")), resized)
     for container in list_all_containers(workload).values():
-        if settings := "; ".join(_iter_container_settings(container, objects)):
-            yield f"{workload.kind} {workload.name} runs {container.name} with: {' '.join(settings.split())}"
-
-
-def _iter_container_settings(
-    container: Container, objects: Mapping[tuple[str, str], KubeObject]
-) -> Iterator[str]:
-    if words := container.spec.get_string_list("command") + container.spec.get_string_list("args"):
-        yield " ".join(words)
-    for variable in container.spec.get_children("env"):
-        if value := variable.get_text("value"):
-            yield f"{variable.get_text('name')}={value}"
-    for source in container.spec.get_children("envFrom"):
-        config_map = objects.get(("ConfigMap", source.get_text("configMapRef", "name")), JsonView({}))
-        yield from (f"{key}={value}" for key, value in config_map.get_string_map("data").items())
+        if settings := describe_size_settings(container, objects):
+            yield f"{workload.kind} {workload.name} runs {container.name} with: {settings}"

@@ -15,8 +15,12 @@ from interlock.core.redaction import guards
 from interlock.core.redaction.json_positions import PositionedScalar, parse_embedded_json
 from interlock.core.redaction.manifests import find_yaml_secret_values
 from interlock.core.redaction.model import RANK_STRUCTURE, JsonValue, SecretMatch
+from interlock.core.redaction.references import is_reference_span
 from interlock.core.redaction.scan import decode_base64_text
 from interlock.core.redaction.shapes import Shape, load_all_document_shapes
+from interlock.core.redaction.templates import find_template_actions, iter_spans_without_code
+from interlock.core.redaction.terraform_code import find_terraform_secret_literals
+from interlock.core.redaction.yaml_lists import find_flow_argument_credentials, find_generator_literals
 
 JsonPath = tuple[str | int, ...]
 _MAX_NESTING_DEPTH = 3
@@ -33,7 +37,7 @@ class StructuralSecrets:
 def find_structural_secrets_in_text(text: str) -> StructuralSecrets:
     """Find the secrets in any JSON and YAML that the text contains."""
     secrets = StructuralSecrets()
-    for start, end, kind in find_yaml_secret_values(text):
+    for start, end, kind in _find_declared_secrets(text):
         _record_structural_secret(
             secrets, text[start:end], SecretMatch(start, end, kind, RANK_STRUCTURE), strict=True
         )
@@ -43,6 +47,22 @@ def find_structural_secrets_in_text(text: str) -> StructuralSecrets:
     if shapes:
         _collect_embedded_json_secrets(secrets, text, shapes, (), _MAX_NESTING_DEPTH)
     return secrets
+
+
+def _find_declared_secrets(text: str) -> Iterator[tuple[int, int, str]]:
+    """Yield (start, end, marker kind) for the values that YAML or Terraform code declares as secrets."""
+    yield from find_yaml_secret_values(text)
+    spans: list[tuple[int, int, str]] = []
+    if "secretGenerator:" in text:
+        spans += find_generator_literals(text)
+    if ": [" in text:
+        spans += find_flow_argument_credentials(text)
+    if 'resource "' in text or "set_sensitive" in text:
+        spans += find_terraform_secret_literals(text)
+    actions = find_template_actions(text) if spans else []
+    for start, end, kind in spans:
+        if not is_reference_span(text, start, end):
+            yield from ((*span, kind) for span in iter_spans_without_code(text, actions, start, end))
 
 
 def _collect_embedded_json_secrets(

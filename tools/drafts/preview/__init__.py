@@ -9,11 +9,12 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 
-from interlock.core.drafts.preview import ChangePreview, TerraformCheck, UnitEffect
+from interlock.core.drafts.preview import ChangePreview, FileDiff, TerraformCheck, UnitEffect
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.preview.differences import compare_expressions
 from interlock.tools.drafts.preview.files import ChangedFile, redact_file
 from interlock.tools.drafts.preview.loose_manifests import list_loose_units
+from interlock.tools.drafts.preview.secret_files import iter_secret_source_paths
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedEvaluator
 from interlock.tools.drafts.preview.terraform import TerraformChecker
 from interlock.tools.drafts.preview.units import UnitComparison, compare_unit
@@ -34,6 +35,7 @@ from interlock.tools.values.evaluator import Evaluator
 MAX_SECONDS = 120
 _MAX_UNIT_DIFFERENCES = 40
 _LATE_NOTE = "the time limit was reached"
+_SECRET_FILE_NOTE = "its lines are left out, because a Secret is made from it"  # noqa: S105 - a message
 
 
 class TreeComparison:
@@ -130,8 +132,18 @@ class TreeComparison:
         gaps = list(iter_gaps(files, self._target_units))
         if not self._is_listing_complete:
             gaps.insert(0, f"other environments may change too: {_LATE_NOTE}")
+        secret_paths = {
+            *iter_secret_source_paths(self.old_files),
+            *iter_secret_source_paths(self._evaluator.files),
+        }
+        gaps += [f"{file.path}: {_SECRET_FILE_NOTE}" for file in self.changes if file.path in secret_paths]
         return ChangePreview(
-            files=tuple(file.build_diff() for file in self.changes),
+            files=tuple(
+                FileDiff(path=file.path, operation=file.operation, diff="")
+                if file.path in secret_paths
+                else file.build_diff()
+                for file in self.changes
+            ),
             effects=tuple(effect for effect in effects if effect.differences or effect.terraform),
             warnings=tuple(
                 warning.model_copy(update={"text": self._redact(warning.text)})

@@ -1,0 +1,82 @@
+"""A card quotes no secret from a change's neighbours, or from the lines that it deletes."""
+
+import pytest
+
+from interlock.core.assessment.related_fields import list_related_lines
+from interlock.core.redaction import Redactor
+from interlock.tools.drafts.preview import TreeComparison
+from interlock.tools.drafts.review.related_fields import list_unit_related_lines
+from tests.core.assessment.objects import build_workload, patch_object
+
+VALUE = "plumtree"
+QUEUE = 'resource "aws_sqs_queue" "jobs" {\n  name = "%s"\n}\n'
+
+
+def compare_trees(before, after):
+    return TreeComparison.from_trees(
+        {path: text.encode() for path, text in before.items()},
+        {path: text.encode() for path, text in after.items()},
+        Redactor().clean_text,
+    )
+
+
+def test_a_resized_workload_shows_only_sizes_and_hosts():
+    values = {
+        "POOL": "40",
+        "DB_HOST": "pg-main:5432",
+        "JAVA_OPTS": f"-Xmx3g -Dconn={VALUE}",
+        "PHONE": "+49 171 2345678",
+        "ACCOUNT": "1712345678",
+        "CUSTOMER": VALUE,
+    }
+    container = {
+        "args": ["--workers", "4", "-u", f"admin:{VALUE}", f"-p{VALUE}"],
+        "env": [{"name": name, "value": value} for name, value in values.items()],
+    }
+    before = build_workload(container=container)
+    after = patch_object(before, spec={**before["spec"], "replicas": 9})
+    assert list_related_lines({"api": before}, {"api": after}) == [
+        "Deployment api runs app with: --workers 4; POOL=40; DB_HOST=pg-main:5432; JAVA_OPTS=-Xmx3g;"
+        " other text is left out of 5 settings"
+    ]
+
+
+def test_a_neighbour_shows_no_other_text_and_no_redacted_field():
+    neighbours = {"job": {"queue": "ledger", "conn": VALUE, "retries": 3, "run": "ledger <secret:password>"}}
+    lines = list_related_lines(neighbours | {"q": {"id": "ledger"}}, neighbours | {"q": {"id": "books"}})
+    assert lines == ["job: queue: ledger; retries: 3"]
+
+
+@pytest.mark.sandbox
+def test_resources_and_blocks_that_hold_secrets_are_not_related():
+    neighbours = """\
+locals { conn = "ledger plumtree" }
+resource "aws_ssm_parameter" "p" {
+  type  = "SecureString"
+  value = local.conn
+}
+resource "kubernetes_secret_v1" "s" { data = { conn = local.conn } }
+resource "helm_release" "h" {
+  name = "ledger"
+  set_sensitive { value = local.conn }
+}
+"""
+    comparison = compare_trees(
+        {"prod/main.tf": neighbours + QUEUE % "ledger"}, {"prod/main.tf": neighbours + QUEUE % "books"}
+    )
+    assert list_unit_related_lines(comparison.units) == ("helm_release.h: name: ledger",)
+
+
+@pytest.mark.sandbox
+@pytest.mark.parametrize("source", ["envs: [in/s.properties]", "files: [conn=./in/s.properties]"])
+@pytest.mark.parametrize("is_deleted", [True, False])
+def test_a_file_that_feeds_a_secret_shows_no_lines(source, is_deleted):
+    before = {
+        "prod/kustomization.yaml": f"secretGenerator:\n- name: s\n  {source}\n",
+        "prod/in/s.properties": f"conn={VALUE}\n",
+    }
+    edited = before | {"prod/in/s.properties": f"conn={VALUE}2\n"}
+    after = {"prod/kustomization.yaml": "resources: []\n"} if is_deleted else edited
+    preview = compare_trees(before, after).build_preview()
+    assert VALUE not in preview.model_dump_json()
+    assert "prod/in/s.properties: its lines are left out, because a Secret is made from it" in preview.gaps

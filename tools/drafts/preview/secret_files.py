@@ -1,0 +1,33 @@
+"""Finds the files from which Kustomize makes Secrets. Nothing in such a file shows that it is secret."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from posixpath import dirname, join, normpath
+
+import yaml
+
+from interlock.core.clusters.objects import JsonView
+from interlock.tools.values.basis.model import Files
+
+
+def iter_secret_source_paths(files: Files) -> Iterator[str]:
+    """Yield the paths that a `secretGenerator` reads. If it cannot be parsed, yield all that its file names."""
+    for path, content in files.items():
+        if b"secretGenerator" not in content or not path.endswith((".yaml", ".yml", "Kustomization")):
+            continue
+        try:
+            sources = list(_iter_generator_sources(content))
+        except (yaml.YAMLError, ValueError, RecursionError):
+            sources = [word.strip("[]{},\"'") for word in content.decode(errors="replace").split()]
+        yield from (normpath(join(dirname(path), source.rpartition("=")[2])) for source in sources)
+
+
+def _iter_generator_sources(content: bytes) -> Iterator[str]:
+    for document in yaml.safe_load_all(content):
+        if not isinstance(document, dict):
+            continue
+        for generator in JsonView(document).get_children("secretGenerator"):
+            yield from generator.get_string_list("envs")
+            yield from generator.get_string_list("files")
+            yield generator.get_text("env")
