@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
 
-from interlock.agent.answers.parts import Code, Steps
+from interlock.agent.answers.parts import Code
+from interlock.agent.answers.procedures import build_procedure_parts
 from interlock.agent.builtin.assignment_ranking import (
     is_confident_assignment_match,
     rank_matching_assignments,
@@ -536,15 +537,11 @@ def _build_whole_procedure_reply(
         line = drop_blank_and_fence_lines(steps[0].lines)[0]
         text = shorten_with_ellipsis(extract_list_item_text(line), 170)
         statements = (Statement(f"{line.path}:{line.number}: “{text}”", (line.fact,), "quote"),)
-    steps_part = Steps(
-        title=" > ".join(target.heading_path if sections[1:] else target.heading_path[-1:]),
-        steps=tuple(step.text for step in steps),
-        evidence=tuple(dict.fromkeys(line.display for line in lines)),
-    )
+    title = " > ".join(target.heading_path if sections[1:] else target.heading_path[-1:])
+    evidence = tuple(dict.fromkeys(line.display for line in lines))
+    parts = build_procedure_parts(title, [(step.lines[0].text, step.text) for step in steps], evidence)
     quoted_lines = _truncate_between_steps(lines, steps, _MAX_FACTS)
-    return Reply(
-        statements, parts=(steps_part,), sections=(_build_quoted_section("Runbook", quoted_lines, page),)
-    )
+    return Reply(statements, parts=parts, sections=(_build_quoted_section("Runbook", quoted_lines, page),))
 
 
 def _select_distinct_assignments(ranked_assignments: Sequence[Assignment]) -> list[Assignment]:

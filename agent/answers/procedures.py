@@ -1,0 +1,30 @@
+"""Lays out a quoted procedure, so that its introduction does not shift the numbers of its steps."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from interlock.agent.answers.parts import Sentences, Steps
+
+_FIRST_STEP_MARKERS = ("1. ", "1) ")
+
+
+def build_procedure_parts(
+    title: str, entries: Sequence[tuple[str, str]], evidence: tuple[str, ...]
+) -> tuple[Sentences | Steps, ...]:
+    """Return the prose before the runbook's step 1, if there is any, and the steps.
+
+    An entry is the first source line of a paragraph or list item, and its text. Anything with a code block
+    stays a step.
+    """
+    texts = tuple(text for _, text in entries)
+    start = next(
+        (index for index, (line, _) in enumerate(entries) if line.startswith(_FIRST_STEP_MARKERS)), 0
+    )
+    if not start or any("```" in text or "~~~" in text for text in texts[:start]):
+        return (Steps(title=title, steps=texts, evidence=evidence),)
+    introduction = tuple(" ".join(text.split()) for text in texts[:start])
+    return (
+        Sentences(title="Before the steps", sentences=introduction, evidence=evidence),
+        Steps(title=title, steps=texts[start:], evidence=evidence),
+    )
