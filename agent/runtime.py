@@ -158,7 +158,7 @@ class Runtime(Services):
         """
         from interlock.agent.doctor.checks import run_health_checks
 
-        return run_health_checks(self, ask_models=ask_models)
+        return run_health_checks(self, ask_models=ask_models, is_demo=bool(self.demo))
 
     def continue_last(self, principal: Principal | None = None) -> list[Turn]:
         """Return the turns of the principal's last conversation, oldest first, or an empty list if there is

@@ -36,12 +36,17 @@ if TYPE_CHECKING:
 
 
 def run_health_checks(
-    runtime: SourceServices, *, policy_error: InterlockError | None = None, ask_models: bool = False
+    runtime: SourceServices,
+    *,
+    policy_error: InterlockError | None = None,
+    ask_models: bool = False,
+    is_demo: bool = False,
 ) -> list[Health]:
     """Run all health checks and return the findings, in the order in which a question needs the components.
 
     `policy_error` is the reason why no policy is in force. If it is set, the checks that the policy governs
-    are skipped. `ask_models` makes two small calls to each language model, which cost money.
+    are skipped. `ask_models` makes two small calls to each language model, which cost money. The demo has no
+    settings to mend, and its roles stand in for a login.
     """
     policy_governed_checks: dict[str, HealthCheck] = {}
     for source in runtime.sources:
@@ -49,11 +54,11 @@ def run_health_checks(
             policy_governed_checks |= source.list_health_checks()
         except InterlockError:  # the settings check reports this error
             continue
-    policy_governed_checks["changes"] = partial(_check_approvals_setup, runtime)
+    policy_governed_checks["changes"] = partial(_check_approvals_setup, runtime, is_demo=is_demo)
     checks: dict[str, HealthCheck] = {
-        "settings": partial(_check_settings, runtime),
+        "settings": partial(_check_settings, runtime, is_demo=is_demo),
         "store": partial(_check_store_and_audit_log, runtime),
-        "model": partial(_check_all_models, runtime, send_probe=ask_models),
+        "model": partial(_check_all_models, runtime, send_probe=ask_models, is_demo=is_demo),
         "identity provider": partial(_check_identity_provider, runtime),
         **policy_governed_checks,
         "alerts": partial(_check_alert_handling, runtime),
@@ -81,10 +86,11 @@ def _run_health_check(name: str, check: HealthCheck) -> Iterator[Health]:
         yield Health(name, "fail", error.message, error.hint or "")
 
 
-def _check_settings(runtime: SourceServices) -> Iterator[Health]:
+def _check_settings(runtime: SourceServices, *, is_demo: bool) -> Iterator[Health]:
     settings = runtime.settings
     settings.validate_all_sections()
-    yield Health("settings", "ok", ", ".join(settings.list_files()) or "no file; defaults and environment")
+    origin = "the demo's own; none of yours are read" if is_demo else "no file; defaults and environment"
+    yield Health("settings", "ok", ", ".join(settings.list_files()) or origin)
 
 
 def _check_store_and_audit_log(runtime: SourceServices) -> Iterator[Health]:
@@ -114,10 +120,11 @@ def _suggest_store_remedy(settings: Settings) -> str:
     return "answers work, but nothing is stored; check the state directory and store.url"
 
 
-def _check_all_models(runtime: SourceServices, *, send_probe: bool) -> Iterator[Health]:
+def _check_all_models(runtime: SourceServices, *, send_probe: bool, is_demo: bool) -> Iterator[Health]:
     limits = runtime.limits
     if not limits.model:
-        hint = f"set INTERLOCK_MODEL, for example {EXAMPLE_MODEL_NAME}, or go on without"
+        remedy = "add --model" if is_demo else "set INTERLOCK_MODEL"
+        hint = f"{remedy}, for example {EXAMPLE_MODEL_NAME}, or go on without"
         yield Health("model", "ok", "built-in; no language model is configured", hint)
         return
     model_names = tuple(dict.fromkeys(filter(None, (limits.model, *limits.fallbacks, limits.check_model))))
@@ -140,7 +147,7 @@ def _check_single_model(runtime: SourceServices, *, name: str, send_probe: bool)
     yield check_model_health(runtime, name)
 
 
-def _check_approvals_setup(runtime: SourceServices) -> Iterator[Health]:
+def _check_approvals_setup(runtime: SourceServices, *, is_demo: bool) -> Iterator[Health]:
     settings = runtime.settings
     approvals_settings = settings.get_section(ApprovalsSettings)
     approvals = runtime.approvals
@@ -156,6 +163,9 @@ def _check_approvals_setup(runtime: SourceServices) -> Iterator[Health]:
         yield Health(
             "changes", "warn", f"halted: {halt_reason}", "interlock resume, by somebody who may decide"
         )
+    if is_demo:
+        yield Health("changes", "ok", "executed on the recording; the demo's two roles stand in for a login")
+        return
     yield from _check_approver_settings(settings, approvals_settings)
     if settings.get_section(PolicySettings).access.approve and not approvals_settings.solo:
         yield from _check_signin_addresses(runtime)

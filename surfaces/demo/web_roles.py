@@ -55,7 +55,7 @@ def _find_page_of_role(runtime: Runtime, role: str) -> str:
     changes = runtime.approvals.change_client.list_visible_changes(runtime.principal, limit=1)
     if role == APPROVER:
         return f"/changes/{changes[0].id}" if changes else "/changes"
-    return f"/conversations/{changes[0].conversation}" if changes and changes[0].conversation else "/"
+    return f"/conversations/{changes[0].conversation}#newest" if changes and changes[0].conversation else "/"
 
 
 def _read_role(request: Request) -> str:

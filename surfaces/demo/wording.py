@@ -5,6 +5,7 @@ from __future__ import annotations
 from interlock.surfaces.demo.roles import APPROVER
 
 RECORDING_NOTICE = "Demo: the cluster is a recording of a real one, and nothing here reaches yours."
+MCP_SERVER_NAME = "interlock-demo"
 
 
 def list_approval_arguments(change_id: str, digest: str) -> list[str]:

@@ -16,6 +16,7 @@ from pydantic import BaseModel, ConfigDict, Field, JsonValue
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput, UnknownName
+from interlock.surfaces.demo.wording import RECORDING_NOTICE, list_approval_arguments
 from interlock.surfaces.mcp.caller import Scope
 from interlock.surfaces.mcp.questions import validate_tool_args
 from interlock.surfaces.mcp.result_size import build_sized_result
@@ -91,7 +92,9 @@ class RequestChangeTool(McpTool):
         )
         self._on_requested(change)
         url = build_decision_url(change, change_client, runtime, caller)
-        return build_sized_result(_build_change_reply(change, url), runtime, caller)
+        return build_sized_result(
+            _build_change_reply(change, url, is_demo=bool(runtime.demo)), runtime, caller
+        )
 
 
 def build_decision_url(change: Change, client: ChangeClient, runtime: Runtime, caller: McpCaller) -> str:
@@ -125,14 +128,18 @@ def _complete_action_args(request: ChangeRequestArgs, runtime: Runtime) -> dict[
     return args
 
 
-def _build_change_reply(change: Change, url: str) -> Reply:
+def _build_change_reply(change: Change, url: str, *, is_demo: bool) -> Reply:
+    status = replace(change, card=None).render_text(url, is_demo=is_demo)
+    if is_demo and change.state == "PROPOSED":
+        command = " ".join(["interlock", *list_approval_arguments(change.id, change.digest)])
+        status += f"\n{RECORDING_NOTICE} The user approves it in a terminal: {command}"
     card = change.card.render_text() if change.card else ""
     fields: dict[str, JsonValue] = {
         "id": change.id,
         "state": change.state,
         "cluster": change.cluster,
         "url": url,
-        "status": replace(change, card=None).render_text(url),
+        "status": status,
     }
     return Reply(card, fields, text_field="card", detail_fields=("id", "state"))
 

@@ -31,6 +31,7 @@ class McpConnection:
     uses_token: bool = False
     client_id: str = ""
     variables: Sequence[str] = ()
+    server_name: str = SERVER_NAME
 
 
 @dataclass(frozen=True)
@@ -48,7 +49,7 @@ class McpClient:
         if not self.is_toml:
             return json.dumps(config, indent=2)
         lines = [f"{key} = {json.dumps(value, ensure_ascii=False)}" for key, value in config.items()]
-        return "\n".join([f"[mcp_servers.{SERVER_NAME}]", *lines])
+        return "\n".join([f"[mcp_servers.{connection.server_name}]", *lines])
 
     def describe_config_location(self, connection: McpConnection) -> str:
         """Describe where to put the configuration and, if a token is used, where the client gets it."""
@@ -60,7 +61,7 @@ def _build_vscode_config(connection: McpConnection) -> ConfigObject:
     if connection.client_id:
         entry["oauth"] = {"clientId": connection.client_id}
     config: ConfigObject = {
-        "servers": {SERVER_NAME: {"type": "http" if connection.url else "stdio", **entry}}
+        "servers": {connection.server_name: {"type": "http" if connection.url else "stdio", **entry}}
     }
     if connection.uses_token:
         config["inputs"] = [
@@ -73,7 +74,7 @@ def _build_cursor_config(connection: McpConnection) -> ConfigObject:
     entry = _build_server_entry(connection, "${env:%s}", f"${{env:{TOKEN_ENV_VAR}}}")
     if connection.client_id:
         entry["auth"] = {"CLIENT_ID": connection.client_id}
-    return {"mcpServers": {SERVER_NAME: entry}}
+    return {"mcpServers": {connection.server_name: entry}}
 
 
 def _build_claude_config(connection: McpConnection) -> ConfigObject:
@@ -82,14 +83,14 @@ def _build_claude_config(connection: McpConnection) -> ConfigObject:
         entry["type"] = "http"
     if connection.client_id:
         entry["oauth"] = {"clientId": connection.client_id, "callbackPort": CALLBACK_PORT}
-    return {"mcpServers": {SERVER_NAME: entry}}
+    return {"mcpServers": {connection.server_name: entry}}
 
 
 def _build_zed_config(connection: McpConnection) -> ConfigObject:
     entry = _build_server_entry(connection, "", "TOKEN")
     if connection.client_id:
         entry["oauth"] = {"client_id": connection.client_id}
-    return {"context_servers": {SERVER_NAME: entry}}
+    return {"context_servers": {connection.server_name: entry}}
 
 
 def _build_gemini_config(connection: McpConnection) -> ConfigObject:
@@ -99,7 +100,7 @@ def _build_gemini_config(connection: McpConnection) -> ConfigObject:
     if connection.client_id:
         redirect_uri = f"http://localhost:{CALLBACK_PORT}/oauth/callback"
         entry["oauth"] = {"enabled": True, "clientId": connection.client_id, "redirectUri": redirect_uri}
-    return {"mcpServers": {SERVER_NAME: entry}}
+    return {"mcpServers": {connection.server_name: entry}}
 
 
 def _build_codex_config(connection: McpConnection) -> ConfigObject:

@@ -103,6 +103,7 @@ def build_server(
     max_waiting_questions: int = 0,
     middleware: Sequence[Any] = (),
     open_call: CallOpener | None = None,
+    notice: str = "",
 ) -> Server:
     """Build the MCP server, without a transport.
 
@@ -117,6 +118,7 @@ def build_server(
     `max_waiting_questions` may wait for a model, in addition to `calls_at_once`.
     `middleware` of the SDK runs before the caller is identified.
     `open_call` replaces `get_runtime` for the read tools.
+    `notice` leads the instructions.
     """
     # Otherwise the SDK configures logging for the whole process, with coloured tracebacks.
     logging.basicConfig(stream=sys.stderr, level=logging.WARNING, format="%(name)s: %(message)s")
@@ -153,7 +155,7 @@ def build_server(
         "interlock",
         title="Interlock",
         version=__version__,
-        instructions=INSTRUCTIONS + (CHANGE_INSTRUCTIONS if change_client else ""),
+        instructions=f"{notice} {INSTRUCTIONS}".lstrip() + (CHANGE_INSTRUCTIONS if change_client else ""),
         tools=[
             *question_tools,
             *(build_sdk_tool(mcp_tool, read_workers) for mcp_tool in [*read_tools, *trailing_tools]),

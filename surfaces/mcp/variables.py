@@ -11,6 +11,7 @@ from interlock.agent.llm.access import PROVIDERS
 
 _SESSION_VARIABLES = ("KUBECONFIG", "AWS_PROFILE")
 """People set these per shell, so they are passed even if they are not set now."""
+_DEMO_FOLDER_VARIABLES = {"INTERLOCK_STATE_DIR", "INTERLOCK_CACHE_DIR", "XDG_STATE_HOME", "XDG_CACHE_HOME"}
 _NAME_PATTERN = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _MACHINE_VARIABLE_PATTERN = re.compile(
     r"(INTERLOCK|AWS|AZURE|CLOUDSDK)_\w+|GOOGLE_(APPLICATION_CREDENTIALS|CLOUD_\w+)|XDG_(CONFIG|STATE|CACHE)_HOME"
@@ -32,6 +33,14 @@ def list_needed_variables(raw_settings: JsonValue, environment: Mapping[str, str
             names.add(provider.key_variable)
             names.update(environment.keys() & {*provider.url_variables, f"{provider.key_variable}_FILE"})
     return sorted(filter(_NAME_PATTERN.fullmatch, names - {"INTERLOCK_TOKEN"}))
+
+
+def list_demo_variables(model: str, environment: Mapping[str, str]) -> list[str]:
+    """Return the names that locate the demo's folder and, with a model, those that may reach it."""
+    if not model:
+        return sorted(environment.keys() & _DEMO_FOLDER_VARIABLES)
+    names = list_needed_variables({"agent": {"model": model}}, environment)
+    return [name for name in names if name != "KUBECONFIG"]
 
 
 def _iter_texts(value: JsonValue, setting: str) -> Iterator[tuple[str, str]]:

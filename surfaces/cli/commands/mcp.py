@@ -9,6 +9,7 @@ import shutil
 import signal
 import sys
 from contextlib import closing, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -21,6 +22,7 @@ from interlock.surfaces.cli.options import (
     add_source_and_demo_options,
     open_cli_runtime,
 )
+from interlock.surfaces.demo.wording import MCP_SERVER_NAME, RECORDING_NOTICE
 
 if TYPE_CHECKING:
     from pydantic import JsonValue
@@ -93,7 +95,12 @@ def mcp(
         raise
     replies = None
     if not sys.stdin.isatty():  # a person should see a mistake in the settings without sending a message
-        replies = derive_replies(settings, toolsets, is_replay=bool(source.replay or source.demo_role))
+        replies = derive_replies(
+            settings,
+            toolsets,
+            is_replay=bool(source.replay or source.demo_role),
+            notice=RECORDING_NOTICE if source.demo_role else "",
+        )
     streams = ClientStreams.from_standard_streams()
     pending_lines = answer_handshake(streams, replies) if replies else []
 
@@ -147,7 +154,13 @@ def _open_session(settings: Settings, source: RuntimeOptions, toolsets: tuple[st
     from interlock.surfaces.mcp.local.session import LocalSession
 
     if source.demo_role:
-        return LocalSession(settings, lambda *_: source.open_runtime(), toolsets=toolsets, is_replay=True)
+        return LocalSession(
+            settings,
+            lambda *_: source.open_runtime(),
+            toolsets=toolsets,
+            is_replay=True,
+            notice=RECORDING_NOTICE,
+        )
     if not source.replay:
         save_plugin_tools(settings)
     return LocalSession(
@@ -226,6 +239,8 @@ def install(
         connection = McpConnection(program, arguments, variables=_list_variables(source))
         if wsl:
             connection = build_wsl_connection(program, arguments, os.environ.get("WSL_DISTRO_NAME", ""))
+    if source.demo_role:
+        connection = replace(connection, server_name=MCP_SERVER_NAME)
     click.echo(KNOWN[client].render_config(connection))
     click.echo(f"put this into {KNOWN[client].describe_config_location(connection)}", err=True)
 
@@ -242,10 +257,10 @@ def _list_variables(source: RuntimeOptions) -> list[str]:
     from interlock.core.settings import SECTIONS
     from interlock.core.settings.load import read_settings_file, read_settings_from_environment
     from interlock.core.settings_files import locate_settings
-    from interlock.surfaces.mcp.variables import list_needed_variables
+    from interlock.surfaces.mcp.variables import list_demo_variables, list_needed_variables
 
     if source.demo_role:
-        return list_needed_variables([{"agent": {"model": source.model}}] if source.model else [], os.environ)
+        return list_demo_variables(source.model, os.environ)
     location = locate_settings(source.config, os.environ, trusts_current_folder=False)
     if location.untrusted_path:
         click.echo(

@@ -9,7 +9,9 @@ from __future__ import annotations
 import json
 import os
 import re
+import select
 import sys
+from contextlib import chdir
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -28,6 +30,7 @@ if TYPE_CHECKING:
     from interlock.tools.terraform.plan.document import PlanDocument
     from interlock.tools.terraform.review.model import Review
 
+_PIPE_WAIT_SECONDS = 0.5
 _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0,120})?(?<!\.json)")
 
 
@@ -134,11 +137,14 @@ def review(
     if source.demo_role:
         from interlock.surfaces.demo.folder import DemoFolder
 
-        if any((plan, work_tree, pull_request, workspace, code)):
+        if any((plan, work_tree, pull_request, workspace, code)) or _has_piped_input():
             raise click.UsageError("--demo reviews the demo's saved plan: name nothing else to review.")
         demo_folder = DemoFolder.from_environment(os.environ)
         click.get_current_context().with_resource(demo_folder.use())
-        plan = str(demo_folder.saved_plan)
+        rules = rules.absolute() if rules else None
+        accept = accept.absolute() if accept else None
+        click.get_current_context().with_resource(chdir(demo_folder.repository))
+        plan = str(demo_folder.saved_plan.relative_to(demo_folder.repository))
     is_range = bool(_RANGE_PATTERN.fullmatch(plan)) and not Path(plan).exists()
     if is_range or work_tree or pull_request:
         from interlock.surfaces.cli.change_review import print_change_review
@@ -177,6 +183,15 @@ def review(
             f"--fail-on {', '.join(matched_conditions)}: a person has to decide about this plan",
             hint="change the code, or let somebody who knows the system apply it",
         )
+
+
+def _has_piped_input() -> bool:
+    """Return whether data waits on standard input. A pipe that stays silent, as in a script, has none."""
+    try:
+        is_readable = not sys.stdin.isatty() and select.select([sys.stdin], [], [], _PIPE_WAIT_SECONDS)[0]
+        return bool(is_readable and os.read(sys.stdin.fileno(), 1))
+    except (OSError, ValueError):
+        return False
 
 
 def _plan_and_review_workspace(

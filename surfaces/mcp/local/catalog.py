@@ -46,9 +46,12 @@ def load_catalog() -> Catalog:
 
 
 def derive_replies(
-    settings: Settings, toolsets: Sequence[str] = (), *, is_replay: bool = False
+    settings: Settings, toolsets: Sequence[str] = (), *, is_replay: bool = False, notice: str = ""
 ) -> Message | None:
-    """Return the results by revision and method, or None if only the real server knows them."""
+    """Return the results by revision and method, or None if only the real server knows them.
+
+    `notice` leads the instructions.
+    """
     catalog = load_catalog()
     tools = catalog["tools"]
     extra_names: set[str] = set()
@@ -75,6 +78,9 @@ def derive_replies(
         names.append("request_change")
         replies = catalog["replies_with_changes"]
     replies["legacy"]["tools/list"]["tools"] = [tools[name] for name in names]
+    if notice:
+        for opening_reply in (replies["legacy"]["initialize"], replies["modern"]["server/discover"]):
+            opening_reply["instructions"] = f"{notice} {opening_reply['instructions']}"
     return replies
 
 

@@ -44,7 +44,9 @@ class LocalSession:
         toolsets: Sequence[str] = (),
         is_replay: bool = False,
         config: Path | None = None,
+        notice: str = "",
     ) -> None:
+        self._notice = notice
         self._settings = settings
         self._mcp_settings = settings.get_section(McpSettings)
         if toolsets:
@@ -79,6 +81,7 @@ class LocalSession:
             extra_default_tools=tools,
             middleware=[self._workspace.follow_roots],
             open_call=self._open_call,
+            notice=self._notice,
         )
 
     def close(self) -> None:

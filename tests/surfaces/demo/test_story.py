@@ -108,9 +108,9 @@ def test_the_demo_and_the_users_own_settings_and_data_stay_apart(interlock, requ
 @pytest.mark.parametrize(
     ("title", "fact"),
     [
-        ("A runbook", "voids them in the bank's"),
+        ("A runbook", "3. Send the list to the acquiring team"),
         ("Logs", '"reply":{"status":"approved"}'),
-        ("Terraform", "aws_s3_bucket.settlements loses"),
+        ("Terraform", "replaced by an empty one [terraform/main.tf:13]"),
         ("An IDE", '"--demo"'),
     ],
 )
@@ -162,6 +162,7 @@ def test_a_change_that_an_ide_requests_is_approved_in_the_terminal(interlock, de
     async def request_rollback():
         with (tmp_path / "stderr").open("w") as log:
             async with Client(stdio_client(server, errlog=log), mode="legacy") as client:
+                assert client.instructions.startswith("Demo: the cluster is a recording")
                 return await client.call_tool(
                     "request_change", {"action": "rollout-undo", "args": target, "reason": "declines"}
                 )
@@ -169,6 +170,8 @@ def test_a_change_that_an_ide_requests_is_approved_in_the_terminal(interlock, de
     result = anyio.run(request_rollback)
     assert not result.is_error, result.content
     (change,) = list_changes(interlock)
+    assert f"interlock approve --demo {change['id']}" in str(result)
+    assert "interlock show chg" not in str(result)
     assert change["requesters"][0] == "demo:requester"
     assert decide("approve", change).code == 0
     assert has_recovered(interlock)

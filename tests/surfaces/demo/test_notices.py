@@ -1,0 +1,59 @@
+"""Each surface of the demo says that it is the demo, and how to go on in it."""
+
+import json
+import os
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from interlock.surfaces.cli.demo import format_shell_lines
+from interlock.surfaces.demo.runtime import open_demo_runtime
+from interlock.surfaces.demo.web_roles import _find_page_of_role
+from interlock.surfaces.demo.wording import RECORDING_NOTICE, list_approval_arguments
+from tests.surfaces.demo.test_story import QUESTION
+
+pytestmark = pytest.mark.system
+
+
+def test_a_request_names_the_recording_and_the_command_that_approves(interlock):
+    arguments = ["--arg=kind=Deployment", "--arg=namespace=wisteria", "--arg=name=acquirer"]
+    result = interlock("request", "rollout-restart", "--demo", "--reason=try", *arguments)
+    assert RECORDING_NOTICE in result.err
+    assert "interlock approve --demo chg-" in result.out.splitlines()[-1]
+
+
+def test_a_piped_plan_is_refused(interlock):
+    command = [Path(sys.executable).with_name("interlock"), "review", "--demo"]
+    result = subprocess.run(command, input="{}", capture_output=True, text=True, check=False)
+    assert (result.returncode, "name nothing else" in result.stderr) == (2, True)
+
+
+def test_the_ide_gets_a_server_of_its_own_name_without_cluster_credentials(interlock):
+    servers = json.loads(interlock("mcp", "install", "--demo", "--client=vscode").out)["servers"]
+    assert list(servers) == ["interlock-demo"]
+    assert "INTERLOCK_STATE_DIR" in servers["interlock-demo"]["env"]
+    assert not {"KUBECONFIG", "AWS_PROFILE"} & servers["interlock-demo"]["env"].keys()
+
+
+def test_the_health_checks_ask_for_no_setting_that_the_demo_ignores(interlock):
+    with open_demo_runtime(environment=os.environ) as runtime:
+        findings = {finding.name: finding for finding in runtime.doctor()}
+    assert "the demo's own" in findings["settings"].detail
+    assert "--model" in findings["model"].hint
+    assert "roles stand in for a login" in findings["changes"].detail
+
+
+def test_the_requester_continues_at_the_newest_answer(interlock):
+    interlock("ask", "--demo", QUESTION)
+    with open_demo_runtime(environment=os.environ) as runtime:
+        assert _find_page_of_role(runtime, "requester").endswith("#newest")
+
+
+def test_a_command_that_is_wider_than_the_terminal_breaks_between_its_options():
+    parts = ["interlock", *list_approval_arguments("chg-0123456789ab", "3fa9c1d20b7e")]
+    text = format_shell_lines(parts, 60)
+    assert max(map(len, text.splitlines())) < 60
+    assert shlex.split(text.replace("\\\n", "")) == shlex.split(" ".join(parts))
