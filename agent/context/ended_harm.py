@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from interlock.agent.context.comparison import SubjectComparison
+from interlock.agent.context.comparison import EarlierComparison, SubjectComparison
+from interlock.agent.context.reader import Reader
+from interlock.agent.context.suspects import is_only_logged_warning
 from interlock.tools.dependencies.activity import Activity
 
 _MAX_EFFECT_DELAY = timedelta(minutes=5)
@@ -16,6 +18,17 @@ def has_harm_ended(comparison: SubjectComparison) -> bool:
     difference = report.find_strongest_difference()
     has_lasting_harm = any(other.is_current_harm for other in report.differences)
     return bool(difference and difference.ended_at) and not has_lasting_harm
+
+
+def find_ended_comparison(earlier: EarlierComparison | None, reader: Reader) -> SubjectComparison | None:
+    """Repeat a conversation's comparison, and return it if its harm is over and no check finds another problem."""
+    if earlier is None:
+        return None
+    comparison = SubjectComparison(reader, earlier.namespace, earlier.name, earlier.stated_onset)
+    if not has_harm_ended(comparison):
+        return None
+    problems = reader.diagnose(namespace=earlier.namespace).ongoing_problems
+    return comparison if all(is_only_logged_warning(cited.problem) for cited in problems) else None
 
 
 def find_ending_change(comparison: SubjectComparison) -> Activity | None:
