@@ -3,12 +3,14 @@
 import pytest
 
 from interlock.approvals.edit_settings import EditSettings, KindGrant
-from interlock.approvals.edits.field_rules import assess_changed_fields, assess_deletion
+from interlock.approvals.edits.field_rules import assess_changed_fields, assess_deletion, run_field_checks
 from interlock.approvals.edits.grants import reject_own_object, require_granted_fields
 from interlock.approvals.edits.privileges import reject_new_privileges
+from interlock.approvals.framework.context import ObservedState
 from interlock.approvals.framework.model import Target
+from interlock.approvals.framework.permits import RESTARTED_AT_ANNOTATION
 from interlock.core.clusters.object_diff import diff_objects
-from interlock.core.clusters.objects import JsonView
+from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.policy.change_rules import ImpliedAction
 from tests.approvals.edits.shop import ALL_VERBS, Shop, build_app_fields, build_args, build_pod_fields
@@ -119,3 +121,15 @@ def test_the_hint_names_the_entry_that_would_allow_a_secret():
     with pytest.raises(PolicyDenied) as refusal:
         reject_new_privileges(Target("prod", "any", "shop", "web"), {}, after, EditSettings())
     assert refusal.value.hint.endswith("; or add shop/login to approvals.edits.secrets")
+
+
+def test_a_routine_field_does_not_lower_the_risk_of_an_unknown_one():
+    diff = diff_objects({"spec": {"replicas": 1, "mode": "a"}}, {"spec": {"replicas": 2, "mode": "b"}})
+    assert assess_changed_fields(Target("prod", "deployments.apps", "shop", "web"), diff).risk == "high"
+
+
+def test_the_template_of_a_kind_without_rollouts_may_get_a_restart_mark():
+    marked_template = {"metadata": {"annotations": {RESTARTED_AT_ANNOTATION: "now"}}, "spec": {"size": 1}}
+    before = KubeObject({"kind": "Pool", "spec": {"paused": True, "template": {"spec": {"size": 1}}}})
+    after = KubeObject({"kind": "Pool", "spec": {"paused": True, "template": marked_template}})
+    run_field_checks("pools.example.com", ObservedState(before, None), after, Shop().context)
