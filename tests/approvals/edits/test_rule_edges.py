@@ -133,3 +133,10 @@ def test_the_template_of_a_kind_without_rollouts_may_get_a_restart_mark():
     before = KubeObject({"kind": "Pool", "spec": {"paused": True, "template": {"spec": {"size": 1}}}})
     after = KubeObject({"kind": "Pool", "spec": {"paused": True, "template": marked_template}})
     run_field_checks("pools.example.com", ObservedState(before, None), after, Shop().context)
+
+
+def test_a_new_container_without_an_image_needs_no_known_one():
+    after = KubeObject({"kind": "Pool", "spec": {"containers": [{"name": "app"}]}})
+    run_field_checks(
+        "pools.example.com", ObservedState(KubeObject({"kind": "Pool"}), None), after, Shop().context
+    )
