@@ -40,6 +40,8 @@ _PASSWORD_WORDS = {
     "psk",
     "rootpw",
     "bindpw",
+    "requirepass",
+    "masterauth",
 }
 _SECRET_WORDS = {
     *_PASSWORD_WORDS, "secret", "token", "apikey", "credential", "credentials", "creds", "cred", "authorization",

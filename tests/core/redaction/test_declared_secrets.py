@@ -22,6 +22,7 @@ PARAMETER = 'resource "aws_ssm_parameter" "p" {\n  value = "%s"\n  name = "shown
         'set_sensitive {\n  name = "shown"\n  value = "plumtree"\n}\n',
         'set_sensitive = [{ value = "plumtree", name = "shown" }]\n',
         "args: [--requirepass, plumtree42X, shown]\n",
+        "args:\n- --masterauth\n- plumtree42X\n- shown\n",
         "command: [mysql]\nargs: [shown, -pplumtree]\n",
     ],
 )
