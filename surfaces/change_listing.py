@@ -88,6 +88,11 @@ def format_rendered_difference(rendered: RenderedDifference) -> str:
     return reveal_spaces(rendered.model_copy(update={"key": remove_pod_path(rendered.key)}).format_line())
 
 
+def is_routine_key(key: str) -> bool:
+    """Return whether a field usually changes along with others, as a chart's version label does."""
+    return key in _ROUTINE_PATHS or key.removeprefix("spec.template.").startswith(_ROUTINE_KEYS)
+
+
 def _fill_room(
     groups: Sequence[_Group], positions: Sequence[tuple[int, int]], *, room: int, value_length: int
 ) -> dict[tuple[int, int], str]:
@@ -130,8 +135,7 @@ def _get_last_name(subject: str) -> str:
 
 
 def _is_routine(difference: Difference) -> bool:
-    key = difference.path or difference.name
-    return key in _ROUTINE_PATHS or key.startswith(_ROUTINE_KEYS)
+    return is_routine_key(difference.path or difference.name)
 
 
 def _group_diff(card: Card) -> list[_Group]:

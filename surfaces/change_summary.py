@@ -24,6 +24,7 @@ from interlock.surfaces.change_differences import Difference, drop_repeated_name
 from interlock.surfaces.change_listing import (
     format_difference_lines,
     format_rendered_difference,
+    is_routine_key,
     list_effect_differences,
 )
 
@@ -146,11 +147,11 @@ def _list_differences(card: Card) -> tuple[Difference, ...]:
 
 
 def _describe_first_effect(card: Card | None) -> str:
-    """Quote a draft's first rendered difference, and count the others."""
+    """Quote a draft's first rendered difference that is not routine, and count the others."""
     effects = card.preview.effects if card and card.preview else ()
-    lines = list(
-        dict.fromkeys(format_rendered_difference(entry) for effect in effects for entry in effect.differences)
-    )
+    differences = [difference for effect in effects for difference in effect.differences]
+    differences.sort(key=lambda difference: is_routine_key(difference.key))
+    lines = list(dict.fromkeys(map(format_rendered_difference, differences)))
     if not lines:
         return ""
     first_line = shorten_middle(lines[0], _MAX_LINE_LENGTH // 2)
@@ -169,8 +170,9 @@ def _describe_values(action: str, differences: Sequence[Difference]) -> str:
         return _describe_silence(differences)
     if action not in _ACTIONS_THAT_SET_VALUES or not differences or not differences[0].path:
         return ""
+    first_difference = min(differences, key=lambda entry: not entry.path or is_routine_key(entry.path))
     other_count = len(differences) - 1
-    return f"{differences[0]} and {other_count} more" if other_count else str(differences[0])
+    return f"{first_difference} and {other_count} more" if other_count else str(first_difference)
 
 
 def _describe_silence(differences: Sequence[Difference]) -> str:

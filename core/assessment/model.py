@@ -55,7 +55,8 @@ class ChangeFinding(StrictModel):
     def format_line(self) -> str:
         """Word the finding for a review."""
         places = [self.rule, self.environment, self.cluster and f"cluster {self.cluster}"]
-        return f"{self.level}: {self.subject}: {self.text} [{', '.join(filter(None, places))}]"
+        text = f"{self.text.removesuffix('.')}. {FINAL_SENTENCE}" if self.is_final else self.text
+        return f"{self.level}: {self.subject}: {text} [{', '.join(filter(None, places))}]"
 
 
 class ChangeAssessment(StrictModel):

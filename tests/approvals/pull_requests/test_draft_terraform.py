@@ -51,7 +51,25 @@ def test_renaming_a_database_says_that_it_is_deleted_unless_it_is_moved(world, f
     change = request_draft(world, forge, {MAIN: DATABASE % "books"})
     assert list_sentences(change) == ["Deletes the database ledger. This cannot be undone."]
     moved_block = "moved {\n  from = aws_db_instance.ledger\n  to = aws_db_instance.books\n}\n"
-    assert list_sentences(request_draft(world, forge, {MAIN: DATABASE % "books" + moved_block})) == []
+    assert list_sentences(request_draft(world, forge, {MAIN: DATABASE % "books" + moved_block})) == [
+        "Moves aws_db_instance.ledger to aws_db_instance.books."
+    ]
+
+
+@pytest.mark.parametrize(
+    ("lifecycle", "sentence"),
+    [
+        ("lifecycle { destroy = false }", "Stops managing the database ledger, which stays."),
+        ("lifecycle { destroy = true }", "Deletes the database ledger. This cannot be undone."),
+        ("", "Deletes the database ledger. This cannot be undone."),
+    ],
+)
+def test_a_removed_block_keeps_a_database_only_if_it_says_so(world, forge, lifecycle, sentence):
+    forge.push({MAIN: DATABASE % "ledger"})
+    removed_block = f"removed {{\n  from = aws_db_instance.ledger\n  {lifecycle}\n}}\n"
+    change = request_draft(world, forge, {MAIN: removed_block})
+    assert list_sentences(change) == [sentence]
+    assert sentence in change.card.findings[0].format_line()
 
 
 def test_an_opened_port_is_named(world, forge):

@@ -7,13 +7,19 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
+from functools import partial
 
 from pydantic import JsonValue
 
 from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.assessment.model import ChangeFinding
-from interlock.core.assessment.terraform import DESTROYING_RULES, build_resource_finding, mask_instance_keys
+from interlock.core.assessment.terraform import (
+    DESTROYING_RULES,
+    build_resource_finding,
+    describe_resource,
+    mask_instance_keys,
+)
 from interlock.core.clusters.objects import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
@@ -66,16 +72,34 @@ def _identify_effect(finding: ChangeFinding) -> tuple[str, str, str]:
 def _iter_argument_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
     old_resources = _map_resources(unit.before)
     new_resources = _map_resources(unit.after)
+    move_targets = _list_block_values(unit, "moved", "to")
     for address in old_resources | new_resources:
         before = old_resources.get(address, {})
         after = new_resources.get(address, {})
         if before == after:
             continue
-        if not after and (_is_moved(unit, address, "from") or unit.after.can_hide_setting(address, "")):
-            continue
-        if not before and (_is_moved(unit, address, "to") or unit.before.can_hide_setting(address, "")):
-            continue
-        yield from _apply_rules(address, before, after, unit.pair.target.environment)
+        if not after:
+            yield from _iter_removal_findings(unit, address, before, new_resources)
+        elif before or not (_is_named(address, move_targets) or unit.before.can_hide_setting(address, "")):
+            yield from _apply_rules(address, before, after, unit.pair.target.environment)
+
+
+def _iter_removal_findings(
+    unit: UnitComparison, address: str, before: Arguments, new_resources: Mapping[str, Arguments]
+) -> Iterator[ChangeFinding]:
+    """Say what becomes of a resource whose address leaves the code."""
+    environment = unit.pair.target.environment
+    build_note = partial(ChangeFinding, level="note", subject=address, environment=environment)
+    if new_address := _find_new_address(unit, address, new_resources):
+        yield build_note(rule="moved", text=f"Moves {address} to {new_address}.")
+        yield from _apply_rules(new_address, before, new_resources[new_address], environment)
+    elif _is_named(address, _list_kept_names(unit)):
+        yield build_note(rule="forgotten", text=f"Stops managing {describe_resource(address)}, which stays.")
+    elif not (
+        _is_named(address, _list_block_values(unit, "moved", "from"))
+        or unit.after.can_hide_setting(address, "")
+    ):
+        yield from _apply_rules(address, before, {}, environment)
 
 
 def _apply_rules(
@@ -111,15 +135,39 @@ def _map_resources(evaluation: Evaluation) -> dict[str, dict[str, JsonValue]]:
     return resources
 
 
-def _is_moved(unit: UnitComparison, address: str, end: str) -> bool:
-    """Return whether a `moved` or `removed` block of the change names the address or its module."""
-    names = [
-        name
+def _list_block_values(unit: UnitComparison, block: str, key: str) -> list[str]:
+    """Return one argument of each `moved` or `removed` block in the files where it changes."""
+    return [
+        value
         for difference in unit.differences
-        if difference.subject in ("moved", "removed") and difference.key == end and difference.after
-        for name in difference.after.split("; ")
+        if (difference.subject, difference.key) == (block, key) and difference.after
+        for value in difference.after.split("; ")
     ]
+
+
+def _is_named(address: str, names: Iterable[str]) -> bool:
+    """Return whether one of the names is the address or its module."""
     return any(f".{name}{suffix}" in f".{address}." for name in names for suffix in ".[")
+
+
+def _find_new_address(unit: UnitComparison, address: str, new_addresses: Container[str]) -> str:
+    """Return where a `moved` block takes the resource, or ''."""
+    moves = zip(
+        _list_block_values(unit, "moved", "from"), _list_block_values(unit, "moved", "to"), strict=False
+    )
+    candidates = (
+        address.replace(source, target, 1) for source, target in moves if _is_named(address, [source])
+    )
+    return next((candidate for candidate in candidates if candidate in new_addresses), "")
+
+
+def _list_kept_names(unit: UnitComparison) -> list[str]:
+    """Return what `removed` blocks keep. A block without `destroy = false` deletes its resource."""
+    names = _list_block_values(unit, "removed", "from")
+    destroy_values = _list_block_values(unit, "removed", "lifecycle.destroy")
+    if len(names) != len(destroy_values):
+        return []
+    return [name for name, destroy in zip(names, destroy_values, strict=True) if destroy == "false"]
 
 
 def _build_change(address: str, before: Arguments, after: Arguments) -> PlannedChange:

@@ -6,6 +6,7 @@ Mechanism: the sandbox shows it only the read-only copy, with no network and no 
 
 from __future__ import annotations
 
+import re
 import shutil
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -20,6 +21,8 @@ from interlock.tools.values.basis.model import Files
 
 _MAX_MEMORY_BYTES = 4_000_000_000
 _MAX_REASON_CHARS = 240
+_KUSTOMIZE_WRAPPER_PATTERN = re.compile(r"recursed accumulation of path '[^']{1,500}': ")
+"""Kustomize puts this before the cause, once for each overlay that it passed."""
 
 
 class ProgramFailed(BadInput):
@@ -27,7 +30,10 @@ class ProgramFailed(BadInput):
 
     def __init__(self, program: str, stderr: str) -> None:
         reason = " ".join(stderr.partition("Use --debug")[0].split())
-        super().__init__(f"{program} failed: {reason[-_MAX_REASON_CHARS:]}")
+        cause = _KUSTOMIZE_WRAPPER_PATTERN.split(reason)[-1]
+        if len(cause) > _MAX_REASON_CHARS:
+            cause = "… " + cause[-_MAX_REASON_CHARS:].split(" ", 1)[-1]
+        super().__init__(f"{program} failed: {cause}")
         self.stderr = stderr
 
 
