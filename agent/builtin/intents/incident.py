@@ -20,6 +20,7 @@ from interlock.agent.builtin.observations import advise_rollback, lead_with_comp
 from interlock.agent.builtin.runbook_steps import extract_list_item_text
 from interlock.agent.builtin.situation import Sources
 from interlock.agent.context.calls import Fact
+from interlock.agent.context.ended_harm import find_ended_comparison
 from interlock.agent.context.incident import Incident, read_incident
 from interlock.agent.context.search import FileLine
 from interlock.agent.context.suspect_change import read_suspect_sources
@@ -55,6 +56,9 @@ def answer_follow_up(
     kind = follow_up.kind if follow_up else classify_follow_up(question.tokens)
     if kind in _FIXED_TEXTS and not (question.subjects and not question.is_follow_up):
         return Reply((Statement(_FIXED_TEXTS[kind]),), subjects=previous.subjects)
+    asks_if_over = kind == "over" and not incident and (question.is_follow_up or not question.subjects)
+    if asks_if_over and (ended := find_ended_comparison(previous.comparison, sources.reader)):
+        return lead_with_comparison(Reply((), subjects=previous.subjects), ended)
     if incident is None or kind == "other" or (not kind and is_draft_request(question.text)):
         return None
     reply = _answer_kind(kind, replace(question, text=text), incident, sources)
@@ -158,7 +162,7 @@ def _answer_about_difference(
         reply = safety.answer_safety_question(question, sources)
         caveat = Statement("I have not checked that the old version still fits its data.")
         cautions = [statement for statement in reply.statements if statement.role in ("quote", "aside")]
-        statements = (*runbook_advice, *cautions[:1], caveat)
+        statements = (*runbook_advice, *cautions[:1], caveat, suspicion)
         return reply if reply.verdict else _quote_facts("Its commit", commit_facts, *statements)
     offer = remedy.offer_requested_action(replace(question, label="act"), sources)
     offer = offer or remedy.build_change_refusal_reply("roll back", None, can_request=False)

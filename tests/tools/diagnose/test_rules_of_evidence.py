@@ -146,7 +146,8 @@ def test_calls_that_failed_now_and_then_all_along_are_no_past_outage(problems: P
     failure = 'level=warning msg="call failed" url=http://bank/v1/pay attempt=1 error="HTTP 503"'
     lines = [(minute, f'INFO "GET /cart HTTP/1.1" 200 {size}') for minute in range(30) for size in range(9)]
     lines += [(minute, failure) for minute in range(2, 30, 3)]
-    assert not problems(app(Dump()).log(NS, POD, *sorted(lines, reverse=True)))
+    dump = app(app(Dump()), "bank").service("bank", NS, {"app": "bank"})
+    assert not problems(dump.log(NS, POD, *sorted(lines, reverse=True)))
 
 
 @pytest.mark.parametrize(
