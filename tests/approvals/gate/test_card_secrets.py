@@ -5,6 +5,7 @@ import pytest
 from interlock.core.assessment.related_fields import list_related_lines
 from interlock.core.redaction import Redactor
 from interlock.tools.drafts.preview import TreeComparison
+from interlock.tools.drafts.review.assessment import assess_units_offline
 from interlock.tools.drafts.review.related_fields import list_unit_related_lines
 from tests.core.assessment.objects import build_workload, patch_object
 
@@ -80,3 +81,13 @@ def test_a_file_that_feeds_a_secret_shows_no_lines(source, is_deleted):
     preview = compare_trees(before, after).build_preview()
     assert VALUE not in preview.model_dump_json()
     assert "prod/in/s.properties: its lines are left out, because a Secret is made from it" in preview.gaps
+
+
+@pytest.mark.sandbox
+def test_a_deleted_generator_is_named_although_its_hidden_literals_make_its_hash_unknown():
+    comparison = compare_trees(
+        {"prod/kustomization.yaml": f"secretGenerator:\n- name: s\n  literals: [conn={VALUE}]\n"},
+        {"prod/kustomization.yaml": "resources: []\n"},
+    )
+    findings = assess_units_offline(comparison.units).assessment.findings
+    assert [finding.text for finding in findings] == ["Deletes the Secret s."]

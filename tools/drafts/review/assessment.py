@@ -29,6 +29,7 @@ from interlock.tools.drafts.review.rendered_objects import (
 )
 from interlock.tools.drafts.review.terraform import iter_terraform_namespaces, list_terraform_findings
 from interlock.tools.values.basis.unknowns import (
+    UNKNOWN_HASH_SUFFIX,
     build_placeholder,
     format_placeholders,
     restore_personal_markers,
@@ -86,7 +87,7 @@ def assess_units(
         assessment = assess_cluster_change(change, extra_checks)
         superseded_subjects = _collect_superseded_subjects(change)
         findings += [
-            finding
+            _drop_unknown_hash(finding)
             for finding in assessment.findings
             if finding.rule != "removed" or finding.subject not in superseded_subjects
         ]
@@ -119,7 +120,7 @@ def _iter_own_objects(change: ClusterChange) -> Iterator[ChangeFinding]:
 def _collect_superseded_subjects(change: ClusterChange) -> set[str]:
     """Return the objects of a Kustomize generator that only get another hash in their name."""
     new_names = {
-        (ref.kind, ref.namespace, remove_name_hash(ref.name))
+        (ref.kind, ref.namespace, remove_name_hash(ref.name).removesuffix(UNKNOWN_HASH_SUFFIX))
         for ref in change.refs
         if ref in change.after.rendered
     }
@@ -127,8 +128,19 @@ def _collect_superseded_subjects(change: ClusterChange) -> set[str]:
         str(ref)
         for ref in change.refs
         if ref not in change.after.rendered
-        and (ref.kind, ref.namespace, remove_name_hash(ref.name)) in new_names
+        and (ref.kind, ref.namespace, remove_name_hash(ref.name).removesuffix(UNKNOWN_HASH_SUFFIX))
+        in new_names
     }
+
+
+def _drop_unknown_hash(finding: ChangeFinding) -> ChangeFinding:
+    """The deletion of a generated object is certain, even if its hidden values make its hash unknown."""
+    if finding.rule != "removed":
+        return finding
+    subject = finding.subject.replace(UNKNOWN_HASH_SUFFIX, "")
+    return finding.model_copy(
+        update={"subject": subject, "text": finding.text.replace(UNKNOWN_HASH_SUFFIX, "")}
+    )
 
 
 def _restore_addresses(text: str) -> str:

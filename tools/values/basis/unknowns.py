@@ -15,6 +15,8 @@ from interlock.core.formats.placeholders import PLACEHOLDER_PATTERN, is_known
 from interlock.core.redaction.markers import MARKER_PATTERN
 from interlock.tools.terraform.code.blocks import parse_hcl_file
 
+NAME_HASH_PATTERN = re.compile(r"-[245-9bcdfghkmt]{10}$")
+"""What a Kustomize generator adds to a name."""
 _PERSONAL_PLACEHOLDER_PATTERN = re.compile(r"UNKNOWN__redacted_(email|iban)_([0-9]+)__")
 _HIDDEN_ARGUMENT_PATTERN = re.compile(rb"(?m)^([^=\n]+=[ \t]*)(.*?(UNKNOWN__\w+?__).*?)(,?)$")
 _MARKER_PATTERN = re.compile(MARKER_PATTERN + rb"|ENC\[AES256_GCM,[^\]\n]*\]")
@@ -25,6 +27,7 @@ def build_placeholder(reason: str) -> str:
 
 
 COMPUTED = build_placeholder("computed")
+UNKNOWN_HASH_SUFFIX = f"-{build_placeholder('hash')}"
 
 
 def has_placeholder(content: bytes) -> bool:
@@ -74,6 +77,10 @@ def merge_runs(first: JsonValue, second: JsonValue) -> JsonValue:
         return [merge_runs(*pair) for pair in zip(first, second, strict=True)]
     if first == second or (isinstance(first, str) and not is_known(first)):
         return first
+    if isinstance(first, str) and isinstance(second, str):
+        name, hash_count = NAME_HASH_PATTERN.subn(UNKNOWN_HASH_SUFFIX, first)
+        if hash_count and name == NAME_HASH_PATTERN.sub(UNKNOWN_HASH_SUFFIX, second):
+            return name
     return COMPUTED
 
 

@@ -13,14 +13,13 @@ from interlock.core.errors import BadInput
 from interlock.tools.knowledge.drift.manifests import Manifest, parse_manifests
 from interlock.tools.values.basis.layers import iter_leaves
 from interlock.tools.values.basis.model import Assignment, Files, Setting
-from interlock.tools.values.basis.unknowns import build_placeholder, merge_runs
+from interlock.tools.values.basis.unknowns import NAME_HASH_PATTERN, build_placeholder, merge_runs
 
 Trace = Callable[[Manifest, str, JsonValue], tuple[Assignment, ...]]
 """Returns the assignments behind the value of a key of an object."""
 _PARENT_PATTERN = re.compile(
     rb"(?m)^(?:apiVersion: *[\"']?kustomize\.toolkit\.fluxcd\.io|kind: *[\"']?Application(?:Set)?\b)"
 )
-_HASH_SUFFIX_PATTERN = re.compile(r"-[245-9bcdfghkmt]{10}$")
 _IDENTITY_KEYS = ("apiVersion", "kind")
 
 
@@ -41,7 +40,7 @@ def parse_objects(path: str, text: str) -> list[Manifest]:
 
 def remove_name_hash(name: str) -> str:
     """Return a name without the hash that a Kustomize generator adds."""
-    return _HASH_SUFFIX_PATTERN.sub("", name)
+    return NAME_HASH_PATTERN.sub("", name)
 
 
 def name_objects(manifests: Sequence[Manifest]) -> dict[str, Manifest]:
