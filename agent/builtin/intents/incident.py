@@ -162,8 +162,10 @@ def _answer_about_difference(
         reply = safety.answer_safety_question(question, sources)
         caveat = Statement("I have not checked that the old version still fits its data.")
         cautions = [statement for statement in reply.statements if statement.role in ("quote", "aside")]
-        statements = (*runbook_advice, *cautions[:1], caveat, suspicion)
-        return reply if reply.verdict else _quote_facts("Its commit", commit_facts, *statements)
+        statements = (*runbook_advice, *cautions[:1], caveat, symptom, suspicion)
+        advice = _quote_facts("Its commit", commit_facts, *statements)
+        finding = replace(finding, statements=advice.statements, parts=advice.parts, sections=())
+        return reply if reply.verdict else finding
     offer = remedy.offer_requested_action(replace(question, label="act"), sources)
     offer = offer or remedy.build_change_refusal_reply("roll back", None, can_request=False)
     lead = advise_rollback(finding) if kind == "fix" else offer.statements[0]
