@@ -70,8 +70,9 @@ def test_the_steps_are_those_of_the_section_that_is_asked_for() -> None:
 
 
 def test_a_short_page_is_shown_whole() -> None:
-    (steps,) = build_reply_from_best_runbook(["resize", "volume"], [PAGE]).parts
-    assert (steps.steps[0], steps.steps[-1]) == ("Meaning:\nThe volume is nearly full.", "Restart the pod.")
+    introduction, steps = build_reply_from_best_runbook(["resize", "volume"], [PAGE]).parts
+    assert introduction.sentences[0] == "Meaning: The volume is nearly full."
+    assert steps.steps[-1] == "Restart the pod."
 
 
 def test_a_page_that_shares_only_a_word_is_named_and_not_given_as_the_answer() -> None:

@@ -58,3 +58,10 @@ def test_after_the_recovery_the_answer_says_when_the_trouble_ended(interlock, fi
     assert ("PaymentsDeclined is resolved" in answer["brief"]) == (command == ("triage",))
     assert not answer.get("offers")
     assert all(claim["verified"] for claim in answer["claims"])
+
+
+def test_asked_whether_the_fix_worked_the_conversation_gives_the_measured_end(interlock, decide):
+    interlock("ask", "--demo", QUESTION)
+    decide("approve", list_changes(interlock)[0])
+    answer = json.loads(interlock("ask", "--demo", "--continue", "--json", "did it work?").out)
+    assert "That is over. It ended after a change at 13:25 UTC" in answer["brief"]
