@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from datetime import datetime
 
 from interlock.agent.builtin.intents.knowledge import fetch_runbook_section
 from interlock.agent.builtin.model import ParsedQuestion, Reply, Section, Statement, drop_none_statements
@@ -97,7 +98,8 @@ def lead_with_comparison(reply: Reply, comparison: SubjectComparison) -> Reply:
         return reply
     now = comparison.reader.now
     facts = tuple(comparison.list_significant_differences())
-    derived_values = (*list_derived_values(difference), difference.at or now, difference.ended_at or now)
+    times = (difference.at or now, difference.ended_at or now)
+    derived_values: tuple[datetime | str, ...] = (*list_derived_values(difference), *times)
     statements = [Statement(describe_difference(difference, now), facts[:1], derived_values=derived_values)]
     if change := find_ending_change(comparison) or comparison.find_suspect():
         lead = "The main suspect is" if change == comparison.find_suspect() else "It ended after"

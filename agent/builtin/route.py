@@ -54,6 +54,7 @@ from interlock.agent.builtin.situation import Sources, diagnose_objects
 from interlock.agent.charts.plot_request import is_plot_request
 from interlock.agent.context.hosts import find_workload_by_url
 from interlock.agent.context.reader import Reader
+from interlock.agent.context.search import contains_word_or_synonym
 from interlock.agent.question.classify import classify_question
 from interlock.agent.question.clauses import split_into_clauses, strip_courtesy_phrases
 from interlock.agent.question.follow_ups import classify_follow_up
@@ -67,6 +68,7 @@ from interlock.agent.question.words import (
     tokenize_text,
 )
 from interlock.core.evidence.gaps import format_unread
+from interlock.tools.kubernetes.relevance import extract_word_stems
 
 Intent = Callable[[ParsedQuestion, Sources], Reply]
 INTENT_BY_LABEL: Mapping[str, Intent] = {
@@ -348,9 +350,15 @@ def _dispatch_question_by_label(question: ParsedQuestion, sources: Sources) -> R
             "nothing here is called that. Which workload or namespace do you mean?"
         )
     topic_words = {word for word in question.topic_words if word.isalpha()} - _ENVIRONMENT_WORDS
-    if question.label_is_guess and question.subjects and topic_words and not question.reports_symptom:
+    has_own_topic = bool(question.subjects and topic_words and not question.reports_symptom)
+    if question.label_is_guess and has_own_topic:
         return build_needs_model_reply()
-    return INTENT_BY_LABEL[question.label](question, sources)
+    reply = INTENT_BY_LABEL[question.label](question, sources)
+    stems = frozenset(extract_word_stems(" ".join(statement.text for statement in reply.statements)))
+    misses_topic = has_own_topic and not all(contains_word_or_synonym(word, stems) for word in topic_words)
+    # The version of a workload is no answer to a question about the version of something in it.
+    is_near_miss = question.label == "version" and misses_topic and not reply.verdict
+    return build_needs_model_reply() if is_near_miss else reply
 
 
 def _answer_unconnected_platform_question(question: ParsedQuestion, sources: Sources) -> Reply | None:

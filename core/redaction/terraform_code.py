@@ -63,7 +63,7 @@ def _is_literal_value(text: str, token: re.Match[str]) -> bool:
 
 
 def _read_heredoc(text: str, position: int, delimiter: str) -> tuple[list[_Span], int]:
-    spans = []
+    spans: list[tuple[int, int]] = []
     while position < len(text):
         next_start = text.find("\n", position) + 1 or len(text)
         line = text[position:next_start].rstrip()

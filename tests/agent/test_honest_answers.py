@@ -62,8 +62,8 @@ def test_a_question_without_a_symptom_gets_the_state(runtime, question):
 @pytest.mark.parametrize(
     ("question", "reason"),
     [
-        ("what licence does tide-import have?", "“licence”"),
-        ("which version of the kubernetes provider does tide-import use?", "“provider”"),
+        ("what licence does tide-import have?", "needs a language model"),
+        ("which version of the kubernetes provider does tide-import use?", "needs a language model"),
         ("why does the CI build of tide-import fail?", "CI is not connected"),
     ],
 )
