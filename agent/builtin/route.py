@@ -261,6 +261,9 @@ def _answer_single_question(
         or answer_by_semantic_match(question, reader, load_matcher)
         or _dispatch_question_by_label(question, sources)
     )
+    repeats_incident = reply.leads_with_finding and question.label not in ("runbook", "code")
+    is_near_miss = repeats_incident and previous_answer and classify_follow_up(question.tokens) == "other"
+    reply = build_needs_model_reply() if is_near_miss else reply
     reply = cause.admit_unexplained_symptom(question, reply, sources)
     # A follow-up that found nothing, or only a value on another object, does not change the subject of the
     # conversation.

@@ -79,7 +79,9 @@ def parse_follow_up(text: str, mask_names: Callable[[str], str], incident_text: 
     def classify_part(part: str) -> str:
         return classify_follow_up(tokenize_text(mask_names(part)), incident_text)
 
+    # A part such as `which is it` means nothing without the others.
     parts = [part.strip() for part in _PART_SEPARATOR_PATTERN.split(text) if len(part.split()) > 1]
+    parts = [part for part in parts if extract_content_words(part)]
     kinds = {part: classify_part(part) for part in parts} if parts[1:] else {}
     part_kind = next((kind for kind in kinds.values() if kind not in _KINDS_WITHOUT_ANSWER), "")
     # A request for a change counts only if nothing else in the message may qualify it.

@@ -90,7 +90,8 @@ def _answer_kind(kind: str, question: ParsedQuestion, incident: Incident, source
         return None
     if incident.comparison is None:
         return _answer_about_problem(kind, question, incident)
-    return None if question.lookback_minutes else _answer_about_difference(kind, question, incident, sources)
+    needs_new_reads = question.lookback_minutes and kind in ("", "changed", "logs", "count")
+    return None if needs_new_reads else _answer_about_difference(kind, question, incident, sources)
 
 
 def _has_own_intent(question: ParsedQuestion, kind: str) -> bool:
