@@ -79,6 +79,12 @@ def describe_value_gap(
     return ""
 
 
+def compute_slow_threshold(name: str, usual_duration: float) -> float:
+    """Return the duration above which a request is clearly slower than usual, in the unit of the field."""
+    min_gap = _MIN_DURATION_GAP_MS / (1000 if _SECONDS_FIELD_PATTERN.search(name) else 1)
+    return max(usual_duration * _MIN_MEDIAN_FACTOR, usual_duration + min_gap)
+
+
 def _is_large_value_gap(
     name: str, value: float, reference: float, *, is_tail: bool, is_constant: bool
 ) -> bool:

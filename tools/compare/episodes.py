@@ -13,7 +13,8 @@ from itertools import pairwise
 from math import inf
 
 from interlock.tools.compare.field_shifts import TopicShifts
-from interlock.tools.compare.model import Difference
+from interlock.tools.compare.model import Difference, Shift
+from interlock.tools.compare.recovery import Improvement
 from interlock.tools.compare.samples import Sample, Stream
 from interlock.tools.compare.topic_shifts import iter_topic_shift
 
@@ -44,21 +45,30 @@ class TopicEpisodes:
         candidates = [turn for turn in worsenings if turn.is_significant] or worsenings
         reference_time = stated_time.timestamp() if stated_time else self.stream.end
         worsening = min(candidates, key=lambda turn: abs(_get_time(turn) - reference_time))
-        if not self._has_recovered(worsenings[0], turns[-1]):
+        last_turn = turns[-1]
+        if last_turn.trend != "better":
             return worsening
         next_start = min(
             (_get_time(turn) for turn in worsenings if _get_time(turn) > _get_time(worsening)), default=inf
         )
-        return self._end_worsening(worsening, [turn for turn in turns if _get_time(turn) < next_start])
+        own_turns = [turn for turn in turns if _get_time(turn) < next_start]
+        shift = self._measure_worst_shift(worsening, own_turns)
+        if self._has_recovered(worsenings[0], turns):
+            return worsening.model_copy(
+                update={"is_over": True, "ended_at": own_turns[-1].at, "shift": shift}
+            )
+        if not last_turn.feature:
+            return worsening
+        latest_value = self._build_improvement(worsenings[0], turns).measure_latest_value()
+        return worsening.model_copy(update={"latest_value": latest_value, "shift": shift})
 
-    def _end_worsening(self, worsening: Difference, turns: Sequence[Difference]) -> Difference:
-        """Mark a worsening as ended by the last of `turns`. Its shift leaves out the healthy lines after it."""
+    def _measure_worst_shift(self, worsening: Difference, turns: Sequence[Difference]) -> Shift | None:
+        """Return the shift of a worsening without the better lines after the last of `turns`."""
         earlier_times = [_get_time(turn) for turn in turns if _get_time(turn) < _get_time(worsening)]
         start = max(earlier_times, default=self.samples[0].time)
         measured_turn = self._find_turn(worsening, start, _get_time(turns[-1])) if worsening.shift else None
         has_shift = measured_turn and measured_turn.trend == "worse" and measured_turn.kind == worsening.kind
-        shift = measured_turn.shift if measured_turn and has_shift else worsening.shift
-        return worsening.model_copy(update={"is_over": True, "ended_at": turns[-1].at, "shift": shift})
+        return measured_turn.shift if measured_turn and has_shift else worsening.shift
 
     def _list_turns(self, turn: Difference, start: float, end: float, depth: int) -> list[Difference]:
         """Return the turn and the others of its feature between `start` and `end`, oldest first."""
@@ -84,12 +94,28 @@ class TopicEpisodes:
         shifts = TopicShifts(self.stream, known_turn.topic, samples, only_field=known_turn.feature)
         return next((turn for turn in shifts.iter_differences() if turn.trend), None)
 
-    def _has_recovered(self, first_worsening: Difference, last_turn: Difference) -> bool:
-        """Return whether the lines since the last turn are no worse than those before the fault."""
-        if last_turn.trend != "better":
-            return False
+    def _build_improvement(self, first_worsening: Difference, turns: Sequence[Difference]) -> Improvement:
+        field = first_worsening.feature
+        is_duration = first_worsening.kind == "value"
+        samples = [sample for sample in self.samples if not is_duration or field in sample.numbers]
+        harm_start = _get_time(first_worsening)
+        baseline_start = max(
+            (_get_time(turn) for turn in turns if _get_time(turn) < harm_start), default=-inf
+        )
+        return Improvement(
+            field=field,
+            is_duration=is_duration,
+            baseline=[sample for sample in samples if baseline_start <= sample.time < harm_start],
+            latest=[sample for sample in samples if sample.time >= _get_time(turns[-1])],
+        )
+
+    def _has_recovered(self, first_worsening: Difference, turns: Sequence[Difference]) -> bool:
+        """Return whether the lines since the last turn are shown to be no worse than those before the fault."""
+        last_turn = turns[-1]
         if not last_turn.feature:
             return last_turn.kind == "gone"
+        if not self._build_improvement(first_worsening, turns).proves_recovery(self.stream.end):
+            return False
         start = _get_time(first_worsening)
         end = _get_time(last_turn)
         outside_samples = [sample for sample in self.samples if not start <= sample.time < end]

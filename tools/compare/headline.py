@@ -31,6 +31,8 @@ def describe_difference(difference: Difference, now: datetime) -> str:
         )
         return f"{_describe_ended_harm(difference, lines, period)} That is over."
     since = f"since {format_time_of_day(difference.at, now)}"
+    if difference.latest_value is not None:
+        return _describe_eased_harm(difference, lines, since)
     if difference.shift and difference.kind == "share":
         return _describe_share(difference, difference.shift, lines, since)
     if difference.shift:
@@ -49,15 +51,17 @@ def describe_harm(difference: Difference) -> str:
     """Word a worsening as a clause that follows the name of its workload."""
     lines = _name_lines(difference)
     shift = difference.shift
+    latest = f"; latest: {value}" if (value := _format_latest_value(difference)) else ""
     if shift is None or difference.kind != "share":
-        return f"is slow in its {lines}: {truncate_words_with_ellipsis(difference.text, 130)}"
+        return f"is slow in its {lines}: {truncate_words_with_ellipsis(difference.text, 130)}{latest}"
     if collection := _COLLECTION_PATTERN.fullmatch(difference.topic):
         lines = collection[1]
     share = f"{format_share(shift.after)} of its {lines}"
-    before = f"(before: {format_share(shift.before)})"
+    verb = "has had" if latest else "has"
+    before = f"(before: {format_share(shift.before)}{latest})"
     if participle := _PARTICIPLE_PATTERN.match(shift.value):
-        return f"has {share} {participle[0]} {before}"
-    return f"has {difference.feature} {truncate_words_with_ellipsis(shift.value, 60)} in {share} {before}"
+        return f"{verb} {share} {participle[0]} {before}"
+    return f"{verb} {difference.feature} {truncate_words_with_ellipsis(shift.value, 60)} in {share} {before}"
 
 
 def _name_lines(difference: Difference) -> str:
@@ -85,6 +89,8 @@ def list_derived_values(difference: Difference) -> list[str]:
     if shift := difference.shift:
         format_value = format_share if difference.kind == "share" else format_number
         values += [format_value(shift.before), format_value(shift.after)]
+    if latest_value := _format_latest_value(difference):
+        values.append(latest_value)
     return values
 
 
@@ -93,6 +99,20 @@ def format_share(share: float) -> str:
     if share in (0, 1):
         return "all" if share else "none"
     return f"{min(max(round(100 * share), 1), 99)} %"
+
+
+def _format_latest_value(difference: Difference) -> str:
+    if difference.latest_value is None:
+        return ""
+    format_value = format_share if difference.kind == "share" else format_number
+    return format_value(difference.latest_value)
+
+
+def _describe_eased_harm(difference: Difference, lines: str, since: str) -> str:
+    """Word a harm that got better, but is not shown to be over."""
+    measure = "share of failures" if difference.kind == "share" else f"median {difference.feature}"
+    harm = _describe_ended_harm(difference, lines, f"for a time {since}")
+    return f"{harm} The latest {measure} is {_format_latest_value(difference)}, which proves no recovery."
 
 
 def _describe_ended_harm(difference: Difference, lines: str, period: str) -> str:
@@ -108,7 +128,8 @@ def _describe_ended_harm(difference: Difference, lines: str, period: str) -> str
 
 
 def _describe_share(difference: Difference, shift: Shift, lines: str, period: str) -> str:
-    be_form, have_form = ("were", "had") if difference.ended_at else ("have been", "have had")
+    is_past = difference.ended_at or difference.latest_value is not None
+    be_form, have_form = ("were", "had") if is_past else ("have been", "have had")
     if collection := _COLLECTION_PATTERN.fullmatch(difference.topic):
         lines = collection[1]
     article = "the " if shift.after in (0, 1) else ""

@@ -79,6 +79,8 @@ class Difference(StrictModel):
     is_over: bool = Field(default=False, exclude_if=lambda is_over: not is_over)
     ended_at: datetime | None = Field(default=None, exclude_if=lambda ended_at: ended_at is None)
     """When a worsening that is over got better for the last time."""
+    latest_value: float | None = Field(default=None, exclude_if=lambda latest_value: latest_value is None)
+    """The share of failures, or the median, since a worsening got better without a proven recovery."""
 
     @property
     def is_current_harm(self) -> bool:

@@ -5,6 +5,7 @@ from datetime import timedelta
 
 import pytest
 
+from evals.runner import answered
 from interlock.tools.compare.model import ComparisonReport
 from tests.fakes.small_cluster import pod_name
 from tests.tools.compare.traffic import NOW, build_shop, write_log
@@ -61,3 +62,41 @@ def test_harm_that_has_ended_does_not_spoil_the_all_clear(open_cluster, fault_fi
     report = runtime.call_tool("diagnose", {"namespace": "shop", "name": "api"}).data
     assert report["verdict"]["state"] == "healthy"
     assert "caveat" not in report
+
+
+def build_shop_after_peak(fault_fields, *, latest_period, silent_minutes=0):
+    """One request in twenty has the fault, then all for ten minutes, then one in `latest_period`."""
+    lines = []
+    for index, age in enumerate(range(1800, silent_minutes * 60, -3)):
+        fields = {"msg": "request", "method": "POST", "path": "/orders", "outcome": "paid", "ms": 40}
+        period = (20, 1, latest_period)[index // 200]
+        if index % period == period // 2:
+            fields |= fault_fields
+        lines.append((NOW - timedelta(seconds=age), json.dumps(fields)))
+    cluster = build_shop(1)
+    write_log(cluster, "shop", pod_name("api"), lines)
+    return cluster
+
+
+@pytest.mark.parametrize("fault_fields", FAULTS[1:])
+@pytest.mark.parametrize(
+    ("latest_period", "silent_minutes", "is_over"),
+    [(20, 0, True), (4, 0, False), (6, 0, False), (20, 8, False)],
+)
+def test_harm_is_over_only_if_lines_up_to_now_are_near_the_baseline(
+    open_cluster, fault_fields, latest_period, silent_minutes, is_over
+):
+    cluster = build_shop_after_peak(fault_fields, latest_period=latest_period, silent_minutes=silent_minutes)
+    report = open_cluster(cluster).call_tool("compare", {"namespace": "shop"}).parse_data(ComparisonReport)
+    (harm,) = [difference for difference in report.differences if difference.trend == "worse"]
+    assert harm.is_over == is_over
+    assert harm.is_current_harm != is_over
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("question", ["why are orders in shop declined?", "is anything wrong in shop?"])
+def test_the_answer_on_a_partial_recovery_gives_the_latest_share(open_cluster, question):
+    answer = answered(open_cluster(build_shop_after_peak(FAULTS[1], latest_period=4)), question)
+    assert "25 %" in answer["brief"]
+    assert "is over" not in answer["brief"]
+    assert all(claim["verified"] for claim in answer["claims"])
