@@ -142,12 +142,54 @@ def test_errors_that_were_there_while_all_worked_are_noise(diagnose: Diagnose, t
     assert "steady rate" in parse_log_noise(told.data)[0].summary
 
 
-def test_calls_that_failed_now_and_then_all_along_are_no_past_outage(problems: Problems) -> None:
-    failure = 'level=warning msg="call failed" url=http://bank/v1/pay attempt=1 error="HTTP 503"'
-    lines = [(minute, f'INFO "GET /cart HTTP/1.1" 200 {size}') for minute in range(30) for size in range(9)]
-    lines += [(minute, failure) for minute in range(2, 30, 3)]
-    dump = app(app(Dump()), "bank").service("bank", NS, {"app": "bank"})
-    assert not problems(dump.log(NS, POD, *sorted(lines, reverse=True)))
+FAILED_CALL = 'level=warning msg="call failed" url=http://bank/v1/pay attempt=1 error="HTTP 503" trace_id=t{}'
+RETRIED_REQUEST = 'level=info msg="request" status=201 trace_id=t{}'
+ANSWERED_CALL = 'level=info msg="call" url=http://bank/v1/pay status=200'
+
+
+def build_failing_calls(failure: str, later_lines: list[str], *, period: float = 3) -> Dump:
+    """A call fails every `period` minutes, while other requests succeed."""
+    lines = [
+        (minute + 0.0, f'INFO "GET /cart HTTP/1.1" 200 {size}') for minute in range(30) for size in range(15)
+    ]
+    for index in range(int(30 / period)):
+        minute = period * (index + 2 / 3)
+        lines.append((minute, failure.format(index)))
+        lines += [(minute - 0.02 * order, line.format(index)) for order, line in enumerate(later_lines, 1)]
+    return app(Dump()).log(NS, POD, *sorted(lines, reverse=True))
+
+
+@pytest.mark.parametrize(
+    ("later_lines", "is_noise"),
+    [
+        ([RETRIED_REQUEST], True),
+        ([ANSWERED_CALL] * 2, True),
+        ([], False),
+        ([RETRIED_REQUEST.replace("t{}", "other")], False),
+        ([ANSWERED_CALL.replace("pay", "rates")] * 2, False),
+    ],
+)
+def test_sporadic_failed_calls_are_noise_only_if_the_same_call_succeeds(
+    problems: Problems, later_lines: list[str], is_noise: bool
+) -> None:
+    dump = app(build_failing_calls(FAILED_CALL, later_lines), "bank").service("bank", NS, {"app": "bank"})
+    assert bool(problems(dump)) != is_noise
+
+
+def test_sporadic_failed_calls_are_no_noise_while_an_alert_fires(diagnose: Diagnose, tmp_path: Path) -> None:
+    dump = app(build_failing_calls(FAILED_CALL, [RETRIED_REQUEST]), "bank").service(
+        "bank", NS, {"app": "bank"}
+    )
+    dump.alert("BankCallsFailing", NS, "web", "Calls from web to bank fail")
+    assert not parse_log_noise(diagnose(dump.write(tmp_path / "x")).data)
+
+
+@pytest.mark.parametrize(("later_lines", "is_noise"), [([RETRIED_REQUEST], True), ([], False)])
+def test_calls_to_an_outside_host_that_keep_failing_are_a_problem(
+    problems: Problems, later_lines: list[str], is_noise: bool
+) -> None:
+    dump = build_failing_calls(FAILED_CALL.replace("warning", "error"), later_lines, period=0.25)
+    assert bool(problems(dump)) != is_noise
 
 
 @pytest.mark.parametrize(

@@ -18,6 +18,7 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Trait
 from interlock.tools.diagnose.check_registry import select_check_ids
 from interlock.tools.diagnose.findings.annotation_notes import find_annotation_excusing_error
+from interlock.tools.diagnose.findings.call_success import find_called_url, has_call_succeeded
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import PERSISTENT_ERROR_PATTERN
@@ -85,7 +86,19 @@ def _is_sporadic_call_failure(context: DiagnosisContext, finding: Finding) -> bo
     return (
         finding.check == "connection_failure"
         and finding.state != "active"
+        and not context.has_firing_alert_or_monitor(finding.workload)
         and _has_steady_error_rate(context, finding, error_times)
+        and has_call_succeeded(finding.lines, context.lines_by_workload.get(finding.workload, ()))
+    )
+
+
+def _is_call_still_failing(context: DiagnosisContext, finding: Finding) -> bool:
+    """Return whether calls to a URL fail with errors up to now, and nothing shows that they also succeed."""
+    return (
+        finding.check == "connection_failure"
+        and finding.state == "active"
+        and all(line.bad and find_called_url(line) for line in finding.lines)
+        and not has_call_succeeded(finding.lines, context.lines_by_workload.get(finding.workload, ()))
     )
 
 
@@ -170,7 +183,7 @@ def _explain_why_errors_are_harmless(context: DiagnosisContext, finding: Finding
         context, finding, error_times
     ):
         return "it did so at one moment only"
-    if _has_steady_error_rate(context, finding, error_times):
+    if _has_steady_error_rate(context, finding, error_times) and not _is_call_still_failing(context, finding):
         return _STEADY_RATE_REASON
     return ""
 
