@@ -17,7 +17,7 @@ from interlock.agent.offers.symptoms import measure_difference
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.leased_jobs import JobLoop
-from interlock.surfaces.demo.alerts import resolve_recorded_alert
+from interlock.surfaces.demo.alerts import align_alert_with_recording, resolve_recorded_alert
 from interlock.surfaces.demo.folder import DemoFolder
 from interlock.tools.compare.model import ComparisonReport
 
@@ -79,6 +79,8 @@ class DemoFollowUpWorker:
                     self._end_without_verdict(change)
             for change in fixes:
                 self._play_recovery(change, worker_name)
+            if new_changes:
+                align_alert_with_recording(self._runtime)
             self._followed_ids.update(change.id for change in new_changes)
         return False
 
