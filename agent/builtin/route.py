@@ -58,7 +58,7 @@ from interlock.agent.context.search import contains_word_or_synonym
 from interlock.agent.question.classify import classify_question
 from interlock.agent.question.clauses import split_into_clauses, strip_courtesy_phrases
 from interlock.agent.question.follow_ups import classify_follow_up
-from interlock.agent.question.frames import is_draft_request
+from interlock.agent.question.frames import is_draft_request, is_remedy_outcome_question
 from interlock.agent.question.vocabulary import AUXILIARIES, PLATFORM_KEYWORDS, PRONOUNS, QUESTION_WORDS
 from interlock.agent.question.watch_request import parse_watch_request
 from interlock.agent.question.words import (
@@ -247,6 +247,7 @@ def _answer_single_question(
     )
     reply = (
         incident.answer_follow_up(text, question, previous_answer, sources)
+        or (build_needs_model_reply() if is_remedy_outcome_question(text) else None)
         or remedy.offer_requested_action(question, sources)
         or (build_needs_model_reply("a draft of a code change") if is_draft_request(text) else None)
         or _decline_live_question_without_cluster(question, sources)

@@ -5,6 +5,7 @@ A doubtful question gets the frame `open`, which has everything. A wrong frame c
 
 from __future__ import annotations
 
+import re
 from typing import Literal
 
 from interlock.agent.question.classify import classify_question
@@ -31,6 +32,11 @@ _CHANGE_VERBS = parse_word_set("""
 _NON_DRAFT_WORDS = parse_word_set("history log logs revert scale status")
 _POLITE_WORDS = parse_word_set("can could would you please pls")
 _COMPARISON_WORDS = parse_word_set("between compare differ differs difference differences same versus vs")
+_REMEDY_OUTCOME_PATTERN = re.compile(
+    r"\b(?:did|has|was|is) (?:the|my|our|that|this) (?:last )?(?:roll[ -]?back|revert|undo|(?:hot)?fix) "
+    r"(?:work|help|succe|fail|fix)",
+    re.IGNORECASE,
+)
 _ENVIRONMENT_WORDS = parse_word_set("dev environment environments envs prod production stage staging")
 
 
@@ -80,3 +86,8 @@ def _requests_change(clause: Clause) -> bool:
         return False
     verb, next_word = words[:2]
     return verb in _CHANGE_VERBS and next_word not in ("me", "us")
+
+
+def is_remedy_outcome_question(text: str) -> bool:
+    """Return whether the question asks if a rollback or a fix worked."""
+    return _REMEDY_OUTCOME_PATTERN.search(text) is not None

@@ -115,6 +115,8 @@ ANSWERS = {
     "jobs": [
         (["did ledger-export run last night?"], "exported 4120 entries"),
         (["when does ledger-export run?"], "`30 2 * * *`"),
+        (["did the rollback work?"], "I cannot tell: that question needs a language model"),
+        (["has the fix helped?"], "I cannot tell: that question needs a language model"),
         (["did the payroll job run last night?"], "I cannot tell: no Job or CronJob"),
     ],
     "value": [

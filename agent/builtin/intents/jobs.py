@@ -114,11 +114,7 @@ def build_last_job_run_reply(
 ) -> Reply:
     """Build a reply that says when a job ran and how the run ended."""
     run, subject_refs = history.run, (job.ref,)
-    paused_statements = (
-        drop_none_statements(wording.describe_paused_state(job), wording.quote_object_note(job))
-        if job.is_paused
-        else ()
-    )
+    paused_statements = _describe_pause(job)
     if run is None:
         return Reply((*paused_statements, _describe_job_without_run_record(job, now)), subjects=subject_refs)
     quote = wording.quote_log_line(history.log_line) if history.log_line else None
@@ -127,16 +123,10 @@ def build_last_job_run_reply(
         for other_run in history.other_runs
         if other_run.start and run.start and other_run.start.date() == run.start.date()
     )
-    failed_run = (
-        next((other_run for other_run in same_day_runs if other_run.state == "failed"), None)
-        if run.state == "succeeded"
-        else None
-    )
-    last_successful_run = (
-        next((other_run for other_run in history.other_runs if other_run.state == "succeeded"), None)
-        if run.state == "failed"
-        else None
-    )
+    failed_runs = (other_run for other_run in same_day_runs if other_run.state == "failed")
+    failed_run = next(failed_runs, None) if run.state == "succeeded" else None
+    successful_runs = (other_run for other_run in history.other_runs if other_run.state == "succeeded")
+    last_successful_run = next(successful_runs, None) if run.state == "failed" else None
     statements = drop_none_statements(
         *paused_statements,
         _describe_job_run_outcome(job, run, now),
@@ -176,19 +166,15 @@ def build_job_schedule_reply(job: CitedObject, history: JobRunHistory, now: date
         )
     zone = spec.get_text("timeZone") or "the time zone of the control plane, usually UTC"
     text = f"{job.ref.name} is scheduled `{spec.get_text('schedule')}` in {zone}."
-    paused_statements = (
-        drop_none_statements(wording.describe_paused_state(job), wording.quote_object_note(job))
-        if job.is_paused
-        else ()
-    )
-    return Reply(
-        drop_none_statements(
-            *paused_statements,
-            Statement(text, job.cite_fields("spec.schedule", "spec.timeZone")),
-            last_run_statement,
-        ),
-        subjects=(job.ref,),
-    )
+    schedule_statement = Statement(text, job.cite_fields("spec.schedule", "spec.timeZone"))
+    statements = drop_none_statements(*_describe_pause(job), schedule_statement, last_run_statement)
+    return Reply(statements, subjects=(job.ref,))
+
+
+def _describe_pause(job: CitedObject) -> tuple[Statement, ...]:
+    if not job.is_paused:
+        return ()
+    return drop_none_statements(wording.describe_paused_state(job), wording.quote_object_note(job))
 
 
 def build_job_rerun_advice(

@@ -1,11 +1,15 @@
 """The recorded recovery belongs to the recorded fix, and lasts only while the cluster stays as recorded."""
 
 import json
+import os
 import re
 import shlex
 
 import pytest
 
+from interlock.agent.incidents.client import IncidentClient
+from interlock.surfaces.demo.alerts import triage_recorded_alert
+from interlock.surfaces.demo.runtime import open_demo_runtime
 from tests.surfaces.demo.test_story import QUESTION, has_recovered, list_changes
 
 pytestmark = pytest.mark.system
@@ -65,3 +69,28 @@ def test_asked_whether_the_fix_worked_the_conversation_gives_the_measured_end(in
     decide("approve", list_changes(interlock)[0])
     answer = json.loads(interlock("ask", "--demo", "--continue", "--json", "did it work?").out)
     assert "That is over. It ended after a change at 13:25 UTC" in answer["brief"]
+    question = "did the rollback work?"
+    assert (
+        "That is over"
+        in json.loads(interlock("ask", "--demo", "--continue", "--json", question).out)["brief"]
+    )
+    assert "needs a language model" in json.loads(interlock("ask", "--demo", "--json", question).out)["brief"]
+
+
+def count_firing_incidents():
+    with open_demo_runtime(environment=os.environ) as runtime:
+        return len(IncidentClient(runtime).incidents.list(states=["firing"]))
+
+
+def test_the_alert_fires_whenever_the_recording_of_the_incident_applies(request_change, decide):
+    fix = request_change("rollout-undo", "acquirer", "revision=1")
+    with open_demo_runtime(environment=os.environ) as runtime:
+        triage_recorded_alert(runtime)
+    decide("approve", fix)
+    assert count_firing_incidents() == 0
+    decide("approve", request_change("scale", "acquirer", "replicas=2"))
+    assert count_firing_incidents() == 1
+    decide("approve", request_change("scale", "acquirer", "replicas=1"))
+    assert count_firing_incidents() == 0
+    decide("approve", request_change("rollout-undo", "acquirer", "revision=2"))
+    assert count_firing_incidents() == 1
