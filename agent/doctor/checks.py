@@ -73,10 +73,19 @@ def run_health_checks(
             findings.append(Health(name, "warn", format_unread("no policy is in force")))
         else:
             findings += _run_health_check(name, check)
+    if is_demo:
+        findings = [_adapt_index_finding_to_demo(finding) for finding in findings]
     redact = runtime.redactor.clean_text
     return [
         replace(finding, detail=redact(finding.detail), hint=redact(finding.hint)) for finding in findings
     ]
+
+
+def _adapt_index_finding_to_demo(finding: Health) -> Health:
+    """Drop the advice to build the index, because that command would index the user's own sources."""
+    if (finding.name, finding.state) != ("index", "warn"):
+        return finding
+    return replace(finding, hint="the demo searches by words where vectors are missing")
 
 
 def _run_health_check(name: str, check: HealthCheck) -> Iterator[Health]:
@@ -160,9 +169,8 @@ def _check_approvals_setup(runtime: SourceServices, *, is_demo: bool) -> Iterato
         yield Health("changes", "fail", "all are refused until the database works", "see the check `store`")
         return
     if halt_reason := approvals.change_client.read_halt_reason():
-        yield Health(
-            "changes", "warn", f"halted: {halt_reason}", "interlock resume, by somebody who may decide"
-        )
+        hint = "interlock resume --demo" if is_demo else "interlock resume, by somebody who may decide"
+        yield Health("changes", "warn", f"halted: {halt_reason}", hint)
     if is_demo:
         yield Health("changes", "ok", "executed on the recording; the demo's two roles stand in for a login")
         return

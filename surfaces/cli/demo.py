@@ -45,6 +45,20 @@ def print_demo_question(runtime: Runtime, question: str) -> None:
     click.echo()
 
 
+def explain_skipped_request(runtime: Runtime, question: str) -> str:
+    """Return why the fix that an answer offers is not requested, or '' if it is."""
+    if runtime.demo is None or runtime.approvals is None:
+        return ""
+    client = runtime.approvals.change_client
+    if client.read_halt_reason():
+        return f"changes are halted until `{format_program_name()} resume --demo`."
+    if question == runtime.demo.recording.incident.question:
+        return ""
+    if client.list_visible_changes(runtime.principal, states=("REQUESTED", "PROPOSED")):
+        return f"a change is already open; `{format_program_name()} proposals --demo` lists it."
+    return ""
+
+
 def print_approval_command(change_id: str, digest: str) -> None:
     """Print the command with which the user approves a proposal in the second role."""
     print_wrapped(f"You asked for it, so you are refused unless you add --as {APPROVER}:")

@@ -131,7 +131,7 @@ def _suggest_command(args: list[str]) -> str:
     cls=EntryPointCommands,
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
     epilog="\b\nExamples:\n"
-    "  interlock chat --replay demo          try it on a recorded incident\n"
+    "  interlock chat --demo                 try it on a recorded incident\n"
     "  interlock ask 'what is broken?'\n"
     "  kubectl logs web-0 | interlock ask 'why does it crash?'\n\n"
     "\b\nLearn more:\n"
@@ -168,7 +168,7 @@ def run_cli(arguments: list[str] | None = None) -> int:
         _set_key_and_ca_variables()
         command_result = cli.main(arguments, prog_name="interlock", standalone_mode=False)
     except InterlockError as error:
-        return _print_error_with_hint(error.message, error.hint, error.exit_code)
+        return _print_error_with_hint(error.message, _adapt_hint(error.hint, arguments), error.exit_code)
     except (ImportError, AttributeError) as error:
         explanation = _explain_missing_code(error)
         if explanation is None:
@@ -185,6 +185,14 @@ def run_cli(arguments: list[str] | None = None) -> int:
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 0
     return command_result if isinstance(command_result, int) else 0
+
+
+def _adapt_hint(hint: str | None, arguments: list[str] | None) -> str | None:
+    """Return the hint, with `--demo` on its commands if the failed command used the demo."""
+    from interlock.surfaces.demo.wording import add_demo_option
+
+    is_demo = not {"--demo", "--reset-demo"}.isdisjoint(sys.argv[1:] if arguments is None else arguments)
+    return add_demo_option(hint) if hint and is_demo else hint
 
 
 def _explain_missing_code(error: ImportError | AttributeError) -> InterlockError | None:

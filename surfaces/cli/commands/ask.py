@@ -112,10 +112,10 @@ def ask(
 
 
 def _tell_demo_story(runtime: Runtime, question: str, *, full: bool, shows_charts: bool) -> None:
-    """Answer a question, and request the first fix that the answer offers. It never waits for input."""
+    """Answer a question, and request the first fix that the answer offers, if that is due. It never waits for input."""
     from interlock.agent.answers.answer import parse_stored_answer
     from interlock.surfaces.cli.answer_layout import lay_out_answer
-    from interlock.surfaces.cli.demo import print_demo_question, print_other_commands
+    from interlock.surfaces.cli.demo import explain_skipped_request, print_demo_question, print_other_commands
     from interlock.surfaces.cli.offers import request_and_print_offer
     from interlock.surfaces.cli.view import show_progress_until_answer
 
@@ -125,6 +125,9 @@ def _tell_demo_story(runtime: Runtime, question: str, *, full: bool, shows_chart
     if not answer.offers:
         return
     click.echo()
+    if reason := explain_skipped_request(runtime, question):
+        click.echo(f"Nothing was requested: {reason}")
+        return
     request_and_print_offer(
         runtime, runtime.continue_last()[-1].number, 0, is_stored=runtime.demo is not None
     )

@@ -38,8 +38,9 @@ def halt(reason: str, token_file: str | None, source: RuntimeOptions, as_json: b
             (approvals.workflow or approvals.change_client).halt_all_changes(
                 resolve_current_user(runtime).principal, reason
             )
+    resume_command = "interlock resume --demo" if source.demo_role else "interlock resume"
     click.echo(
         json.dumps({"halted": reason})
         if as_json
-        else "halted: open changes are void, nothing is executed; `interlock resume` ends it"
+        else f"halted: open changes are void, nothing is executed; `{resume_command}` ends it"
     )

@@ -42,6 +42,7 @@ def test_the_health_checks_ask_for_no_setting_that_the_demo_ignores(interlock):
     with open_demo_runtime(environment=os.environ) as runtime:
         findings = {finding.name: finding for finding in runtime.doctor()}
     assert "the demo's own" in findings["settings"].detail
+    assert not any("index build" in finding.hint for finding in findings.values())
     assert "--model" in findings["model"].hint
     assert "roles stand in for a login" in findings["changes"].detail
 
@@ -57,3 +58,17 @@ def test_a_command_that_is_wider_than_the_terminal_breaks_between_its_options():
     text = format_shell_lines(parts, 60)
     assert max(map(len, text.splitlines())) < 60
     assert shlex.split(text.replace("\\\n", "")) == shlex.split(" ".join(parts))
+
+
+def test_a_question_requests_nothing_beside_an_open_change_or_during_a_halt(
+    interlock, request_change, decide
+):
+    change = request_change("rollout-restart", "acquirer")
+    assert "Nothing was requested: a change is" in interlock("ask", "--demo", "is wisteria healthy?").out
+    assert "Requested: " in interlock("ask", "--demo", QUESTION).out
+
+    assert "interlock resume --demo" in interlock("halt", "--demo", "--reason=test").out
+    result = interlock("ask", "--demo", QUESTION)
+    assert result.code == 0
+    assert "Nothing was requested: changes are halted" in result.out
+    assert "interlock history --demo ID" in decide("approve", change).err
