@@ -45,3 +45,10 @@ def test_an_alert_becomes_an_incident_that_is_explained_and_can_be_looked_into(
     assert tab.script("location.pathname").startswith("/conversations/")
     assert tab.script("document.querySelectorAll('.cite').length") > 0
     assert "CheckoutErrorRateHigh" in visit("/incidents").text()
+    assert "At triage" not in visit("/incidents").text()
+
+    resolved_alerts = [{**member, "status": "resolved"} for member in alert["alerts"]]
+    resolution = {**alert, "status": "resolved", "alerts": resolved_alerts}
+    httpx.post(f"{chat}/api/v1/alerts", json=resolution, timeout=60, trust_env=False).raise_for_status()
+    assert "At triage: " in visit("/incidents").text()
+    assert "At triage, this was found" in visit(f"/incidents/{taken['incidents'][0]}").text()

@@ -154,7 +154,7 @@ class IncidentPages:
                 ),
                 render_tag(
                     "p",
-                    split_sentences(incident.brief)[0]
+                    _mark_as_triage_finding(incident, split_sentences(incident.brief)[0])
                     if incident.brief
                     else incident.problem or "Looking into it.",
                 ),
@@ -213,6 +213,8 @@ class IncidentPages:
             )
         except InterlockError:  # the conversation expired; the incident still stores the brief
             newest_turn = None
+        if incident.state == "resolved" and incident.brief:
+            yield render_tag("p", "The alerts have ended. At triage, this was found:")
         if newest_turn:
             (turn_view,) = self._context.attach_changes([newest_turn], caller.principal)
             turn_view = replace(turn_view, belongs_to_other_user=True)
@@ -233,6 +235,11 @@ class IncidentPages:
         )
         yield render_tag("div", *(render_tag("p", line) for line in lines), class_="brief")
         yield action_buttons
+
+
+def _mark_as_triage_finding(incident: Incident, sentence: str) -> str:
+    """Keep a sentence in the present tense from reading as the state of an incident that is resolved."""
+    return f"At triage: {sentence}" if incident.state == "resolved" else sentence
 
 
 def _render_runbook_update_form(incident: Incident) -> Html:
