@@ -35,7 +35,7 @@ def broken(release: str, kind: str, today: dict[str, Any]) -> Iterator[str]:
             for each in today[name]["needs"]
             if each not in released["needs"]
             and (
-                kind != "settings"
+                kind not in ("settings", "actions")
                 or each.rpartition(".")[0].removesuffix("[]").removesuffix(".NAME") in ("", *released["has"])
             )
         ]

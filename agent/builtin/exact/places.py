@@ -109,6 +109,11 @@ def parse_question_entities(text: str) -> TokenizedQuestion | None:
     return question if _take_leftover_word_as_name(question) else None
 
 
+def speaks_of_change(text: str) -> bool:
+    """Return whether any word of the text is about changes. A mention of a time is not enough."""
+    return not words.CHANGE_TOPIC_WORDS.isdisjoint(_TOKEN_PATTERN.findall(words.normalize_spellings(text)))
+
+
 def is_known_word(word: str) -> bool:
     """Return whether a word has a meaning of its own.
 

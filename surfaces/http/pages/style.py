@@ -25,7 +25,7 @@ def _read_assets(*names: str) -> str:
     return "".join(f"{line}\n" for line in lines if line and not line.startswith("//"))
 
 
-STYLE = re.sub(r" ?([;{}]) ?|(?<=:) ", r"\1", _read_assets("style.css", "chat.css", "instruments.css"))
+STYLE = re.sub(r"\s?([;{}])\s?|(?<=:) ", r"\1", _read_assets("style.css", "chat.css", "instruments.css"))
 LOCAL_TIMES_SCRIPT = _read_assets("times.js")
 CHAT_SCRIPT = _read_assets("times.js", "chat.js", "pictures.js", "plots.js", "live.js")
 

@@ -292,7 +292,7 @@ def test_a_policy_that_fails_lets_nothing_through(world: World) -> None:
 def test_the_glass_is_not_broken_by_one_person_and_the_record_says_that_it_was(world: World) -> None:
     asked = world.scale("ana", break_glass=True)
     assert asked.card is not None
-    assert asked.card.render_text().splitlines()[1].strip() == "BREAK GLASS"
+    assert asked.card.render_text().splitlines()[len(asked.card.findings) + 1].strip() == "BREAK GLASS"
     with pytest.raises(PolicyDenied, match="asked for this"):
         world.say("ana", asked)
     assert world.say("ben", asked).state == "PROPOSED"
