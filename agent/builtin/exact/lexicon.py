@@ -157,6 +157,9 @@ VERSION_WORDS = _split_into_word_set("version versions release kubelet")
 CHANGE_WORDS = _split_into_word_set(
     "change changed changes rollout deployed deploys deployment-changes released releases updated modified scaled edited"
 )
+CHANGE_TOPIC_WORDS = CHANGE_WORDS | _split_into_word_set(
+    "revision revisions history difference deployment rollback deploy release"
+)
 CREATION_WORDS = _split_into_word_set("created started born launched")
 USE_WORDS = _split_into_word_set("use uses used using mount mounts mounted mounting reference references referenced referencing depend depends "
              "depending rely relies consume consumes consumed need needs read reads")  # fmt: skip
