@@ -53,6 +53,10 @@ class SourceServices(
 ):
     """What the data sources and their health checks may use."""
 
+    @property
+    def demo(self) -> object | None:
+        """The demo's cluster, or None outside the demo."""
+
 
 @dataclass(frozen=True)
 class RecordingRequest:

@@ -127,6 +127,10 @@ class ClusterSource(Source):
     def get_entry_settings(self) -> Mapping[str, BaseModel]:
         return self.runtime.settings.get_section(ClustersSettings).named
 
+    def matches_fingerprints(self, call: CallRecord) -> bool:
+        """The demo has its own store and one cluster, which each process serves on another port."""
+        return self.runtime.demo is not None or super().matches_fingerprints(call)
+
     def _is_cluster_removed(self, name: str) -> bool:
         """A removed cluster can no longer be asked who may read it. Flags, not settings, name a replay or URL."""
         from interlock.agent.clusters.connections import REPLAY_CLUSTER, URL_CLUSTER

@@ -10,6 +10,7 @@ import pytest
 from interlock.agent.incidents.client import IncidentClient
 from interlock.surfaces.demo.alerts import triage_recorded_alert
 from interlock.surfaces.demo.runtime import open_demo_runtime
+from interlock.surfaces.http.pages.chat.current_problems import CurrentProblemsCache
 from tests.surfaces.demo.test_story import QUESTION, has_recovered, list_changes
 
 pytestmark = pytest.mark.system
@@ -94,3 +95,22 @@ def test_the_alert_fires_whenever_the_recording_of_the_incident_applies(request_
     assert count_firing_incidents() == 0
     decide("approve", request_change("rollout-undo", "acquirer", "revision=2"))
     assert count_firing_incidents() == 1
+
+
+def test_an_incident_stays_visible_when_the_demo_is_opened_again(interlock):
+    with open_demo_runtime(environment=os.environ) as first_runtime:
+        triage_recorded_alert(first_runtime)
+        (incident,) = IncidentClient(first_runtime).list(first_runtime.principal)
+        with open_demo_runtime(environment=os.environ) as second_runtime:
+            (same_incident,) = IncidentClient(second_runtime).list(second_runtime.principal)
+    assert same_incident.id == incident.id
+
+
+def test_the_home_page_keeps_its_diagnosis_only_until_a_change(request_change, decide):
+    change = request_change("scale", "acquirer", "replicas=2")
+    with open_demo_runtime(environment=os.environ) as runtime:
+        cache = CurrentProblemsCache(runtime)
+        cache.get_problems(runtime.principal)
+        assert cache.get_cached_problems(runtime.principal)
+        decide("approve", change)
+        assert cache.get_cached_problems(runtime.principal) is None

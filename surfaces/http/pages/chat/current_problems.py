@@ -81,8 +81,9 @@ class CurrentProblemsCache:
         self._diagnoses: OrderedDict[Hashable, _Diagnosis] = OrderedDict()
 
     def get_cached_problems(self, reader: Principal, cluster: str = "") -> CurrentProblems | None:
-        """Return what the reader was shown less than a minute ago, or None. This reads nothing."""
-        diagnosis = self._get_recent_diagnosis((reader, cluster or self._runtime.clusters.default))
+        """Return what the reader was shown less than a minute ago, or None. This reads no cluster."""
+        cluster = cluster or self._runtime.clusters.default
+        diagnosis = self._get_recent_diagnosis((reader, cluster, self._read_demo_state()))
         return diagnosis.overview if diagnosis else None
 
     def get_fleet_problems(self, reader: Principal, clusters: Sequence[str]) -> dict[str, CurrentProblems]:
@@ -104,13 +105,14 @@ class CurrentProblemsCache:
         cluster = cluster or self._runtime.clusters.default
         if overview := self.get_cached_problems(reader, cluster):
             return overview
+        demo_state = self._read_demo_state()
         tool_runner = self._runtime.calls(reader, "", cluster=cluster)
         with use_read_time_limits(tool_runner.time_limits):
             view = describe_cluster_view(self._runtime, reader, cluster)
         with self._lock:
             diagnosis_lock = self._diagnosis_locks[cluster]
         with diagnosis_lock:
-            diagnosis = self._get_recent_diagnosis(view)
+            diagnosis = self._get_recent_diagnosis((view, demo_state))
             if (
                 diagnosis
                 and diagnosis.calls
@@ -121,9 +123,14 @@ class CurrentProblemsCache:
                 )
             elif diagnosis is None or not diagnosis.is_unreachable:
                 diagnosis = self._diagnose_cluster(tool_runner, cluster)
-                self._store_diagnosis(view, diagnosis)
-        self._store_diagnosis((reader, cluster), diagnosis)
+                self._store_diagnosis((view, demo_state), diagnosis)
+        self._store_diagnosis((reader, cluster, demo_state), diagnosis)
         return diagnosis.overview
+
+    def _read_demo_state(self) -> str:
+        """Return what was written to the demo's cluster, where a change takes effect at once."""
+        demo = self._runtime.demo
+        return demo.state_file.read().model_dump_json() if demo else ""
 
     def _get_recent_diagnosis(self, key: Hashable) -> _Diagnosis | None:
         with self._lock:
