@@ -94,17 +94,18 @@ class TopicEpisodes:
         shifts = TopicShifts(self.stream, known_turn.topic, samples, only_field=known_turn.feature)
         return next((turn for turn in shifts.iter_differences() if turn.trend), None)
 
+    def _select_samples(self, turn: Difference) -> list[Sample]:
+        return [sample for sample in self.samples if turn.kind != "value" or turn.feature in sample.numbers]
+
     def _build_improvement(self, first_worsening: Difference, turns: Sequence[Difference]) -> Improvement:
-        field = first_worsening.feature
-        is_duration = first_worsening.kind == "value"
-        samples = [sample for sample in self.samples if not is_duration or field in sample.numbers]
+        samples = self._select_samples(first_worsening)
         harm_start = _get_time(first_worsening)
         baseline_start = max(
             (_get_time(turn) for turn in turns if _get_time(turn) < harm_start), default=-inf
         )
         return Improvement(
-            field=field,
-            is_duration=is_duration,
+            field=first_worsening.feature,
+            is_duration=first_worsening.kind == "value",
             baseline=[sample for sample in samples if baseline_start <= sample.time < harm_start],
             latest=[sample for sample in samples if sample.time >= _get_time(turns[-1])],
         )
@@ -112,15 +113,30 @@ class TopicEpisodes:
     def _has_recovered(self, first_worsening: Difference, turns: Sequence[Difference]) -> bool:
         """Return whether the lines since the last turn are shown to be no worse than those before the fault."""
         last_turn = turns[-1]
+        quiet_seconds = self.stream.end - _get_time(last_turn)
+        if any(pause >= quiet_seconds for pause in _list_pause_seconds(turns)):
+            return False
         if not last_turn.feature:
             return last_turn.kind == "gone"
-        if not self._build_improvement(first_worsening, turns).proves_recovery(self.stream.end):
+        improvement = self._build_improvement(first_worsening, turns)
+        if not improvement.proves_recovery(self.stream.end):
+            return False
+        # The tests can merge several outages into one, so the lines themselves are searched for pauses too.
+        if improvement.measure_longest_pause(self._select_samples(first_worsening)) >= quiet_seconds:
             return False
         start = _get_time(first_worsening)
         end = _get_time(last_turn)
         outside_samples = [sample for sample in self.samples if not start <= sample.time < end]
         remaining_turn = self._find_field_turn(last_turn, outside_samples)
         return remaining_turn is None or remaining_turn.trend == "better"
+
+
+def _list_pause_seconds(turns: Sequence[Difference]) -> list[float]:
+    return [
+        _get_time(later) - _get_time(earlier)
+        for earlier, later in pairwise(turns)
+        if (earlier.trend, later.trend) == ("better", "worse")
+    ]
 
 
 def _get_time(turn: Difference) -> float:

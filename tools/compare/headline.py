@@ -58,6 +58,8 @@ def describe_harm(difference: Difference) -> str:
         lines = collection[1]
     share = f"{format_share(shift.after)} of its {lines}"
     verb = "has had" if latest else "has"
+    if latest:
+        latest += " failed or unusual"
     before = f"(before: {format_share(shift.before)}{latest})"
     if participle := _PARTICIPLE_PATTERN.match(shift.value):
         return f"{verb} {share} {participle[0]} {before}"
@@ -110,7 +112,11 @@ def _format_latest_value(difference: Difference) -> str:
 
 def _describe_eased_harm(difference: Difference, lines: str, since: str) -> str:
     """Word a harm that got better, but is not shown to be over."""
-    measure = "share of failures" if difference.kind == "share" else f"median {difference.feature}"
+    measure = (
+        "share of failed or unusual outcomes"
+        if difference.kind == "share"
+        else f"median {difference.feature}"
+    )
     harm = _describe_ended_harm(difference, lines, f"for a time {since}")
     return f"{harm} The latest {measure} is {_format_latest_value(difference)}, which proves no recovery."
 

@@ -80,7 +80,7 @@ class Difference(StrictModel):
     ended_at: datetime | None = Field(default=None, exclude_if=lambda ended_at: ended_at is None)
     """When a worsening that is over got better for the last time."""
     latest_value: float | None = Field(default=None, exclude_if=lambda latest_value: latest_value is None)
-    """The share of failures, or the median, since a worsening got better without a proven recovery."""
+    """The share of failed or unusual outcomes, or the median, since an improvement that proves no recovery."""
 
     @property
     def is_current_harm(self) -> bool:

@@ -100,3 +100,56 @@ def test_the_answer_on_a_partial_recovery_gives_the_latest_share(open_cluster, q
     assert "25 %" in answer["brief"]
     assert "is over" not in answer["brief"]
     assert all(claim["verified"] for claim in answer["claims"])
+
+
+def build_shop_with_phases(*phases):
+    """Each phase gives its minutes, the outcomes that it repeats, and the seconds between its lines."""
+    lines = []
+    start = NOW - timedelta(minutes=sum(minutes for minutes, _, _ in phases))
+    for minutes, outcomes, gap_seconds in phases:
+        for index in range(minutes * 60 // gap_seconds):
+            fields = {"msg": "request", "method": "POST", "path": "/orders"}
+            if outcome := outcomes[index % len(outcomes)]:
+                fields["outcome"] = outcome
+            lines.append((start + timedelta(seconds=index * gap_seconds), json.dumps(fields)))
+        start += timedelta(minutes=minutes)
+    cluster = build_shop(1)
+    write_log(cluster, "shop", pod_name("api"), lines)
+    return cluster
+
+
+def has_ended_harm(runtime):
+    report = runtime.call_tool("compare", {"namespace": "shop"}).parse_data(ComparisonReport)
+    harms = [difference for difference in report.differences if difference.trend == "worse"]
+    assert harms
+    return any(harm.is_over for harm in harms)
+
+
+USUAL_OUTCOMES = ["paid"] * 8 + ["pending", "pending", "declined"] + ["paid"] * 9
+FIRST_OUTAGE = [(10, USUAL_OUTCOMES, 3), (10, ["declined"], 3)]
+
+
+@pytest.mark.parametrize(
+    ("outcomes", "is_over"),
+    [(USUAL_OUTCOMES, True), (["internal_error"], False), (["pending"], False), ([""], False)],
+)
+def test_harm_is_over_only_if_the_usual_outcomes_are_back(open_cluster, outcomes, is_over):
+    cluster = build_shop_with_phases(*FIRST_OUTAGE, (10, outcomes, 3))
+    assert has_ended_harm(open_cluster(cluster)) == is_over
+
+
+@pytest.mark.parametrize(("gap_seconds", "is_over"), [(4, True), (60, False), (240, False)])
+def test_harm_is_over_only_if_lines_keep_coming_at_a_comparable_rate(open_cluster, gap_seconds, is_over):
+    cluster = build_shop_with_phases(*FIRST_OUTAGE, (2, USUAL_OUTCOMES, 3), (8, USUAL_OUTCOMES, gap_seconds))
+    assert has_ended_harm(open_cluster(cluster)) == is_over
+
+
+@pytest.mark.parametrize(("quiet_minutes", "is_over"), [(2, False), (3, False), (13, True)])
+def test_harm_that_returned_is_over_only_after_more_than_its_longest_pause(
+    open_cluster, quiet_minutes, is_over
+):
+    phases = [
+        (minutes, ["declined"] * 32 + ["paid"] if index % 2 else ["paid"] * 19 + ["declined"], 3)
+        for index, minutes in enumerate([6, 4, 4, 4, 4, 6, quiet_minutes])
+    ]
+    assert has_ended_harm(open_cluster(build_shop_with_phases(*phases))) == is_over
