@@ -46,19 +46,19 @@ def _has_same_call_succeeded(
 
 
 def _has_retry_succeeded(failures: Sequence[WorkloadLogLine], calm_lines: Sequence[WorkloadLogLine]) -> bool:
-    """Return whether each failure is an attempt whose request went on normally, mostly without a second failure."""
+    """Return whether each failure is an attempt whose request then got a 2xx or 3xx status, mostly without a second failure."""
     if not all(_ATTEMPT_PATTERN.search(line.text) for line in failures):
         return False
     last_failure_times = {_find_request_id(line): line.at for line in failures if line.at}
     if "" in last_failure_times or 2 * len(last_failure_times) <= len(failures):
         return False
-    continued_ids = {
+    answered_ids = {
         request_id
         for line in calm_lines
         if (request_id := _find_request_id(line)) in last_failure_times
-        and any(at >= last_failure_times[request_id] for at in extract_log_activity([line]).normal_line_times)
+        and any(at >= last_failure_times[request_id] for at in extract_log_activity([line]).success_times)
     }
-    return len(continued_ids) == len(last_failure_times)
+    return len(answered_ids) == len(last_failure_times)
 
 
 def _find_request_id(line: WorkloadLogLine) -> str:
