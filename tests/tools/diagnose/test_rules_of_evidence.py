@@ -165,6 +165,7 @@ def build_failing_calls(failure: str, later_lines: list[str], *, period: float =
         ([RETRIED_REQUEST], True),
         ([ANSWERED_CALL] * 2, True),
         ([], False),
+        ([RETRIED_REQUEST.replace("201", "429")], False),
         (['level=info msg="giving up, payment dropped" trace_id=t{}'], False),
         ([RETRIED_REQUEST.replace("t{}", "other")], False),
         ([ANSWERED_CALL.replace("pay", "rates")] * 2, False),

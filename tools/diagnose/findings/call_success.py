@@ -46,19 +46,28 @@ def _has_same_call_succeeded(
 
 
 def _has_retry_succeeded(failures: Sequence[WorkloadLogLine], calm_lines: Sequence[WorkloadLogLine]) -> bool:
-    """Return whether each failure is an attempt whose request then got a 2xx or 3xx status, mostly without a second failure."""
+    """Return whether each failure is an attempt whose request was then answered, mostly without a second failure.
+
+    Most answers must be 2xx or 3xx. The others may be 4xx, such as a declined payment.
+    """
     if not all(_ATTEMPT_PATTERN.search(line.text) for line in failures):
         return False
     last_failure_times = {_find_request_id(line): line.at for line in failures if line.at}
     if "" in last_failure_times or 2 * len(last_failure_times) <= len(failures):
         return False
-    answered_ids = {
-        request_id
-        for line in calm_lines
-        if (request_id := _find_request_id(line)) in last_failure_times
-        and any(at >= last_failure_times[request_id] for at in extract_log_activity([line]).success_times)
-    }
-    return len(answered_ids) == len(last_failure_times)
+    succeeded_ids: set[str] = set()
+    refused_ids: set[str] = set()
+    for line in calm_lines:
+        request_id = _find_request_id(line)
+        if request_id not in last_failure_times or not line.at or line.at < last_failure_times[request_id]:
+            continue
+        activity = extract_log_activity([line])
+        if activity.success_times:
+            succeeded_ids.add(request_id)
+        elif activity.refusal_times:
+            refused_ids.add(request_id)
+    is_each_answered = len(succeeded_ids | refused_ids) == len(last_failure_times)
+    return is_each_answered and len(succeeded_ids) > len(refused_ids)
 
 
 def _find_request_id(line: WorkloadLogLine) -> str:

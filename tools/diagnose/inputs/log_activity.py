@@ -29,6 +29,8 @@ class LogActivity:
     """The times of requests that were answered with 5xx."""
     normal_line_times: tuple[datetime, ...]
     """The times of all lines that report no warning, error or failed request."""
+    refusal_times: tuple[datetime, ...] = ()
+    """The times of requests that were answered with 4xx."""
 
 
 def extract_log_activity(lines: Iterable[WorkloadLogLine]) -> LogActivity:
@@ -51,6 +53,9 @@ def extract_log_activity(lines: Iterable[WorkloadLogLine]) -> LogActivity:
         ),
         failure_times=tuple(
             timestamp for timestamp, _, status_class in activity_lines if status_class == "5"
+        ),
+        refusal_times=tuple(
+            timestamp for timestamp, _, status_class in activity_lines if status_class == "4"
         ),
         normal_line_times=tuple(
             timestamp
