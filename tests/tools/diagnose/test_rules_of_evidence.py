@@ -244,14 +244,3 @@ def test_errors_of_the_installation_are_reported_only_for_their_namespace(proble
     )
     d.add("Node", "nodes", "node-a", "", {}, creationTimestamp=ago(28))
     assert (len(problems(d, "")), len(problems(d))) == (0, 1)
-
-
-@pytest.mark.parametrize(("quiet_minutes", "is_active"), [(2, True), (16, False)])
-def test_a_call_that_never_succeeds_has_not_recovered_within_its_usual_pause(
-    problems: Problems, quiet_minutes: int, is_active: bool
-) -> None:
-    lines = [(minute, f'INFO "GET /cart HTTP/1.1" 200 {size}') for minute in range(30) for size in range(15)]
-    lines += [(minute, FAILED_CALL.format(minute)) for minute in range(quiet_minutes, 30, 3)]
-    dump = app(app(Dump()), "bank").service("bank", NS, {"app": "bank"})
-    found_problems = problems(dump.log(NS, POD, *sorted(lines, reverse=True)))
-    assert any(problem.state == "active" for problem in found_problems) == is_active

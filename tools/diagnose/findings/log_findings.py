@@ -12,7 +12,6 @@ from itertools import pairwise
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, Pattern, compile_linear
 from interlock.core.text.wording import truncate_to_whole_words
-from interlock.tools.diagnose.findings.call_success import find_called_url, has_call_succeeded
 from interlock.tools.diagnose.findings.first_sign import describe_early_warning_sign
 from interlock.tools.diagnose.findings.stopped_errors import has_stopped_logging_errors
 from interlock.tools.diagnose.findings.usual_errors import is_stray_not_found_request, is_usual_error_line
@@ -217,30 +216,15 @@ def _has_low_error_rate(context: DiagnosisContext, group: LogLineGroup) -> bool:
     return success_count >= _MIN_SUCCESSES_PER_ERROR * max(error_count, 1)
 
 
-def _list_called_workloads(context: DiagnosisContext, group: LogLineGroup) -> list[ObjectRef]:
-    host, _, port = group.key.partition(":")
-    return list(resolve_host_to_peer(context, host, port, group.workload.namespace).workloads) if host else []
-
-
-def _is_between_failed_calls(context: DiagnosisContext, group: LogLineGroup) -> bool:
-    """Return whether calls to a workload's URL show no success, and have paused no longer than before."""
-    error_times = sorted(line.at for line in group.lines if line.at)
-    if len(error_times) < _MIN_SAMPLE_SIZE or not all(map(find_called_url, group.lines)):
-        return False
-    longest_pause = max(next_at - previous_at for previous_at, next_at in pairwise(error_times))
-    return (
-        context.now - error_times[-1] <= longest_pause
-        and bool(_list_called_workloads(context, group))
-        and not has_call_succeeded(group.lines, context.lines_by_workload.get(group.workload, ()))
-    )
-
-
 def _is_called_workload_down(context: DiagnosisContext, group: LogLineGroup) -> bool:
     """Return whether a workload that the lines name has no ready pod.
 
     Every call to it then fails, however few calls there are.
     """
-    called_workloads = _list_called_workloads(context, group)
+    host, _, port = group.key.partition(":")
+    called_workloads = (
+        resolve_host_to_peer(context, host, port, group.workload.namespace).workloads if host else ()
+    )
     return any((read_ready_and_desired_counts(context, ref) or (None, 0))[0] == 0 for ref in called_workloads)
 
 
@@ -295,12 +279,11 @@ def classify_log_error_state(context: DiagnosisContext, group: LogLineGroup) -> 
     ):
         return "recovered"
     if is_recent(context, last_seen, RECENT_WINDOW):
-        is_negligible = (
-            _has_low_error_rate(context, group)
-            and not _is_called_workload_down(context, group)
-            and not _is_between_failed_calls(context, group)
+        return (
+            "recovered"
+            if _has_low_error_rate(context, group) and not _is_called_workload_down(context, group)
+            else "active"
         )
-        return "recovered" if is_negligible else "active"
     workload_lines = context.lines_by_workload.get(group.workload, ())
     later_normal_times = [
         line.at for line in workload_lines if line.at and line.at > last_seen and not line.warns
