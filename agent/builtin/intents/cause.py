@@ -38,6 +38,7 @@ from interlock.agent.context.diagnosis import (
 from interlock.agent.context.logs import LogLine, rate_log_line_severity
 from interlock.agent.context.names import ROLLOUT_KINDS
 from interlock.agent.context.objects import CitedObject
+from interlock.agent.context.ranking import rank_problems_and_workloads
 from interlock.agent.context.reader import Reader
 from interlock.agent.question.clauses import split_into_clauses
 from interlock.agent.question.vocabulary import OUTAGE_WORDS, RELEASE_WORDS
@@ -584,7 +585,7 @@ def find_investigation_leads(
 ) -> tuple[Statement, ...]:
     """Return statements that may help when no check finds the reported fault.
 
-    They cover logged errors and a recent change.
+    They cover a problem nearby that has the reported symptom, logged errors and a recent change.
     """
     subject_object = situation.subject
     # The status of the pods settles whether they crash, wait or were evicted.
@@ -599,7 +600,12 @@ def find_investigation_leads(
         for cited_change in reader.list_object_changes(ref)
         if _is_recent_manual_change(cited_change, situation)
     ]
+    problems = reader.diagnose(namespace=ref.namespace).ongoing_problems if question.mentions_problem else ()
+    other_problems = [cited for cited in problems if cited.problem.subject != ref]
+    matches = rank_problems_and_workloads(question.topic_words, other_problems, ())
+    problem = next((match.problem for match in matches), None)
     return drop_none_statements(
+        problem and wording.describe_problem(problem, prefix="No check links the two, but "),
         *describe_healthy_workload_log_errors(question, situation, reader),
         wording.describe_change(recent_changes[0], reader.now, "Its last change: ")
         if recent_changes
