@@ -10,11 +10,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from interlock.agent.answers.offers import list_request_steps
 from interlock.approvals.edits.arguments import get_kind_name
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.card_findings import format_finding, merge_equal_findings
 from interlock.approvals.state.changes import Change
+from interlock.approvals.state.request_steps import list_request_steps
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.objects import JsonView
 from interlock.core.identity.display_names import DisplayNames

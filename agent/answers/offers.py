@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from pydantic import Field, JsonValue, TypeAdapter
 
+from interlock.approvals.state.request_steps import list_request_steps
 from interlock.approvals.state.symptoms import MeasuredSymptom
 from interlock.core.clusters.objects import JsonView, ObjectRef
 from interlock.core.strict_model import StrictModel
@@ -63,17 +64,6 @@ _OFFER_LIST_ADAPTER = TypeAdapter(list[Offer])
 def parse_answer_offers(answer: Mapping[str, JsonValue]) -> list[Offer]:
     """Parse the offers from an answer in JSON form."""
     return _OFFER_LIST_ADAPTER.validate_python(answer.get("offers") or [])
-
-
-def list_request_steps(
-    action: str, args: Mapping[str, JsonValue]
-) -> list[tuple[str, Mapping[str, JsonValue]]]:
-    """Return the action and the arguments of each step. Most requests have one step."""
-    if action != "steps":
-        return [(action, args)]
-    return [
-        (step.get_text("action"), step.get_child("args").raw) for step in JsonView(args).get_children("steps")
-    ]
 
 
 def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:

@@ -10,7 +10,6 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Protocol
 
-from interlock.agent.answers.offers import list_request_steps
 from interlock.agent.follow_up.incident_link import has_firing_alert_in_thread
 from interlock.agent.follow_up.lesson import propose_note_about_fix
 from interlock.agent.follow_up.outcome import SymptomTimeouts, evaluate_change_outcome
@@ -30,6 +29,7 @@ from interlock.agent.follow_up.symptom import (
 from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
+from interlock.approvals.state.request_steps import list_request_steps
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.identity import Principal, PrincipalKind
 from interlock.core.identity.last_signins import LastSignIns

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
-from interlock.agent.team.notes.model import Note
 from interlock.approvals.state.card import DIGEST_DISPLAY_LENGTH
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
@@ -21,6 +21,9 @@ from interlock.surfaces.http.pages.layout import render_demo_role_switch, render
 from interlock.surfaces.http.pages.navigation import Site
 from interlock.surfaces.http.pages.rehearsal import render_rehearsal_form
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
+
+if TYPE_CHECKING:
+    from interlock.agent.team.notes.model import Note
 
 
 @dataclass(frozen=True)
