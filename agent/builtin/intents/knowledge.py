@@ -511,8 +511,12 @@ def answer_with_whole_runbook(reader: Reader, query: str) -> Reply:
 def _build_runbook_steps_reply(page: FileExcerpt, block: RunbookSection) -> Reply:
     page_sections = split_runbook_sections(page.lines)
     is_short = sum(len(drop_blank_and_fence_lines(section.lines)) for section in page_sections) <= _MAX_STEPS
-    sections = page_sections if is_short else list_procedure_sections(page_sections, block)
-    return _build_whole_procedure_reply(page, sections, block)
+    procedure = list_procedure_sections(page_sections, block)
+    reply = _build_whole_procedure_reply(page, procedure, block)
+    if not is_short:
+        return reply
+    # The whole page is shown, but the first sentence still answers the question.
+    return replace(_build_whole_procedure_reply(page, page_sections, block), statements=reply.statements)
 
 
 def _build_whole_procedure_reply(

@@ -140,6 +140,13 @@ def autoscaler(stage: Stage) -> Case:
             "spec": {"scaleTargetRef": target, "minReplicas": 1, "maxReplicas": 3},
         }
     )
+    # The controller writes its first conditions into an annotation, which would pass for a change.
+    stage.cluster.wait_for(
+        lambda: stage.cluster.get("autoscaling/v1", "HorizontalPodAutoscaler", stage.namespace, "web")[
+            "metadata"
+        ].get("annotations"),
+        "the autoscaler's first conditions",
+    )
     args = stage.named(name="web", min_replicas=2, max_replicas=5)
     return Case(args, "horizontalpodautoscalers.autoscaling", "web")
 

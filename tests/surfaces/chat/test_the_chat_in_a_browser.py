@@ -167,7 +167,7 @@ def test_words_from_logs_stay_words(visit: Visit, conversation: str) -> None:
 def test_axe_has_nothing_against_any_page(visit: Visit, conversation: str, width: int, dark: bool) -> None:
     pages = [visit(width=width, dark=dark), visit(conversation, width=width, dark=dark)]
     answer = pages[1]
-    for link in (".tools .button", ".brief .cite"):
+    for link in ('a[href$="/incident"]', ".brief .cite"):
         path = answer.script(f"(e => e.pathname + e.search)(document.querySelector('{link}'))")
         pages.append(visit(path, width=width, dark=dark))
     answer.script("[...document.querySelectorAll('details')].forEach(each => each.open = true)")
