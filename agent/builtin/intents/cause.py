@@ -605,7 +605,7 @@ def find_investigation_leads(
     matches = rank_problems_and_workloads(question.topic_words, other_problems, ())
     problem = next((match.problem for match in matches), None)
     return drop_none_statements(
-        problem and wording.describe_problem(problem, prefix="No check links the two, but "),
+        wording.describe_problem(problem, prefix="No check links the two, but ") if problem else None,
         *describe_healthy_workload_log_errors(question, situation, reader),
         wording.describe_change(recent_changes[0], reader.now, "Its last change: ")
         if recent_changes
