@@ -263,7 +263,8 @@ def _answer_single_question(
         or _dispatch_question_by_label(question, sources)
     )
     repeats_incident = reply.leads_with_finding and question.label not in ("runbook", "code")
-    is_near_miss = repeats_incident and previous_answer and classify_follow_up(question.tokens) == "other"
+    has_new_topic = previous_answer and question.topic_words
+    is_near_miss = repeats_incident and has_new_topic and classify_follow_up(question.tokens) == "other"
     reply = build_needs_model_reply() if is_near_miss else reply
     reply = cause.admit_unexplained_symptom(question, reply, sources)
     # A follow-up that found nothing, or only a value on another object, does not change the subject of the
