@@ -585,7 +585,7 @@ def find_investigation_leads(
 ) -> tuple[Statement, ...]:
     """Return statements that may help when no check finds the reported fault.
 
-    They cover a problem nearby that has the reported symptom, logged errors and a recent change.
+    They cover the other problems of the namespace, logged errors and a recent change.
     """
     subject_object = situation.subject
     # The status of the pods settles whether they crash, wait or were evicted.
@@ -603,9 +603,12 @@ def find_investigation_leads(
     problems = reader.diagnose(namespace=ref.namespace).ongoing_problems if question.mentions_problem else ()
     other_problems = [cited for cited in problems if cited.problem.subject != ref]
     matches = rank_problems_and_workloads(question.topic_words, other_problems, ())
-    problem = next((match.problem for match in matches), None)
+    only_problem = other_problems[0] if len(other_problems) == 1 else None
+    problem = next((match.problem for match in matches), only_problem)
     return drop_none_statements(
-        wording.describe_problem(problem, prefix="No check links the two, but ") if problem else None,
+        wording.describe_problem(problem, prefix="No check links the two, but ")
+        if problem
+        else wording.describe_unrelated_problems(other_problems),
         *describe_healthy_workload_log_errors(question, situation, reader),
         wording.describe_change(recent_changes[0], reader.now, "Its last change: ")
         if recent_changes
