@@ -40,8 +40,8 @@ def describe_problem(
 
 
 def describe_resolved_problem(cited_problem: CitedProblem) -> Statement:
-    """Build a statement that describes a past problem and says that the problem has ended."""
-    text = f"{format_name_with_namespace(cited_problem.problem.subject)} {cited_problem.problem.summary}; that is over."
+    """Build a statement that describes a past problem and says whether it has ended."""
+    text = sentences.describe_recovered_problem(cited_problem.problem)
     return Statement(
         text, cited_problem.facts, derived_values=_list_problem_start_and_end_times(cited_problem)
     )

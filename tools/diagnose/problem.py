@@ -179,6 +179,8 @@ class Problem(StrictModel):
 
     The silence counts from `last_logged`, the time of the problem's last log line.
     """
+    comes_and_goes: bool = Field(default=False, exclude_if=lambda is_set: not is_set)
+    """True for a `recovered` problem whose log has had pauses as long as the current one. It may not be over."""
     ready: int | None = None
     wanted: int | None = None
     serving: bool = True

@@ -116,7 +116,7 @@ def test_the_home_page_keeps_its_diagnosis_only_until_a_change(request_change, d
         assert cache.get_cached_problems(runtime.principal) is None
 
 
-def test_after_the_rollback_retried_calls_are_no_current_outage(interlock, fix_approval):
+def test_after_the_rollback_retried_calls_are_no_outage(interlock, fix_approval):
     brief = json.loads(interlock("ask", "--demo", "--json", "is anything wrong in wisteria?").out)["brief"]
     assert brief.startswith("No")
-    assert "cannot reach acquirer" not in brief
+    assert re.search(r"could not reach acquirer now and then .*; that may not be over", brief)

@@ -178,6 +178,13 @@ def test_sporadic_failed_calls_are_noise_only_if_the_same_call_succeeds(
     assert bool(problems(dump)) != is_noise
 
 
+def test_sporadic_failed_calls_are_not_called_over_between_two_failures(diagnose, tmp_path):
+    dump = app(build_failing_calls(FAILED_CALL, []), "bank").service("bank", NS, {"app": "bank"})
+    brief = diagnose(dump.write(tmp_path / "x")).data["brief"]
+    assert "could not reach bank now and then" in brief
+    assert brief.endswith("that may not be over.")
+
+
 def test_sporadic_failed_calls_are_no_noise_while_an_alert_fires(diagnose: Diagnose, tmp_path: Path) -> None:
     dump = app(build_failing_calls(FAILED_CALL, [RETRIED_REQUEST]), "bank").service(
         "bank", NS, {"app": "bank"}

@@ -15,6 +15,7 @@ from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 _MIN_SAMPLE_SIZE, _MIN_NORMAL_LINES, _RECENT_ERROR_COUNT = 3, 10, 10
 _OVERDUE_GAP_FACTOR = 5
 """An error is overdue after this multiple of the longest gap between two errors."""
+_PAUSE_GAP_FACTOR = 2
 _DEFAULT_QUIET_PERIOD, _MIN_OVERDUE_DELAY = timedelta(minutes=5), timedelta(seconds=30)
 
 
@@ -47,6 +48,17 @@ def has_stopped_logging_errors(
         and len(later_work_times) >= _MIN_NORMAL_LINES
         and later_work_times[-1] - error_times[-1] >= max(quiet_period, _OVERDUE_GAP_FACTOR * longest_gap)
     )
+
+
+def is_pause_between_errors(
+    context: DiagnosisContext, workload: ObjectRef, lines: Sequence[WorkloadLogLine]
+) -> bool:
+    """Return whether the time since the last error is like the earlier pauses between the errors."""
+    error_times = sorted(line.at for line in lines if line.at and not line.previous)[-_RECENT_ERROR_COUNT:]
+    if len(error_times) < _MIN_SAMPLE_SIZE or _has_replaced_pods_since(context, workload, error_times[-1]):
+        return False
+    longest_gap = max(next_at - previous_at for previous_at, next_at in pairwise(error_times))
+    return context.now - error_times[-1] <= _PAUSE_GAP_FACTOR * longest_gap
 
 
 def compute_next_error_deadline(

@@ -23,7 +23,10 @@ from interlock.tools.diagnose.findings.briefs import (
 )
 from interlock.tools.diagnose.findings.log_findings import list_upstream_services
 from interlock.tools.diagnose.findings.recovered_problems import find_underlying_fault, format_time_range
-from interlock.tools.diagnose.findings.stopped_errors import compute_next_error_deadline
+from interlock.tools.diagnose.findings.stopped_errors import (
+    compute_next_error_deadline,
+    is_pause_between_errors,
+)
 from interlock.tools.diagnose.findings.usual_errors import iter_rollout_only_errors, iter_usual_errors
 from interlock.tools.diagnose.findings.workload_state import (
     read_last_job_success_time,
@@ -185,8 +188,18 @@ def build_recovered_problem(
     cause = find_underlying_fault(context, finding, edges)
     problem = build_problem_from_finding(context, cause, "recovered")
     clause, colon, reason = convert_clause_to_past_tense(problem.summary).partition(": ")
-    summary = f"{clause}{format_time_range(cause.since, cause.until, context.now)}{colon}{_convert_reason_to_past_tense(reason)}"
-    return problem.model_copy(update={"summary": summary, "since": cause.since, "until": cause.until})
+    comes_and_goes = is_pause_between_errors(context, cause.workload, cause.lines)
+    frequency = " now and then" if comes_and_goes else ""
+    period = format_time_range(cause.since, cause.until, context.now)
+    summary = f"{clause}{frequency}{period}{colon}{_convert_reason_to_past_tense(reason)}"
+    return problem.model_copy(
+        update={
+            "summary": summary,
+            "since": cause.since,
+            "until": cause.until,
+            "comes_and_goes": comes_and_goes,
+        }
+    )
 
 
 def list_harmless_log_errors(context: DiagnosisContext, findings: Iterable[Finding]) -> list[Noise]:

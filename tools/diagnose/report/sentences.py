@@ -198,12 +198,15 @@ def build_diagnosis_brief(problems: Sequence[Problem], now: datetime) -> list[st
         recovered = [problem for problem in problems if problem.state == "recovered"]
         sentences = [
             "No check finds a problem now.",
-            *(
-                f"{format_name_with_namespace(problem.subject)} {problem.summary}; that is over."
-                for problem in recovered[:1]
-            ),
+            *(describe_recovered_problem(problem) for problem in recovered[:1]),
         ]
     return _fit_sentences_to_brief_limit([sentence for sentence in sentences if sentence])
+
+
+def describe_recovered_problem(problem: Problem) -> str:
+    """Return what went wrong in the past, and whether it is known to be over."""
+    ending = "that may not be over" if problem.comes_and_goes else "that is over"
+    return f"{format_name_with_namespace(problem.subject)} {problem.summary}; {ending}."
 
 
 def _fit_sentences_to_brief_limit(sentences: Sequence[str]) -> list[str]:
