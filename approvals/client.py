@@ -35,6 +35,11 @@ from interlock.approvals.framework.model import (
 )
 from interlock.approvals.framework.pull_requests import PullRequestAction
 from interlock.approvals.framework.undo_binding import bind_undo_request
+from interlock.approvals.policy.change_readers import (
+    can_read_namespaces,
+    list_read_requests,
+    select_change_view,
+)
 from interlock.approvals.policy.effective_policy import ActionScope, PolicyLoader, authorize_change_request
 from interlock.approvals.policy.source_readers import SourceFinder, require_source_reader
 from interlock.approvals.registry import find_action
@@ -49,7 +54,7 @@ from interlock.approvals.state.states import OPEN_STATES, State, TransitionNotAl
 from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
-from interlock.core.policy import AuthzRequest, Policy, enforce
+from interlock.core.policy import Policy, enforce
 from interlock.core.policy.authorization import authorize
 from interlock.core.policy.changes import over_cap, owned_allowed
 from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
@@ -60,8 +65,6 @@ PREVIEW_TIMEOUT = timedelta(minutes=15)
 MAX_REASON_LENGTH = 1_000
 MAX_OPEN_CHANGES = 20
 """The maximum number of open changes per requester. The limit exists because approvers must read each one."""
-TOOL = "proposals"
-"""The tool name that policies use for reading changes."""
 
 
 class ChangeReader:
@@ -191,9 +194,12 @@ class ChangeClient(ChangeReader):
         typed_args = known_action.resolve_history_args(typed_args, find_version)
         all_ids = [principal.id, *(principal_id for principal_id in co_requester_ids if principal_id)]
         requester_ids = dict.fromkeys(map(effective_policy.resolve_canonical_id, all_ids))
+        explicit_args = _dump_explicit_args(typed_args)
+        namespaces = list_shown_namespaces(target.namespace, explicit_args)
+        is_reader = can_read_namespaces(effective_policy.policy, principal, target.cluster, namespaces)
         change_request = ChangeRequest(
             action=action,
-            args=_dump_explicit_args(typed_args),
+            args=explicit_args,
             requesters=tuple(requester_ids),
             reason=redacted_reason,
             surface=principal.surface,
@@ -201,6 +207,7 @@ class ChangeClient(ChangeReader):
             break_glass=break_glass,
             sources=sources,
             restricted_repositories=restricted_repositories,
+            hides_details=not is_reader,
             aliases=tuple(
                 dict.fromkeys(principal_id for principal_id in all_ids if principal_id not in requester_ids)
             ),
@@ -219,17 +226,7 @@ class ChangeClient(ChangeReader):
             change = self._preview(change_id)
         except TransitionNotAllowed:
             change = self.get_redacted_change(change_id)  # The worker previewed the request first.
-        return self._hide_unreadable_neighbours(change, principal, effective_policy.policy)
-
-    def _hide_unreadable_neighbours(self, change: Change, principal: Principal, policy: Policy) -> Change:
-        """Keep a request from being a way to read: the right to request shows only the requested difference."""
-        if not change.card or not (change.card.related or change.card.findings):
-            return change
-        row, _ = self._change_store.get(change.id)
-        if _can_read_namespaces(policy, principal, row):
-            return change
-        card = replace(change.card, related=(), findings=(), warnings=change.card.other_warnings)
-        return replace(change, card=card)
+        return select_change_view(effective_policy.policy, principal, change)
 
     def predict_change(
         self, principal: Principal, action: str, args: Mapping[str, JsonValue], context: ActionContext
@@ -300,7 +297,7 @@ class ChangeClient(ChangeReader):
         """
         row, decisions = self._change_store.get(change_id)
         policy = self._get_policy().policy
-        for authz_request in _list_read_requests(row):
+        for authz_request in list_read_requests(row.cluster, _list_row_namespaces(row)):
             enforce(policy, principal, authz_request)
         require_source_reader(policy, principal, parse_stored_request(row.request).sources)
         return self._build_redacted_change(
@@ -321,9 +318,8 @@ class ChangeClient(ChangeReader):
 
         def is_visible(row: ChangeRow) -> bool:
             try:
-                return _can_read_namespaces(policy, principal, row) and _can_read_sources(
-                    policy, principal, row
-                )
+                is_reader = can_read_namespaces(policy, principal, row.cluster, _list_row_namespaces(row))
+                return is_reader and _can_read_sources(policy, principal, row)
             except (BadInput, UnknownName):
                 return False
 
@@ -526,13 +522,8 @@ def _dump_explicit_args(args: ActionArgs) -> dict[str, JsonValue]:
     return args.model_dump(mode="json", exclude_unset=True)
 
 
-def _list_read_requests(row: ChangeRow) -> list[AuthzRequest]:
-    namespaces = list_shown_namespaces(row.namespace, parse_stored_request(row.request).args)
-    return [AuthzRequest(TOOL, row.cluster, namespace=namespace) for namespace in namespaces]
-
-
-def _can_read_namespaces(policy: Policy, principal: Principal, row: ChangeRow) -> bool:
-    return all(authorize(policy, principal, request).allowed for request in _list_read_requests(row))
+def _list_row_namespaces(row: ChangeRow) -> list[str]:
+    return list_shown_namespaces(row.namespace, parse_stored_request(row.request).args)
 
 
 def _can_read_sources(policy: Policy, principal: Principal, row: ChangeRow) -> bool:

@@ -24,6 +24,7 @@ from interlock.approvals.clusters.connector import ClusterConnector
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.errors import ApiStatusError, NotSent, Stale
 from interlock.approvals.framework.model import Risk
+from interlock.approvals.policy.change_readers import select_change_view
 from interlock.approvals.policy.checks import (
     ProposalInvalid,
     describe_missing_approvals,
@@ -173,7 +174,7 @@ class ApprovalWorkflow:
         change = self._reader.get_redacted_change(id)
         if change.state == "APPROVED":
             self._on_approved()
-        return change
+        return select_change_view(effective_policy.policy, approver.principal.principal, change)
 
     def find_approval_blocker(self, approver: Approver, id: str) -> InterlockError | None:
         """Return the error that would reject this person's approval of the change now, or None.
@@ -222,7 +223,8 @@ class ApprovalWorkflow:
                     actor=revoker.principal.id,
                     note=f"revoked: {redacted_reason}" if redacted_reason else "revoked",
                 )
-        return self._reader.get_redacted_change(id)
+        change = self._reader.get_redacted_change(id)
+        return select_change_view(effective_policy.policy, revoker.principal, change)
 
     def resolve_outcome_manually(self, approver: Approver, id: str, *, applied: bool, reason: str) -> Change:
         """Record a person's statement of whether a change with an unknown outcome was applied.
@@ -253,7 +255,8 @@ class ApprovalWorkflow:
                 note=f"settled by hand: {redacted_reason}",
                 outcome=outcome,
             )
-        return self._reader.get_redacted_change(id)
+        change = self._reader.get_redacted_change(id)
+        return select_change_view(effective_policy.policy, approver.principal.principal, change)
 
     def halt_all_changes(self, principal: Principal, reason: str) -> int:
         """Stop all execution and revoke every open change. Return the number of revoked changes.

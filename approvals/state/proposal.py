@@ -55,6 +55,8 @@ class ChangeRequest:
     """Only readers of all these sources may see the change."""
     restricted_repositories: SourcesByRepository = field(default_factory=dict)
     """Only their readers see the lines that a card quotes. The preview decides which repository that is."""
+    hides_details: bool = False
+    """The requester may not read the change, so their conversation gets only its states."""
 
     @property
     def requester(self) -> str:
@@ -117,6 +119,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "harms": [],
     "sources": [],
     "restricted_repositories": {},
+    "hides_details": False,
 }
 _REQUEST_ADAPTER: TypeAdapter[ChangeRequest] = TypeAdapter(ChangeRequest)
 _PROPOSAL_ADAPTER: TypeAdapter[Proposal] = TypeAdapter(Proposal)

@@ -225,7 +225,9 @@ class ChangeTransaction:
 
     def _notify_conversation(self, state: State, text: str) -> None:
         if self.row.conversation:
-            event = ProposalEvent(change=self.row.id, state=state, text=text)
+            request = self.row.request  # Anyone who can insert rows can store any content.
+            hides_details = not isinstance(request, dict) or request.get("hides_details")
+            event = ProposalEvent(change=self.row.id, state=state, text="" if hides_details else text)
             self.connection.execute(
                 insert(outbox).values(
                     conversation=self.row.conversation,

@@ -219,6 +219,16 @@ def test_a_move_without_words_of_its_own_tells_its_note_and_says_nothing_more(
     assert newest(change_store) == ("change.revoke", said)
 
 
+@pytest.mark.parametrize("stored_request", [{**REQUEST.to_json(), "hides_details": True}, ["no request"]])
+def test_the_conversation_of_a_requester_who_may_not_read_gets_only_the_state(change_store, stored_request):
+    add(change_store)
+    put(change_store, request=stored_request)
+    with change_store.open_transaction("chg-1") as transaction:
+        transaction.apply_transition("refuse", actor="x", note="it has 2 replicas already")
+    event = rows(change_store, outbox)[-1]["event"]
+    assert (event["state"], event["text"]) == ("DENIED", "")
+
+
 def test_what_cannot_happen_in_a_state_leaves_nothing_behind(change_store: ChangeStore) -> None:
     add(change_store)
 

@@ -1,0 +1,48 @@
+"""Decides who may read a change, and what the others see of a change that they request, decide or cancel."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from interlock.approvals.state.changes import Change
+from interlock.core.identity import Principal
+from interlock.core.policy import AuthzRequest, Policy
+from interlock.core.policy.authorization import authorize
+
+TOOL = "proposals"
+"""The tool name that policies use for reading changes."""
+UNREADABLE_NOTE = "the details are left out: you may not read every namespace of this change"
+
+
+def list_read_requests(cluster: str, namespaces: Iterable[str]) -> list[AuthzRequest]:
+    """Return what the policy must allow to a reader of a change in these namespaces."""
+    return [AuthzRequest(TOOL, cluster, namespace=namespace) for namespace in namespaces]
+
+
+def can_read_namespaces(
+    policy: Policy, principal: Principal, cluster: str, namespaces: Iterable[str]
+) -> bool:
+    """Return whether the principal may read changes in all these namespaces."""
+    requests = list_read_requests(cluster, namespaces)
+    return all(authorize(policy, principal, request).allowed for request in requests)
+
+
+def select_change_view(policy: Policy, principal: Principal, change: Change) -> Change:
+    """Return the change, without anything that was read from the cluster unless the principal may read it."""
+    if can_read_namespaces(policy, principal, change.cluster, change.namespaces):
+        return change
+    card = change.card and replace(
+        change.card,
+        args=(),
+        diff=(),
+        radius=(),
+        owner="",
+        warnings=(),
+        preview=None,
+        steps=(),
+        findings=(),
+        related=(),
+    )
+    outcome = change.outcome and replace(change.outcome, evidence="", inverse=None)
+    return replace(change, card=card, note=UNREADABLE_NOTE, outcome=outcome, follow_up=None)
