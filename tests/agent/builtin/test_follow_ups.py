@@ -4,9 +4,8 @@ import pytest
 
 from interlock.agent.question.follow_ups import classify_follow_up
 from interlock.agent.question.words import tokenize_text
-from tests.repository.manual.test_suggestions import open_recording
+from tests.repository.manual.suggestion_setups import Setup, open_recording_runtime
 
-__all__ = ["open_recording"]
 NEEDS_MODEL = "needs a language model"
 CONVERSATIONS = {
     "--demo": {
@@ -52,8 +51,8 @@ CONVERSATIONS = {
 
 @pytest.mark.system
 @pytest.mark.parametrize("recording", CONVERSATIONS)
-def test_a_conversation_keeps_its_incident(open_recording, recording):
-    runtime = open_recording(recording)
+def test_a_conversation_keeps_its_incident(tmp_path, cleanup, recording):
+    runtime = open_recording_runtime(Setup(tmp_path, tmp_path / "cache", cleanup), recording)
     misses = {}
     for index, (question, fact) in enumerate(CONVERSATIONS[recording].items()):
         text = list(runtime.ask(question, continued=index > 0))[-1].answer["answer"]

@@ -5,111 +5,67 @@ from contextlib import ExitStack
 
 import pytest
 
-from interlock.agent.runtime import open_runtime
-from interlock.core.identity import local_principal
-from interlock.core.settings import Settings
-from interlock.surfaces.cli.options import open_replay_folder
-from interlock.surfaces.demo.runtime import open_demo_runtime
-from tests.repository.manual.suggestions import collect_suggestions
-
-CAUSE = "killed for memory at its limit of 128Mi"
-CHANGE = "the memory limit from 512Mi to 128Mi"
-CODE = "terraform/ml-platform/feature_store.tf"
-REQUEST = "roll feature-store back to revision 1"
-DRAFT = "a draft of a code change needs a language model"
-FACTS = {
-    "give the API 3 replicas in staging": DRAFT,
-    "give the database more disk in staging": DRAFT,
-    "how do I fix NAME?": "roll back to revision 1",
-    "is anything down in prod?": CAUSE,
-    "is it safe to roll back NAME?": "The next Terraform apply undoes that",
-    "is there a runbook for OOMKilled?": "pod-oom-killed.md",
-    "roll back NAME": REQUEST,
-    "roll back NAME (a request that needs approval)": REQUEST,
-    "show the errors in the logs of NAME": "I found no error line",
-    "what changed in NAME?": CHANGE,
-    "what changed in the last hour?": "512Mi -> 128Mi",
-    "what do the logs of NAME say?": "loading segment",
-    "what is broken in all clusters?": CAUSE,
-    "what is broken?": CAUSE,
-    "what is wrong in namespace shop?": CAUSE,
-    "where does checkout run, and which version?": "1.9.4",
-    "which alerts are firing?": "checkout-api error rate",
-    "which code manages NAME?": CODE,
-    "which jobs failed?": "settlement-export",
-    "which pods are not ready?": "Pods that are not ready: 3",
-    "which pods restarted most?": "restarts 7",
-    "which pods restarted?": "feature-store-55566f9bcd-r8n9n",
-    "why does NAME fail?": CAUSE,
-    "why does checkout fail?": CAUSE,
-    "why does checkout-api fail?": CAUSE,
-    "why is NAME failing?": CAUSE,
-    "why is checkout slow?": CAUSE,
-    "why is deployment checkout-api not ready in shop?": CAUSE,
-}
-"""Asked of the recording `demo`, with its failing workload and namespace in place of the names."""
-FOLLOW_UP_FACTS = {
-    "and what changed?": CHANGE,
-    "and which code sets that?": CODE,
-    "what changed?": CHANGE,
-    "why does it crash?": CAUSE,
-}
-RECORDING_FACTS = {
-    ("--demo", "how do I void authorisations?"): "void-authorisations.md",
-    ("--demo", "why are all payments in wisteria declined?"): "the acquirer rollout",
-    ("alias_moved", "why does scoring fail?"): "champion",
-    ("demo", "what changed in the last hour?"): "512Mi -> 128Mi",
-    ("firewall_closed", "why does orders fail?"): "firewall",
-}
-MISSING_SETUPS = {
-    "prod too": "a language model's draft",
-    "tell me when NAME is healthy again": "Slack",
-    "what did the GPUs cost last week?": "a cost source",
-    "what differs between staging and prod?": "two clusters",
-    "what does the NAME endpoint serve?": "a model endpoint",
-    "what is the error rate of NAME?": "a metric store",
-    "what would the plan of WORKSPACE change?": "a Terraform workspace",
-    "what would the plan of staging change?": "a Terraform workspace",
-    "which version of MODEL is champion?": "a model registry",
-}
-"""Not asked here: these are suggested only together with something that the recording lacks."""
+from tests.repository.manual.pages import Page
+from tests.repository.manual.suggestion_facts import CHATS, FOLLOW_UPS
+from tests.repository.manual.suggestion_setups import Setup
+from tests.repository.manual.suggestions import (
+    collect_suggestions,
+    iter_chat_block_lines,
+    iter_prose_questions,
+)
 
 
-@pytest.fixture
-def open_recording(tmp_path):
-    def open_source(name):
-        folders = {"state_dir": tmp_path / "state", "cache_dir": tmp_path / "cache"}
-        if name == "--demo":
-            environment = {f"INTERLOCK_{key.upper()}": str(folder) for key, folder in folders.items()}
-            return cleanup.enter_context(open_demo_runtime(environment=environment))
-        settings = Settings({"approvals": {"enabled": True, "solo": True}})
-        replay = cleanup.enter_context(open_replay_folder(name))
-        return cleanup.enter_context(
-            open_runtime(settings, principal=local_principal(), replay=replay, environment={}, **folders)
-        )
-
-    with ExitStack() as cleanup:
-        yield open_source
+@pytest.fixture(scope="module")
+def cache_folder(tmp_path_factory):
+    return tmp_path_factory.mktemp("cache")
 
 
-def ask_for_brief(runtime, question, *, continued=False):
-    return list(runtime.ask(question, continued=continued))[-1].answer["brief"]
+def replace_example_names(template, replacements):
+    question = template
+    for name in sorted(replacements, key=len, reverse=True):
+        question = re.sub(rf"\b{re.escape(name)}\b", replacements[name], question)
+    return question
 
 
 def test_every_suggestion_has_an_expected_fact():
-    expected = {("", question) for question in (*FACTS, *FOLLOW_UP_FACTS, *MISSING_SETUPS)}
-    assert collect_suggestions() == expected | set(RECORDING_FACTS)
+    """Add a new suggestion to `CHATS`, or write "With a language model" before it in its paragraph."""
+    asked_questions = {(chat.recording, question) for chat in CHATS.values() for question in chat.facts}
+    assert collect_suggestions() == asked_questions
+
+
+@pytest.mark.parametrize(
+    ("text", "questions"),
+    [
+        (
+            'Try `is a up?`, "is b\nup?", “is c up?”, *is d up?* or _is e up?_',
+            [f"is {name} up?" for name in "abcde"],
+        ),
+        ("Ask `@interlock restart web`. It prints `not read`.", ["restart web"]),
+        ("Ask `is a up?` With a language model, ask `is b up?`", ["is a up?"]),
+        ("With a language model, ask `is a up?`\n\nAsk `is b up?`", ["is b up?"]),
+        ("Without a language model, ask `is a up?`", ["is a up?"]),
+        ("Ask with `interlock chat`, where `?` matches one character.", []),
+    ],
+)
+def test_a_question_in_prose_is_collected_unless_it_needs_a_language_model(text, questions):
+    assert list(iter_prose_questions(Page("a.md", text))) == questions
+
+
+def test_a_block_of_chat_messages_is_collected_with_its_scheduled_questions():
+    schedule = "every day at 8: is a up, is b up?"
+    page = Page("a.md", f"```text\n{schedule}\n```\n\n```text\nThis is output.\n```")
+    assert list(iter_chat_block_lines(page)) == [schedule, "is a up?", "is b up?"]
 
 
 @pytest.mark.system
-def test_the_general_suggestions_get_their_facts(open_recording):
-    runtime = open_recording("demo")
-    for template, fact in (FACTS | FOLLOW_UP_FACTS).items():
-        question = re.sub(r"NAME|checkout(-api)?", "feature-store", template).replace("shop", "ml-platform")
-        assert fact in ask_for_brief(runtime, question, continued=template in FOLLOW_UP_FACTS), question
-
-
-@pytest.mark.system
-@pytest.mark.parametrize(("recording", "question"), RECORDING_FACTS)
-def test_a_suggestion_for_a_recording_gets_its_fact(open_recording, recording, question):
-    assert RECORDING_FACTS[recording, question] in ask_for_brief(open_recording(recording), question)
+@pytest.mark.parametrize("chat", CHATS.values(), ids=CHATS)
+def test_each_suggestion_gets_its_fact(chat, tmp_path, cache_folder):
+    wrong_answers = []
+    with ExitStack() as cleanup:
+        ask_question = chat.open_setup(Setup(tmp_path, cache_folder, cleanup))
+        for template, fact in chat.facts.items():
+            question = replace_example_names(template, chat.replacements)
+            answer = ask_question(question, continued=template in FOLLOW_UPS)
+            if fact not in answer or "unverified" in answer:
+                wrong_answers.append(f"{question}\n  expected: {fact}\n  answer: {answer}")
+    assert not wrong_answers, "\n".join(wrong_answers)
