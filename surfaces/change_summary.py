@@ -287,7 +287,10 @@ def _describe_steps(change: Change) -> str:
     phrases = []
     for action, raw_args in list_request_steps(change.action, change.args):
         args = JsonView(raw_args)
-        phrases.append(_format_phrase(action, args, args.get_text("name") or args.get_text("task")))
+        phrase = _format_phrase(action, args, args.get_text("name") or args.get_text("task"))
+        if action == "scale" and args.get_text("replicas"):
+            phrase += f" to {args.get_text('replicas')}"
+        phrases.append(f"{phrase} again" if phrase in phrases else phrase)
     if len(phrases) > 3:
         phrases[2:] = [f"run {len(phrases) - 2} more steps"]
     return ", then ".join(phrases)

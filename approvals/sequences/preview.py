@@ -15,7 +15,7 @@ from pydantic import JsonValue
 from interlock.approvals.framework.assessment import assess_written_objects
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import EMPTY_OBJECT, ActionContext, ObservedState
-from interlock.approvals.framework.model import Assessment, Preconditions, Preview, Target
+from interlock.approvals.framework.model import Assessment, ObjectVersions, Preconditions, Preview, Target
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.sequences.arguments import (
     SequenceArgs,
@@ -24,14 +24,17 @@ from interlock.approvals.sequences.arguments import (
     parse_steps,
 )
 from interlock.approvals.sequences.simulation import CumulativePreviewer, SimulatedCluster
-from interlock.core.assessment.model import sort_findings
+from interlock.core.assessment.model import ChangeFinding, sort_findings
 from interlock.core.clusters.object_diff import Diff
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.policy.change_rules import ImpliedAction
 
 MAX_CHANGED_FIELDS = 150
 """A card shows 200 lines, and no step may fall off its end."""
+_STATE_RULES = ("public", "blocked-call", "redirected", "capacity", "selects-nothing", "missing-reference")
+"""Their findings describe a state, which a later step can change."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -84,6 +87,7 @@ def preview_steps(
                 )
                 cluster.record_write(write, observed.object.raw, dry_runs.patch_result)
         previews.append(StepPreview(step, preview))
+    previews = _mark_passing_findings(previews, context)
     if versions := cluster.list_rewritten_objects():
         # Small steps on one object can add up to a harm that none of them has.
         last_preview = previews[-1].preview
@@ -136,6 +140,43 @@ def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview
         assessment=_combine_assessments(previews),
         versions=tuple(pair for entry in previews for pair in entry.preview.versions),
     )
+
+
+def _mark_passing_findings(previews: list[StepPreview], context: ActionContext) -> list[StepPreview]:
+    """Say when a finding holds, if the change as a whole does not have it. It keeps its level."""
+    earlier_findings = [finding for entry in previews[:-1] for finding in entry.preview.assessment.findings]
+    if not any(finding.rule in _STATE_RULES for finding in earlier_findings):
+        return previews
+    final_findings = assess_written_objects(_list_net_versions(previews), context).findings
+    lasting_texts = {finding.text for finding in final_findings}
+    marked_previews = []
+    for entry in previews[:-1]:
+        findings = tuple(
+            _mark_finding(finding, entry.step.number)
+            if finding.rule in _STATE_RULES and finding.text not in lasting_texts
+            else finding
+            for finding in entry.preview.assessment.findings
+        )
+        assessment = replace(entry.preview.assessment, findings=findings)
+        marked_previews.append(replace(entry, preview=replace(entry.preview, assessment=assessment)))
+    return [*marked_previews, previews[-1]]
+
+
+def _mark_finding(finding: ChangeFinding, step_number: int) -> ChangeFinding:
+    full_stop = "." if finding.text.endswith(".") else ""
+    text = f"{finding.text.removesuffix('.')} (between steps {step_number} and {step_number + 1}){full_stop}"
+    return finding.model_copy(update={"text": text})
+
+
+def _list_net_versions(previews: Sequence[StepPreview]) -> list[ObjectVersions]:
+    """Return each written object as it is now, and as the last step leaves it."""
+    versions_by_ref: dict[ObjectRef, ObjectVersions] = {}
+    for entry in previews:
+        for before, after in entry.preview.versions:
+            ref = build_ref(KubeObject(before or after))
+            original, _ = versions_by_ref.get(ref, (before, after))
+            versions_by_ref[ref] = (original, after)
+    return list(versions_by_ref.values())
 
 
 def _require_steps_enabled(context: ActionContext) -> None:

@@ -37,6 +37,7 @@ class Harm:
     key: str = ""
     level: FindingLevel = "stop"
     is_final: bool = False
+    is_measured: bool = False
 
 
 class ClusterState:

@@ -12,7 +12,7 @@ from interlock.core.assessment.label_sets import (
     Terms,
     build_equalities,
     covers_terms,
-    format_terms,
+    describe_terms,
     list_alternatives,
 )
 from interlock.core.clusters.objects import JsonView
@@ -61,21 +61,21 @@ class Connection:
             self.namespaces, other.namespaces, assumes_absence=assumes_absence
         )
 
-    def describe_peer(self, own_namespace: str) -> str:
+    def describe_peer(self, own_namespace: str, direction: str) -> str:
         if self.cidr:
             exceptions = f" except {format_name_list(sorted(self.exceptions))}" if self.exceptions else ""
             return f"every address in {self.cidr}{exceptions}"
         if self.namespaces is None:
-            return "every pod"
-        pods = f"pods with {format_terms(self.pods)}" if self.pods else "every pod"
+            return "every address" if direction == "egress" else "every pod"
+        pods = f"pods {describe_terms(self.pods)}" if self.pods else "every pod"
         if not self.namespaces:
             return f"{pods} in every namespace"
-        terms = format_terms(self.namespaces)
-        if terms == f"{_NAME_LABEL}={own_namespace}" and self.pods:
+        if self.namespaces == build_namespace_terms(own_namespace) and self.pods:
             return pods
-        if len(self.namespaces) == 1 and terms.startswith(f"{_NAME_LABEL}="):
-            return f"{pods} in the namespace {terms.partition('=')[2]}"
-        return f"{pods} in namespaces with {terms}"
+        term, *other_terms = self.namespaces
+        if not other_terms and term.key == _NAME_LABEL and term.is_equality:
+            return f"{pods} in the namespace {min(term.values)}"
+        return f"{pods} in namespaces {describe_terms(self.namespaces)}"
 
 
 class ConnectionIndex:

@@ -37,14 +37,15 @@ class Term:
             allows_absence=self.allows_absence and other.allows_absence,
         )
 
-    def __str__(self) -> str:
-        values = ",".join(sorted(self.values))
-        if self.is_inverted:
-            presence = "" if self.allows_absence else self.key
-            return ",".join(filter(None, (presence, values and f"{self.key} notin ({values})")))
-        if self.allows_absence:
-            return f"!{self.key}"
-        return f"{self.key}={values}" if self.is_equality else f"{self.key} in ({values})"
+    def list_conditions(self) -> list[str]:
+        """Word the term as phrases that follow a noun, such as `without the label tier`."""
+        choices = " or ".join(f"{self.key}={value}" for value in sorted(self.values))
+        if not self.is_inverted:
+            return [f"without the label {self.key}" if self.allows_absence else f"with {choices}"]
+        conditions = [] if self.allows_absence else [f"with the label {self.key}"]
+        if choices:
+            conditions.append(f"without {choices}")
+        return conditions
 
 
 Terms = frozenset[Term]
@@ -58,18 +59,23 @@ def build_equalities(labels: Mapping[str, str]) -> Terms:
     )
 
 
-def list_alternatives(selector: JsonView, *, present_key: str = "") -> list[Terms]:
-    """Split a selector into one alternative for each listed value. Every object has the label `present_key`."""
+def parse_terms(selector: JsonView, *, present_key: str = "") -> Terms:
+    """Read a selector. Every object has the label `present_key`."""
     term_by_key = {term.key: term for term in build_equalities(selector.get_string_map("matchLabels"))}
     for expression in selector.get_children("matchExpressions"):
         term = _parse_expression(expression)
         if term.key == present_key:
             term = Term(term.key, term.values, term.is_inverted, allows_absence=term.is_inverted)
         term_by_key[term.key] = term.intersect_term(term_by_key.get(term.key, Term(term.key)))
-    terms = [term for term in term_by_key.values() if term != Term(term.key)]
+    return frozenset(term for term in term_by_key.values() if term != Term(term.key))
+
+
+def list_alternatives(selector: JsonView, *, present_key: str = "") -> list[Terms]:
+    """Split a selector into one alternative for each listed value."""
+    terms = parse_terms(selector, present_key=present_key)
     choices = [_split_term(term) for term in terms]
     if prod(map(len, choices)) > _MAX_ALTERNATIVES:
-        return [frozenset(terms)]
+        return [terms]
     return [frozenset(choice) for choice in product(*choices)]
 
 
@@ -104,5 +110,10 @@ def selects_unlabelled(terms: Terms) -> bool:
     return all(term.allows_absence for term in terms)
 
 
-def format_terms(terms: Terms) -> str:
-    return ",".join(sorted(map(str, terms)))
+def describe_terms(terms: Terms) -> str:
+    """Word the terms as a phrase that follows a noun, such as `with app=web and without the label tier`."""
+    equalities = sorted(f"{term.key}={min(term.values)}" for term in terms if term.is_equality)
+    conditions = sorted(text for term in terms if not term.is_equality for text in term.list_conditions())
+    if equalities:
+        conditions.insert(0, f"with {','.join(equalities)}")
+    return " and ".join(conditions)

@@ -9,6 +9,7 @@ from interlock.core.assessment.checks import (
     capacity,
     control,
     exposure,
+    mounts,
     network,
     objects,
     references,
@@ -29,10 +30,12 @@ _CHECKS: tuple[Check, ...] = (
     control.check_control,
     storage.check_removals,
     storage.check_volumes,
+    mounts.check_mounts,
     exposure.check_exposure,
     access.check_rights,
     access.check_images,
     replicas.check_replicas,
+    replicas.check_pod_counts,
     references.check_references,
     selectors.check_selectors,
     objects.check_declarations,
@@ -42,7 +45,6 @@ _CHECKS: tuple[Check, ...] = (
     safeguards.check_safeguards,
 )
 _MEASURING_CHECKS: tuple[Check, ...] = (
-    replicas.check_running_pods,
     resources.check_quotas,
     capacity.check_scheduling,
     capacity.check_scaling,
@@ -72,5 +74,5 @@ def _iter_findings(
                 cluster=change.live.name,
                 key=harm.key,
                 is_final=harm.is_final,
-                is_measured=is_measured,
+                is_measured=is_measured or harm.is_measured,
             )

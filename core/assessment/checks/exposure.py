@@ -18,6 +18,9 @@ _GUARD_PATTERN = re.compile(
 _ALLOWLIST_PATTERN = re.compile(
     r"/((white|allow)list-source-range|inbound-cidrs|load-balancer-source-ranges)$"
 )
+_CONTROLLERS = ("nginx", "traefik", "haproxy", "kong", "istio", "contour", "cilium", "alb", "gce")
+_PLUGIN_SUFFIXES = ("middlewares", "/plugins")
+"""With these annotations, Traefik and Kong name guards that are declared elsewhere."""
 _PRIVATE_WORDS = ("internal", "private")
 _SERVICE_RANGES_FIELD = ("spec", "loadBalancerSourceRanges")
 
@@ -44,6 +47,7 @@ def check_exposure(change: ClusterChange) -> Iterator[Harm]:
             yield from _iter_ingress_routes(ref, before, after)
         if before and after:
             yield from _iter_lost_guards(ref, before, after)
+            yield from _iter_new_class(ref, before, after)
     for ref, before, after in change.iter_versions("Service", "Ingress"):
         if _has_allowlist(before) and _has_allowlist(after):
             yield from _iter_new_ranges(ref, before, after)
@@ -112,12 +116,23 @@ def _iter_service_exposure(ref: ObjectRef, before: KubeObject, after: KubeObject
             f"Gives {name_object(ref)} a public address, for {format_name_list(_list_allowed_ranges(after))}."
         )
         yield Harm("public", ref, sentence, "ranges", "note")
-    elif new_type == "NodePort" and old_type not in ("NodePort", "LoadBalancer"):
+    elif new_type == "NodePort" and not _has_node_ports(before):
         yield Harm("public", ref, f"Opens {name_object(ref)} on a port of every node.", "node-port", "review")
+    elif old_type == "LoadBalancer" and new_type != old_type:
+        rest = ", and leaves it open on a port of every node" if new_type == "NodePort" else ""
+        yield Harm(
+            "redirected", ref, f"Removes the load balancer of {name_object(ref)}{rest}.", "balancer", "note"
+        )
     elif old_type == new_type == "LoadBalancer" and _has_allowlist(before) and not _has_allowlist(after):
         yield Harm(
             "public", ref, f"Opens {name_object(ref)} to every address of its network.", "network", "review"
         )
+
+
+def _has_node_ports(service: KubeObject) -> bool:
+    if service.get_text("spec", "type") == "LoadBalancer":
+        return service.get_value("spec", "allocateLoadBalancerNodePorts") is not False
+    return service.get_text("spec", "type") == "NodePort"
 
 
 def _collect_ports(service: KubeObject) -> set[str]:
@@ -218,6 +233,37 @@ def _iter_lost_guards(ref: ObjectRef, before: KubeObject, after: KubeObject) -> 
         yield Harm("public", ref, f"Lets requests reach {subject} without the check of {key}.", key, "review")
     for host in sorted((_collect_tls_hosts(before) - _collect_tls_hosts(after)) & _collect_hosts(after)):
         yield Harm("public", ref, f"Serves {host} without its TLS certificate.", f"tls {host}", "review")
+
+
+def _iter_new_class(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
+    """Find another class. A controller obeys only its own annotations, and only a class's name hints at it."""
+    new_class = _get_ingress_class(after)
+    old_class = _get_ingress_class(before)
+    if new_class == old_class:
+        return
+    destination = f"the class {new_class}" if new_class else "the default class"
+    controller = _find_controller(new_class)
+    guards = _collect_guards(after) | set(filter(_ALLOWLIST_PATTERN.search, after.annotations))
+    foreign_guards = sorted(key for key in guards if not controller or controller not in key)
+    if not foreign_guards:
+        yield Harm("redirected", ref, f"Moves {name_object(ref)} to {destination}.", "class", "note")
+        return
+    plugins = {key for key in after.annotations if key.endswith(_PLUGIN_SUFFIXES)}
+    has_own_guard = any(controller in key for key in guards | plugins)
+    is_harmful = controller not in ("", _find_controller(old_class)) and not has_own_guard
+    sentence = (
+        f"Moves {name_object(ref)} to {destination}, which may ignore {format_name_list(foreign_guards)}."
+    )
+    yield Harm("public", ref, sentence, "controller", "review" if is_harmful else "note")
+
+
+def _get_ingress_class(ingress: KubeObject) -> str:
+    annotated_class = ingress.annotations.get("kubernetes.io/ingress.class", "")
+    return ingress.get_text("spec", "ingressClassName") or annotated_class
+
+
+def _find_controller(class_name: str) -> str:
+    return next((controller for controller in _CONTROLLERS if controller in class_name), "")
 
 
 def _collect_guards(ingress: KubeObject) -> set[str]:

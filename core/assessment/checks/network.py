@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import product
 
 from pydantic import JsonValue
 
@@ -27,13 +28,21 @@ from interlock.core.assessment.connections import (
     covers_port,
     iter_rule_connections,
 )
-from interlock.core.assessment.label_sets import build_equalities, selects_unlabelled
+from interlock.core.assessment.label_sets import (
+    Terms,
+    build_equalities,
+    covers_terms,
+    describe_terms,
+    list_alternatives,
+    parse_terms,
+    selects_unlabelled,
+)
 from interlock.core.assessment.model import ChangeRule, FindingLevel
 from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
-from interlock.core.clusters.selectors import format_label_selector, matches_label_selector
+from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.text.wording import format_name_list
 
-_DNS_PORT = "53"
+_DNS_PORTS = ("53", "dns", "dns-tcp")
 _EVERYTHING = frozenset({Connection()})
 _PortNumbers = frozenset[tuple[str, str]]
 """The name and the number of each declared port."""
@@ -110,10 +119,10 @@ def _list_pod_groups(change: ClusterChange, namespace: str) -> list[tuple[str, K
                 continue
             template: JsonValue = {"metadata": {"labels": dict(_build_matching_labels(selector))}}
             stand_in = KubeObject({"kind": "Deployment", "spec": {"template": template}})
-            terms = format_label_selector(selector)
+            terms = describe_terms(parse_terms(selector))
             groups.append(
                 (
-                    f"the pods with {terms}" if terms else f"the pods of {change.name_namespace(ref)}",
+                    f"the pods {terms}" if terms else f"the pods of {change.name_namespace(ref)}",
                     stand_in,
                     stand_in,
                 )
@@ -200,14 +209,13 @@ def _iter_effects(
 ) -> Iterator[_Effect]:
     widened_connections = _collect_covers(after, before.connections)
     for connection in _list_uncovered(after, before):
-        peer = connection.describe_peer(namespace)
-        if direction == "egress":
-            peer = "every address" if connection.has_any_peer else peer
+        peer = connection.describe_peer(namespace, direction)
         path = f"{peer} reach {{}}" if direction == "ingress" else f"{{}} reach {peer}"
         port = _describe_port(connection) or (" on every port" if before.list_peer_covers(connection) else "")
         is_broad = _is_open_to_all(connection) or connection in widened_connections
-        is_dns = connection.port.partition("/")[0] == _DNS_PORT
-        yield _build_effect("public", f"Lets {path}{port}.", is_harmful=is_broad and not is_dns)
+        yield _build_effect(
+            "public", f"Lets {path}{port}.", is_harmful=is_broad and not _is_dns_only(connection)
+        )
     lost_connections = _list_uncovered(before, after)
     if not lost_connections:
         return
@@ -219,7 +227,8 @@ def _iter_effects(
         return
     if before.connections == _EVERYTHING:
         descriptions = {
-            f"{entry.describe_peer(namespace)}{_describe_port(entry)}" for entry in after.connections
+            f"{entry.describe_peer(namespace, direction)}{_describe_port(entry)}"
+            for entry in after.connections
         }
         peers = format_name_list(sorted(descriptions), 4)
         sentence = (
@@ -233,14 +242,14 @@ def _iter_effects(
             if is_narrowed or not _is_still_admitted(connection, after, known_peers):
                 sentence = _describe_loss(namespace, direction, connection, after, is_narrowed=is_narrowed)
                 yield _build_effect("blocked-call", sentence, is_harmful=False)
-    if direction == "egress" and _allows_dns(before.connections) and not _allows_dns(after.connections):
+    if direction == "egress" and _loses_dns(before, after):
         yield _build_effect("blocked-call", "Cuts {} off from DNS.", is_harmful=True)
 
 
 def _describe_loss(
     namespace: str, direction: str, connection: Connection, after: ConnectionIndex, *, is_narrowed: bool
 ) -> str:
-    peer = connection.describe_peer(namespace)
+    peer = connection.describe_peer(namespace, direction)
     path = f"{peer} from reaching {{}}" if direction == "ingress" else f"{{}} from reaching {peer}"
     path += _describe_port(connection)
     if is_narrowed:
@@ -299,6 +308,77 @@ def _is_open_to_all(connection: Connection) -> bool:
     return selects_unlabelled(connection.namespaces | connection.pods)
 
 
-def _allows_dns(connections: frozenset[Connection]) -> bool:
-    dns_ports = (_DNS_PORT, f"{_DNS_PORT}/UDP", "dns/UDP", "dns")
-    return any(covers_port(connection.port, port) for connection in connections for port in dns_ports)
+def _is_dns_only(connection: Connection) -> bool:
+    return connection.port.partition("/")[0] in _DNS_PORTS
+
+
+def _loses_dns(before: ConnectionIndex, after: ConnectionIndex) -> bool:
+    """Resolvers ask over UDP unless they are told otherwise, so TCP does not replace it."""
+    if _allows_dns(after, "/UDP"):
+        return False
+    return _allows_dns(before, "/UDP") or (_allows_dns(before, "") and not _allows_dns(after, ""))
+
+
+def _allows_dns(index: ConnectionIndex, protocol_suffix: str) -> bool:
+    return any(_allows_port(index, f"{port}{protocol_suffix}") for port in _DNS_PORTS)
+
+
+def _allows_port(index: ConnectionIndex, port: str) -> bool:
+    return any(covers_port(connection.port, port) for connection in index.connections)
+
+
+def list_succeeding_policies(change: ClusterChange, ref: ObjectRef, removed: KubeObject) -> list[ObjectRef]:
+    """Return the policies that take over from a deleted one, or none if it is still needed.
+
+    Selectors are compared, so the answer also holds for pods that the change does not show.
+    """
+    selector = removed.get_child("spec", "podSelector")
+    ports = frozenset(
+        port
+        for workload in change.after.list_workloads(ref.namespace).values()
+        if matches_label_selector(selector, get_pod_labels(workload))
+        for port in _collect_ports(workload)
+    )
+    directions = [direction for direction in ("ingress", "egress") if is_isolating(removed, direction)]
+    successors: set[ObjectRef] = set()
+    for pods, direction in product(list_alternatives(selector), directions):
+        policy_refs = _list_covering_policies(change.after, ref.namespace, pods, direction)
+        before = _collect_connections(change.before, ref.namespace, _Isolation((ref,), ports), direction)
+        after = _collect_connections(change.after, ref.namespace, _Isolation(policy_refs, ports), direction)
+        if not policy_refs or _cuts_needed_connection(
+            ConnectionIndex(before), ConnectionIndex(after), direction, ports
+        ):
+            return []
+        successors.update(policy_refs)
+    return sorted(successors)
+
+
+def _list_covering_policies(
+    state: ClusterState, namespace: str, pods: Terms, direction: str
+) -> tuple[ObjectRef, ...]:
+    return tuple(
+        ref
+        for ref, policy in state.list_objects("NetworkPolicy", namespace).items()
+        if is_isolating(policy, direction)
+        and covers_terms(parse_terms(policy.get_child("spec", "podSelector")), pods)
+    )
+
+
+def _cuts_needed_connection(
+    before: ConnectionIndex, after: ConnectionIndex, direction: str, ports: _PortNumbers
+) -> bool:
+    """A rule that names a peer counts as needed. One for all peers may give way to narrower rules."""
+    lost_connections = _list_uncovered(before, after)
+    if not lost_connections:
+        return False
+    useful_connections = [connection for connection in after.connections if not _is_dns_only(connection)]
+    narrowed_connections = _collect_covers(before, useful_connections)
+    if not all(_is_open_to_all(entry) and entry in narrowed_connections for entry in lost_connections):
+        return True
+    if direction == "egress":
+        return _loses_dns(before, after)
+    return any(_serves_port(before, number) and not _serves_port(after, number) for _, number in ports)
+
+
+def _serves_port(index: ConnectionIndex, number: str) -> bool:
+    return _allows_port(index, number) or _allows_port(index, f"{number}/UDP")

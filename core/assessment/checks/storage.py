@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from interlock.core.assessment.checks.harmless_removals import describe_harmless_removal
+from interlock.core.assessment.checks.mounts import list_claim_mounts
 from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
     ClusterChange,
@@ -12,9 +14,10 @@ from interlock.core.assessment.cluster import (
     name_object,
 )
 from interlock.core.assessment.documents import iter_mappings, list_all_containers
+from interlock.core.assessment.pod_counts import PodCounts, list_pod_counts
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
-from interlock.core.text.wording import format_name_list
+from interlock.core.text.wording import format_count, format_name_list
 
 _KEEPING_ANNOTATION_BY_DEPLOYER = {
     "helm": ("helm.sh/resource-policy", "keep"),
@@ -73,6 +76,8 @@ def check_removals(change: ClusterChange) -> Iterator[Harm]:
             yield Harm("removed", ref, sentence, "read", "review")
         elif ref.kind in _REPLACEABLE_KINDS:
             yield Harm("removed", ref, f"Deletes {name_object(ref)}.", level="note")
+        elif sentence := describe_harmless_removal(change, ref, before):
+            yield Harm("removed", ref, sentence, level="note")
         else:
             sentence = f"Deletes {name_object(ref)}{_CONSEQUENCE_BY_KIND.get(ref.kind, '')}."
             if (
@@ -144,13 +149,35 @@ def check_volumes(change: ClusterChange) -> Iterator[Harm]:
         if old_start != new_start and before.get_children("spec", "volumeClaimTemplates"):
             sentence = f"Numbers the pods of {name_object(ref)} from {new_start}, so a pod with a new number starts without the old data."
             yield Harm("data-lost", ref, sentence, "ordinals", "review")
-        ended_count = (before.get_int("spec", "replicas") or 0) - (after.get_int("spec", "replicas") or 0)
-        deletes_claims = (
-            after.get_text("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete"
+    for counts in list_pod_counts(change):
+        yield from _iter_scaled_volumes(change, counts)
+
+
+def _iter_scaled_volumes(change: ClusterChange, counts: PodCounts) -> Iterator[Harm]:
+    """Find the volumes that go with the pods that end now, or that an autoscaler may now end."""
+    if not counts.ended_count and counts.lowered_minimum is None:
+        return
+    ref = counts.workload
+    workload = change.after.find_object(ref)
+    if not workload:
+        if ref.kind == "StatefulSet" and not change.after.is_missing(ref):
+            sentence = f"May delete volumes of {name_object(ref)}: its retention policy was not read."
+            yield Harm("data-lost", ref, sentence, "scaled", "note")
+        return
+    when_scaled = workload.get_text("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled")
+    if when_scaled != "Delete" or not workload.get_children("spec", "volumeClaimTemplates"):
+        return
+    if counts.ended_count:
+        sentence = f"Deletes the volumes of the pods that end in {name_object(ref)}."
+        # A lower minimum is a harm at any load.
+        is_measured = counts.is_measured and counts.lowered_minimum is None
+        yield Harm("data-lost", ref, sentence, "scaled", is_final=True, is_measured=is_measured)
+    elif counts.lowered_minimum is not None:
+        minimum = format_count(counts.lowered_minimum, "pod")
+        sentence = (
+            f"Lets {name_object(ref)} shrink to {minimum}, which deletes the volumes of the pods that end."
         )
-        if deletes_claims and ended_count > 0 and after.get_children("spec", "volumeClaimTemplates"):
-            sentence = f"Deletes the volumes of the pods that end in {name_object(ref)}."
-            yield Harm("data-lost", ref, sentence, "scaled", is_final=True)
+        yield Harm("data-lost", ref, sentence, "scaled", "review")
 
 
 def _collect_claims(declaration: KubeObject) -> set[str]:
@@ -161,24 +188,8 @@ def _collect_claims(declaration: KubeObject) -> set[str]:
 
 
 def _collect_mounted_claims(declaration: KubeObject) -> set[str]:
-    """Return the claims and claim templates that a container mounts. An init container alone serves no data."""
-    templates = declaration.get_children("spec", "volumeClaimTemplates")
-    template_names = [template.get_text("metadata", "name") for template in templates]
-    claims = set()
-    for place, container in list_all_containers(declaration).items():
-        if ".initContainers[" in place and container.spec.get_text("restartPolicy") != "Always":
-            continue
-        claim_by_volume = {
-            volume.get_text("name"): volume.get_text("persistentVolumeClaim", "claimName")
-            for volume in container.pod_spec.get_children("volumes")
-        }
-        claim_by_volume |= {name: name for name in template_names}
-        for mount in (
-            *container.spec.get_children("volumeMounts"),
-            *container.spec.get_children("volumeDevices"),
-        ):
-            claims.add(claim_by_volume.get(mount.get_text("name"), ""))
-    return claims - {""}
+    containers = list_all_containers(declaration).values()
+    return {mount.claim for container in containers for mount in list_claim_mounts(declaration, container)}
 
 
 def _iter_resizing(

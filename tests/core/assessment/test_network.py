@@ -155,3 +155,35 @@ def test_each_of_many_replaced_ranges_is_found():
         )
 
     assert len(list_notes(build_ranges(11), build_ranges(12), WORKLOADS)) == 2000
+
+
+def build_egress(*ports, name="callers"):
+    return build_policy(name, policyTypes=["Egress"], egress=[{"ports": list(ports)}])
+
+
+def test_dns_needs_udp():
+    udp = {"port": 53, "protocol": "UDP"}
+    tcp = {"port": 53}
+    assert list_harms(build_egress(udp), build_egress(tcp), WORKLOADS) == [
+        f"Cuts api off from DNS{ELSEWHERE}"
+    ]
+    assert list_notes(build_egress(udp, tcp), build_egress(udp), WORKLOADS) == [
+        f"Stops api from reaching every address on port 53{ELSEWHERE}"
+    ]
+
+
+@pytest.mark.parametrize(
+    ("selector", "words"),
+    [
+        (build_selector("x", "DoesNotExist"), "pods without the label x"),
+        (build_selector("x", "Exists"), "pods with the label x"),
+        (build_selector("x", "NotIn", "a", "b"), "pods without x=a or x=b"),
+        (
+            build_selector("x", "DoesNotExist") | WEB["podSelector"],
+            "pods with app=web and without the label x",
+        ),
+    ],
+)
+def test_a_selector_is_said_in_words(selector, words):
+    findings = list_findings(build_policy(), build_admission({"podSelector": selector}), WORKLOADS)
+    assert findings[0].text == f"Lets {words} reach api on port 8080."

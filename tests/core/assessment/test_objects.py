@@ -93,7 +93,7 @@ def test_an_object_that_nothing_needs_is_no_loss():
         (SERVICE, {"spec": {"selector": {"app": None, "team": "shop"}}}, {"spec": {"selector": {"team": "shop"}}}, "Sends the traffic of the Service api to web too."),
         (SERVICE, {"spec": {"externalName": "a.example"}}, {"metadata": {"labels": {"a": "b"}}}, "Sends the traffic of the Service api to the host a.example."),
         (INGRESS, {"metadata": {"annotations": {ALLOWLIST: "10.0.0.0/8, 0.0.0.0/0"}}}, {"metadata": {"annotations": {ALLOWLIST: "10.0.0.0/8, 192.0.2.0/24"}}}, "Lets every address reach the Ingress api, which had an allowlist."),
-        (INGRESS, {"spec": {"ingressClassName": "nginx"}}, {"spec": {"ingressClassName": "traefik-internal"}}, "Moves the Ingress api from an internal entry point to one that may be public."),
+        (INGRESS, {"spec": {"ingressClassName": "nginx"}}, {"spec": {"ingressClassName": "nginx-private"}}, "Moves the Ingress api from an internal entry point to one that may be public."),
         (INGRESS, {"spec": {"tls": None}}, {"spec": {"tls": [{"hosts": ["a.example", "b.example"]}]}}, "Serves a.example without its TLS certificate."),
         (BUDGET, {"spec": {"maxUnavailable": "100%"}}, {"spec": {"maxUnavailable": 2}}, "Lets a drain evict every pod of api at once."),
         (BUDGET, {"spec": {"selector": None}}, {"spec": {"selector": {"matchLabels": None}}}, "Lets a drain evict every pod of api at once."),
