@@ -1,7 +1,9 @@
 """Lists the differences of a change within the length of a chat message.
 
-If they do not all fit, long values are shortened first. Then every step, environment and file keeps its most
-telling lines, so that a long one cannot hide a later one. What is left out is counted.
+If they do not all fit, long values are shortened first. Then every step and environment keeps its most telling
+lines, so that a long one cannot hide a later one. What is left out is counted.
+
+The lines of a file are only counted, because nothing in a line says whether a secret is made from it.
 """
 
 from __future__ import annotations
@@ -10,13 +12,12 @@ import re
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
-from itertools import pairwise
 
 from interlock.approvals.state.card import Card
 from interlock.core.drafts.preview import ChangePreview, FileDiff, UnitEffect
 from interlock.core.drafts.preview import Difference as RenderedDifference
-from interlock.core.text.excerpts import shorten_equal_parts, shorten_middle
-from interlock.core.text.wording import format_name_list
+from interlock.core.text.excerpts import shorten_middle
+from interlock.core.text.wording import format_count, format_name_list
 from interlock.surfaces.change_differences import (
     Difference,
     drop_repeated_names,
@@ -37,7 +38,7 @@ _VARIABLE_PART_PATTERN = re.compile(r"\d+")
 
 @dataclass(frozen=True)
 class _Group:
-    """The differences of a step, an environment or a file."""
+    """The differences of a step or an environment, or the files of a draft."""
 
     heading: str = ""
     differences: list[Difference] = field(default_factory=list)
@@ -153,8 +154,8 @@ def _group_diff(card: Card) -> list[_Group]:
 
 
 def _group_draft(preview: ChangePreview) -> list[_Group]:
-    # The edited lines are listed too, because a rendering may miss or flatten a change.
-    return [*_group_effects(preview), *map(_group_file, preview.files)]
+    files = [Difference(_describe_file(file)) for file in preview.files]
+    return [*_group_effects(preview), _Group("Files, whose lines the page shows:", files)]
 
 
 def _group_effects(preview: ChangePreview) -> list[_Group]:
@@ -179,23 +180,15 @@ def _list_unit_differences(effect: UnitEffect) -> list[Difference]:
     return [*(Difference(reveal_spaces(line)) for line in other_lines), *differences]
 
 
-def _group_file(file: FileDiff) -> _Group:
-    lines = file.diff.split("\n")
-    for index, (line, next_line) in enumerate(pairwise(lines.copy())):
-        if line.startswith("-") and next_line.startswith("+") and len(line) > _VALUE_LENGTHS[-1]:
-            old_text, new_text = shorten_equal_parts(line[1:], next_line[1:])
-            lines[index : index + 2] = f"-{old_text}", f"+{new_text}"
-    differences = [
-        Difference(f"{line[0]} {_quote_spaces(line[1:])}") for line in lines if line[:1] in {*"+-"}
+def _describe_file(file: FileDiff) -> str:
+    count_by_sign = Counter(line[:1] for line in file.diff.split("\n"))
+    counts = [
+        f"{format_count(count_by_sign[sign], 'line')} {verb}"
+        for sign, verb in (("-", "removed"), ("+", "added"))
+        if count_by_sign[sign]
     ]
-    return _Group(f"{file.operation} {file.path}", differences)
-
-
-def _quote_spaces(text: str) -> str:
-    """Mark the indentation and the trailing spaces of a line."""
-    unindented = text.lstrip(" ")
-    content = unindented.rstrip(" ")
-    return "␣" * (len(text) - len(unindented)) + content + "␣" * (len(unindented) - len(content))
+    description = f"{file.operation} {file.path}"
+    return f"{description}: {', '.join(counts)}" if counts else description
 
 
 def _merge_last_groups(groups: list[_Group]) -> list[_Group]:

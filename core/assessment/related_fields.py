@@ -1,7 +1,8 @@
 """Finds the unchanged fields that a reader needs beside a diff.
 
 A diff shows that a variable is removed, but not the command that uses it. So the names and values that a change
-touches are looked up in the object and its neighbours. Nothing is judged here. All input must be redacted.
+touches are looked up in the object and its neighbours. Nothing is judged here. All input must be redacted,
+and `related_text` decides how much of a field is quoted.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from os.path import commonprefix
 from pydantic import JsonValue
 
 from interlock.core.assessment.documents import list_all_containers, place_list_entries
+from interlock.core.assessment.related_text import has_mention, join_quotes, outline_line, quote_mentions
 from interlock.core.assessment.size_settings import describe_size_settings, is_quantity
 from interlock.core.clusters.object_diff import FieldChange, Object, diff_objects
 from interlock.core.clusters.objects import KubeObject
@@ -43,9 +45,10 @@ _UNTELLING_FIELDS = frozenset(
         ),
     )
 )
-_NAMING_FIELDS = ("name", "host", "path", "mountPath", "subPath")
+_NAMING_FIELDS = ("name", "metadata.name", "mountPath", "subPath")
 """Beside a match, only these and quantities are shown, because other text may be an unrecognised secret."""
 _POD_PLACE_PATTERN = re.compile(r"^spec\.(?:jobTemplate\.spec\.)?(?:template\.spec\.)?")
+_VARIABLE_PATH_PATTERN = re.compile(r"\.env\[(\w{1,100})\]\.value$")
 Documents = Mapping[str, Object]
 """Kubernetes objects or Terraform resources, by the name that people see."""
 
@@ -59,12 +62,19 @@ class _Block:
     fields: tuple[str, ...]
 
     def format_line(self, term: str) -> str:
-        text = "; ".join(field for field in self.fields if _mentions_term(field, term) or _is_plain(field))
-        if len(text) > _MAX_LINE_LENGTH or "\n" in text:
-            text = "; ".join(
-                _cut_to_term(field, term) for field in self.fields if _mentions_term(field, term)
-            )
+        text = "; ".join(filter(None, (self._quote_field(field, term) for field in self.fields)))
         return f"{self.subject} {_POD_PLACE_PATTERN.sub('', self.place)}".rstrip() + f": {text}"
+
+    def mentions_term(self, term: str) -> bool:
+        if self.place.endswith(f"env[{term}]"):
+            return False  # the definition of a variable is no use of it
+        return any(has_mention(field.partition(": ")[2], term) for field in self.fields)
+
+    def _quote_field(self, field: str, term: str) -> str:
+        key, _, text = field.partition(": ")
+        if is_quantity(text) or (key in _NAMING_FIELDS and self.place != "data"):
+            return field
+        return f"{key}: {quote_mentions(text, term)}" if has_mention(text, term) else ""
 
 
 def collect_terms(before: Object, after: Object) -> list[str]:
@@ -79,6 +89,8 @@ def collect_terms(before: Object, after: Object) -> list[str]:
         terms += [change.before, change.after]
         if change.path[0] == "data" and change.after is None:
             terms.append(change.path[-1])
+        if variable := _VARIABLE_PATH_PATTERN.search(change.dotted_path):
+            terms.append(variable[1])
     texts = (str(term) for term in terms if isinstance(term, str | int) and not isinstance(term, bool))
     telling_texts = (
         text for text in texts if len(text) in _TERM_LENGTHS and text not in (name, "true", "false")
@@ -118,7 +130,7 @@ def _is_size(change: FieldChange) -> bool:
 
 
 def _iter_surrounding_text(subject: str, before: Object, after: Object) -> Iterator[str]:
-    """Yield the lines around the edit of a long text, as they will be."""
+    """Yield the new lines of a long text, in the outline of the lines around them."""
     for change in diff_objects(before, after).changes:
         if (
             not isinstance(change.before, str)
@@ -131,7 +143,10 @@ def _iter_surrounding_text(subject: str, before: Object, after: Object) -> Itera
         start = len(commonprefix([old_lines, new_lines]))  # noqa: RUF071 - lists of lines
         end = len(new_lines) - len(commonprefix([old_lines[start:][::-1], new_lines[start:][::-1]]))  # noqa: RUF071
         first_index = max(0, start - _SURROUNDING_LINES)
-        text = " ⏎ ".join(line.strip() for line in new_lines[first_index : end + _SURROUNDING_LINES])
+        unchanged_lines = {line.strip() for line in old_lines}
+        nearby_lines = [line.strip() for line in new_lines[first_index : end + _SURROUNDING_LINES]]
+        quotes = (outline_line(line) if line in unchanged_lines else line for line in nearby_lines)
+        text = join_quotes(quotes, separator=" ⏎ ")
         yield f"{subject} {change.dotted_path} will read, from line {first_index + 1}: {text}"
 
 
@@ -157,10 +172,7 @@ def _iter_mentions(terms: Sequence[str], before: Documents, after: Documents) ->
             ]
         blocks += new_blocks
     blocks.sort(key=lambda block: (before[block.subject] == after[block.subject], block.subject, block.place))
-    mentions = {
-        term: [block for block in blocks if any(_mentions_term(field, term) for field in block.fields)]
-        for term in terms
-    }
+    mentions = {term: [block for block in blocks if block.mentions_term(term)] for term in terms}
     shown_blocks: set[_Block] = set()
     for term in sorted(terms, key=lambda term: len(mentions[term])):
         if len(mentions[term]) <= _MAX_MENTIONS:
@@ -192,34 +204,12 @@ def _is_redacted(field: str) -> bool:
     return bool(MARKER_TEXT_PATTERN.search(field)) or "UNKNOWN__redacted" in field
 
 
-def _is_plain(field: str) -> bool:
-    key, _, text = field.partition(": ")
-    return key.rpartition(".")[2] in _NAMING_FIELDS or is_quantity(text)
-
-
 def _format_plain_value(value: JsonValue) -> str:
     if isinstance(value, list):
         return " ".join(filter(None, map(_format_plain_value, value)))
     if isinstance(value, bool):
         return str(value).lower()
     return "" if value is None or isinstance(value, dict) else str(value)
-
-
-def _mentions_term(field: str, term: str) -> bool:
-    """Return whether the field's value has the term as a whole word."""
-    if term not in field:
-        return False
-    text = field.partition(": ")[2]
-    # A hyphen continues a Kubernetes name, but not a shell variable, as in `${NAME-default}`.
-    name_pattern = rf"(?<![\w.-]){re.escape(term)}(?![\w-]|\.\w|://)|\$\{{?{re.escape(term)}(?!\w)"
-    return bool(re.search(name_pattern, text))
-
-
-def _cut_to_term(field: str, term: str) -> str:
-    key, _, text = field.partition(": ")
-    line = next(line for line in text.splitlines() if term in line)
-    start = max(0, line.index(term) - _MAX_LINE_LENGTH // 4)
-    return f"{key}: {'…' if start else ''}{line[start : start + _MAX_LINE_LENGTH // 2].strip()}"
 
 
 def _iter_settings(resized: KubeObject, documents: Documents) -> Iterator[str]:

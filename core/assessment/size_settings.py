@@ -58,12 +58,12 @@ def _select_size_flags(words: Sequence[str]) -> str:
             _FLAG_PATTERN.fullmatch(name) and equals and _is_size_value(name, value)
         ):
             flags.append(word)
-        elif _is_whole_flag(word) and _is_size_value(word, next_word):
+        elif is_whole_flag(word) and _is_size_value(word, next_word):
             flags.append(f"{word} {next_word}")
     return " ".join(flags)
 
 
-def _is_whole_flag(word: str) -> bool:
+def is_whole_flag(word: str) -> bool:
     """Return whether a word is a flag with no value attached, as `-pVALUE` has."""
     return bool(_FLAG_PATTERN.fullmatch(word)) and (word.startswith("--") or len(word) == 2)
 

@@ -264,7 +264,8 @@ def test_a_draft_shows_the_one_value_that_differs_from_its_many_repetitions(chan
     lines = format_request_lines(replace_card(change, preview=preview), NAMES)
     assert '• ConfigMap shop/web data.auth: "on" → "off"' in lines
     assert lines[lines.index("prod:") + 1] == "• Deployment shop/api spec.replicas: 3 → 0"
-    assert "• + ␣␣tag: 2" in lines
+    assert "• change values.yaml: 1 line removed, 1 line added" in lines
+    assert not any("tag:" in line for line in lines)
 
 
 SCALARS = st.sampled_from(

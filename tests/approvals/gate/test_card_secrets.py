@@ -91,3 +91,15 @@ def test_a_deleted_generator_is_named_although_its_hidden_literals_make_its_hash
     )
     findings = assess_units_offline(comparison.units).assessment.findings
     assert [finding.text for finding in findings] == ["Deletes the Secret s."]
+
+
+@pytest.mark.sandbox
+def test_a_copy_of_a_secret_is_hidden_and_the_rest_of_its_field_is_shown():
+    code = """\
+locals { conn = "plumtree" }
+resource "kubernetes_secret" "s" { data = { conn = local.conn } }
+resource "aws_ecs_service" "api" { target = "app/${local.conn}@%s" }
+"""
+    comparison = compare_trees({"prod/main.tf": code % "blue"}, {"prod/main.tf": code % "green"})
+    (difference,) = comparison.build_preview().effects[0].differences
+    assert (difference.before, difference.after) == ('"app/(hidden)@blue"', '"app/(hidden)@green"')

@@ -22,7 +22,7 @@ def test_an_edit_and_a_draft_show_the_command_that_uses_a_removed_variable():
         edit = gate.request_action(build_edit(PRUNER, after))
     for change in (edit, request_as_draft(Effect(PRUNER, after))):
         assert change.card.related == (
-            "CronJob api containers[app]: command: sh -c rm -r /data/${AREA}; name: app",
+            "CronJob api containers[app]: command: … rm -r /data/${AREA}; name: app",
         )
         assert f"◦ {change.card.related[0]}" in format_request_lines(change, DisplayNames())
         assert change.card.related[0] in change.card.render_text()
@@ -79,21 +79,56 @@ def test_a_word_that_stands_everywhere_or_within_another_word_is_not_shown():
     )
 
 
-def test_an_edit_of_a_long_text_shows_the_lines_around_it():
-    lines = [f"line {number}" for number in range(1, 21)]
+def test_an_edit_of_a_long_text_shows_the_keys_around_it():
+    lines = [f"key{number} = text" for number in range(1, 21)]
     before = {"data": {"file": "\n".join(lines)}}
-    after = {"data": {"file": "\n".join(lines).replace("line 10", "edited")}}
+    after = {"data": {"file": "\n".join(lines).replace("key10 = text", "edited")}}
     (line,) = list_related_lines({"ConfigMap a": before}, {"ConfigMap a": after})
-    assert line.startswith("ConfigMap a data.file will read, from line 6: line 6 ⏎")
-    assert line.endswith("line 9 ⏎ edited ⏎ line 11 ⏎ line 12 ⏎ line 13 ⏎ line 14")
+    assert line.startswith("ConfigMap a data.file will read, from line 6: key6 = … ⏎")
+    assert line.endswith("key9 = … ⏎ edited ⏎ key11 = … ⏎ key12 = … ⏎ key13 = … ⏎ key14 = …")
 
 
-@pytest.mark.parametrize("use", ["$AREA", "${AREA-scratch}", "$AREA.bak", "$(AREA)"])
-def test_a_variable_is_found_in_each_form_of_expansion(use):
+def test_an_edit_of_nested_rules_shows_the_blocks_around_it():
+    text = "allow 10.4.0.0/16;\ndeny all;\nlocation /in/ {\n  proxy_pass http://a;\n}"
+    after = {"data": {"file": text.replace("location", "gzip on;\nlocation")}}
+    (line,) = list_related_lines({"a": {"data": {"file": text}}}, {"a": after})
+    assert line.endswith("allow … ⏎ deny all; ⏎ gzip on; ⏎ location /in/ { ⏎ … ⏎ }")
+
+
+@pytest.mark.parametrize(
+    ("command", "quote"),
+    [
+        ("kubectl delete deployments -l budget=gold", "… delete … -l budget=gold"),
+        ("backup --selector=class=gold --keep=14", "backup --selector=class=gold …"),
+        ("proxy --upstream=http://gold:5000", "… --upstream=…gold…"),
+        ("tier = gold # or silver", "tier = gold …"),
+    ],
+)
+def test_a_match_is_quoted_with_its_flag_and_what_is_done_to_it(command, quote):
+    job = {"job": {"run": command}}
+    lines = list_related_lines(job | {"a": {"tier": "gold"}}, job | {"a": {"tier": "iron"}})
+    assert lines == [f"job: run: {quote}"]
+
+
+def test_an_emptied_variable_shows_the_command_that_uses_it():
+    before, after = (
+        build_workload(container={**COMMAND, "env": [{"name": "AREA", "value": value}]})
+        for value in ("scratch", "")
+    )
+    assert list_related_lines({"api": before}, {"api": after}) == [
+        "api containers[app]: command: … rm -r /data/${AREA}; name: app"
+    ]
+
+
+@pytest.mark.parametrize(
+    ("use", "quote"),
+    [("$AREA", "$AREA"), ("${AREA-scratch}", "${AREA-…}"), ("$AREA.bak", "$AREA…"), ("$(AREA)", "$(AREA)")],
+)
+def test_a_variable_is_found_in_each_form_of_expansion(use, quote):
     before = build_workload(container={"args": [use], "env": [{"name": "AREA", "value": "x"}]})
     after = build_workload(container={"args": [use]})
     assert list_related_lines({"api": before}, {"api": after}) == [
-        f"api containers[app]: args: {use}; name: app"
+        f"api containers[app]: args: {quote}; name: app"
     ]
 
 

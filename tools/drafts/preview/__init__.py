@@ -14,6 +14,7 @@ from interlock.index.chunks import RedactText
 from interlock.tools.drafts.preview.differences import compare_expressions
 from interlock.tools.drafts.preview.files import ChangedFile, redact_file
 from interlock.tools.drafts.preview.loose_manifests import list_loose_units
+from interlock.tools.drafts.preview.secret_fields import find_secret_fields
 from interlock.tools.drafts.preview.secret_files import iter_secret_source_paths
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedEvaluator
 from interlock.tools.drafts.preview.terraform import TerraformChecker
@@ -56,7 +57,7 @@ class TreeComparison:
         self._deadline = time.monotonic() + seconds
         self._evaluator = ChangedEvaluator(base, changes)
         pairs = self._evaluator.list_affected_pairs(self._deadline)
-        self._is_listing_complete = self._has_time()
+        self.is_listing_complete = self._has_time()
         code_differences = {
             file.path: compare_expressions(file.path, base.files, self._evaluator.files)
             for file in changes
@@ -83,6 +84,11 @@ class TreeComparison:
     def old_files(self) -> Files:
         """The redacted tree before the change."""
         return self._evaluator.base.files
+
+    @property
+    def new_files(self) -> Files:
+        """The redacted tree after the change."""
+        return self._evaluator.files
 
     @classmethod
     def from_trees(cls, before: Files, after: Files, redact: RedactText) -> TreeComparison:
@@ -130,7 +136,7 @@ class TreeComparison:
         if accepts_inert_edits:
             files = [file for file in files if not is_inert_edit(file, self._target_units)]
         gaps = list(iter_gaps(files, self._target_units))
-        if not self._is_listing_complete:
+        if not self.is_listing_complete:
             gaps.insert(0, f"other environments may change too: {_LATE_NOTE}")
         secret_paths = {
             *iter_secret_source_paths(self.old_files),
@@ -164,12 +170,13 @@ class TreeComparison:
                 check = checker.check_root(pair.before, pair.after)
                 check = check.model_copy(update={"notes": tuple(map(self._redact, check.notes))})
         unit.terraform = check
+        secret_fields = find_secret_fields(unit)
         return UnitEffect(
             environment=pair.target.environment,
             unit=pair.target.unit,
             deployer=pair.target.deployer,
             folder=pair.target.folder or "",
-            differences=tuple(unit.differences[:_MAX_UNIT_DIFFERENCES]),
+            differences=tuple(map(secret_fields.hide_values, unit.differences[:_MAX_UNIT_DIFFERENCES])),
             omitted_count=len(unit.differences[_MAX_UNIT_DIFFERENCES:]),
             terraform=check,
         )

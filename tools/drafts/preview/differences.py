@@ -25,7 +25,7 @@ _INPUT_SUBJECTS = ("values", "state values", "var", "local")
 
 def is_input(subject: str) -> bool:
     """Return whether a subject holds Helm values or Terraform variables, from which the rest is computed."""
-    return _get_block_address(subject) in _INPUT_SUBJECTS
+    return get_block_address(subject) in _INPUT_SUBJECTS
 
 
 def compare_evaluations(before: Evaluation, after: Evaluation) -> list[Difference]:
@@ -52,8 +52,8 @@ def compare_evaluations(before: Evaluation, after: Evaluation) -> list[Differenc
 
 def compare_expressions(path: str, before: Files, after: Files) -> list[Difference]:
     """Return the arguments of a Terraform file whose code differs."""
-    old_code = _map_expressions(path, before)
-    new_code = _map_expressions(path, after)
+    old_code = map_expressions(path, before)
+    new_code = map_expressions(path, after)
     return [
         difference
         for field in {**old_code, **new_code}
@@ -68,7 +68,7 @@ def select_unevaluated_code(
     """Keep what values do not show, such as a reference to another resource, `lifecycle` or a provider."""
     settings_by_block: dict[str, list[Setting]] = {}
     for setting in settings if code_differences else ():
-        settings_by_block.setdefault(_get_block_address(setting.subject), []).append(setting)
+        settings_by_block.setdefault(get_block_address(setting.subject), []).append(setting)
 
     def is_evaluated(difference: Difference) -> bool:
         block_settings = settings_by_block.get(difference.subject, [])
@@ -85,8 +85,12 @@ def select_unevaluated_code(
     return [difference for difference in code_differences if not is_evaluated(difference)]
 
 
-def _get_block_address(subject: str) -> str:
-    return _MODULE_PREFIX_PATTERN.sub("", _INDEX_PATTERN.sub("", subject))
+def get_block_address(subject: str) -> str:
+    return _MODULE_PREFIX_PATTERN.sub("", remove_indexes(subject))
+
+
+def remove_indexes(path: str) -> str:
+    return _INDEX_PATTERN.sub("", path)
 
 
 def _map_values(evaluation: Evaluation) -> dict[tuple[str, str], JsonValue]:
@@ -134,7 +138,7 @@ def _build_difference(subject: str, key: str, before: str | None, after: str | N
     return Difference(subject=subject, key=key, before=shorten_value(before), after=shorten_value(after))
 
 
-def _map_expressions(path: str, files: Files) -> dict[tuple[str, str], str]:
+def map_expressions(path: str, files: Files) -> dict[tuple[str, str], str]:
     file = parse_hcl_file(files[path], path) if path in files else None
     expressions: dict[tuple[str, str], list[str]] = {}
     for block in file.blocks if file else ():

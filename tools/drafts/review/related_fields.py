@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from pydantic import JsonValue
 
-from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.assessment.related_fields import Documents, limit_related_lines, list_related_lines
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview.differences import is_input
+from interlock.tools.drafts.preview.secret_fields import SecretFields, find_secret_fields
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
-from interlock.tools.terraform.plan.changes import strip_instance_keys
 from interlock.tools.values.basis.model import Evaluation
 from interlock.tools.values.basis.unknowns import format_placeholders
-
-_SECRET_WORDS = ("secret", "sensitive", "password", "credential", "private_key")
 
 
 def list_unit_related_lines(units: Sequence[UnitComparison]) -> tuple[str, ...]:
@@ -26,33 +23,33 @@ def list_unit_related_lines(units: Sequence[UnitComparison]) -> tuple[str, ...]:
             map_documents = (
                 _map_resources if unit.pair.target.deployer in TERRAFORM_DEPLOYERS else _map_objects
             )
-            lines += list_related_lines(map_documents(unit.before), map_documents(unit.after))
+            secret_fields = find_secret_fields(unit)
+            old_documents = map_documents(unit.before, secret_fields)
+            new_documents = map_documents(unit.after, secret_fields)
+            lines += list_related_lines(old_documents, new_documents)
     return limit_related_lines([format_placeholders(line) for line in lines])
 
 
-def _map_objects(evaluation: Evaluation) -> Documents:
+def _map_objects(evaluation: Evaluation, secret_fields: SecretFields) -> Documents:
+    """Leave out whole objects that hold a secret or a copy of one."""
+    secret_subjects = secret_fields.holders | {
+        setting.subject
+        for setting in evaluation.settings
+        if secret_fields.has_field(setting.subject, setting.key)
+    }
     return {
         subject: manifest.document
         for subject, manifest in evaluation.manifests.items()
-        if manifest.kind != "Secret"
+        if subject not in secret_subjects
     }
 
 
-def _map_resources(evaluation: Evaluation) -> Documents:
+def _map_resources(evaluation: Evaluation, secret_fields: SecretFields) -> Documents:
     resources: dict[str, dict[str, JsonValue]] = {}
     for setting in evaluation.settings:
-        if not is_input(setting.subject) and "sensitive" not in setting.key:
-            resources.setdefault(setting.subject, {})[setting.key] = setting.value
-    return {
-        address: {key: value for key, value in arguments.items() if is_known(value)}
-        for address, arguments in resources.items()
-        if not _holds_secrets(address, arguments)
-    }
-
-
-def _holds_secrets(address: str, arguments: Mapping[str, JsonValue]) -> bool:
-    resource_type = strip_instance_keys(address).rpartition(".")[0].rpartition(".")[2]
-    if resource_type == "aws_ssm_parameter":
-        return arguments.get("type") not in ("String", "StringList")
-    description = f"{resource_type} {classify_data_stored_by_type(resource_type)}"
-    return arguments.get("manifest.kind") == "Secret" or any(word in description for word in _SECRET_WORDS)
+        if is_input(setting.subject) or setting.subject in secret_fields.holders:
+            continue
+        arguments = resources.setdefault(setting.subject, {})
+        if is_known(setting.value) and not secret_fields.has_field(setting.subject, setting.key):
+            arguments[setting.key] = setting.value
+    return resources
