@@ -10,9 +10,9 @@ postgres-end-session:
     transaction_start: &transaction-start
       description: as database_status shows it; none for an idle session
       pattern: '\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{6})?Z|none'
-    statement_start:
+    statement_start: &idle-start
       description: for an idle session, as database_status shows it
-      pattern: '\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{6})?Z|any'
+      pattern: '\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{6})?Z|none|any'
       default: any
     login: &shown {description: as database_status shows it, pattern: '.+', default: any}
     database: *shown
@@ -45,6 +45,7 @@ mysql-end-session:
     login: &mysql-login {description: the session's user name, pattern: '[\w.@-]+'}
     transaction_start: *transaction-start
     transaction_id: {description: as database_status shows it, pattern: '\d+|none', default: none}
+    statement_start: *idle-start
     database: *shown
     statement: *shown
 mysql-cancel-query:

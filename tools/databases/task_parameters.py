@@ -24,6 +24,9 @@ def build_task_parameters(
         parameters["transaction_id"] = str(transaction_id)
     if statement_start:
         parameters["statement_start"] = _format_start(statement_start)
+    elif not transaction_start:
+        # The session has run no statement yet, and its first one gives it a start.
+        parameters["statement_start"] = "none"
     for name, value in (("login", login), ("database", database)):
         if _PLAIN_NAME_PATTERN.fullmatch(value):
             parameters[name] = value

@@ -68,7 +68,7 @@ def _is_in_approved_transaction(session: _Session) -> bool:
         is_same_id = str(session.transaction_id) == get_parameter("transaction_id")
         return is_same_id and session.transaction_start.replace(tzinfo=UTC) == approved_start
     if approved_start is None:
-        return session.command == "Sleep"
+        return _is_in_approved_sleep(session)
     # A statement that InnoDB does not list, such as one that waits for a table, is its own transaction.
     return get_parameter("transaction_id") == "none" and _is_running_since(session, approved_start)
 
@@ -77,9 +77,23 @@ def _is_in_approved_statement(session: _Session) -> bool:
     return _is_running_since(session, datetime.fromisoformat(get_parameter("statement_start")))
 
 
+def _is_in_approved_sleep(session: _Session) -> bool:
+    """Every command restarts the time that a session has slept."""
+    if session.command != "Sleep":
+        return False
+    if get_parameter("statement_start") == "any":
+        return True
+    approved_start = get_time_parameter("statement_start")
+    return approved_start is not None and _has_command_start(session, approved_start)
+
+
 def _is_running_since(session: _Session, start: datetime) -> bool:
+    return session.command in _RUNNING_COMMANDS and _has_command_start(session, start)
+
+
+def _has_command_start(session: _Session, start: datetime) -> bool:
     offset = session.command_start.replace(tzinfo=UTC) - start
-    return session.command in _RUNNING_COMMANDS and abs(offset.total_seconds()) <= _ROUNDING_SECONDS
+    return abs(offset.total_seconds()) <= _ROUNDING_SECONDS
 
 
 def _signal_session(url: str, signal: _Signal, work: str, is_approved: Callable[[_Session], bool]) -> str:

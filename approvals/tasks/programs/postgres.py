@@ -25,7 +25,7 @@ def end_session(url: str) -> str:
     """End one session that is still in the approved transaction, and wait until it is gone."""
     signal = sql.SQL("pg_terminate_backend(pid, 20000)")
     if get_parameter("transaction_start") == "none" and get_parameter("statement_start") != "any":
-        # An idle session has done nothing since its last statement started.
+        # An idle session has done nothing since its last statement started. Before its first, the start is null.
         return f"ended {_signal_session(url, signal, work='statement', start_column='query_start')}"
     return f"ended {_signal_session(url, signal, work='transaction', start_column='xact_start')}"
 

@@ -129,6 +129,26 @@ def test_an_idle_postgres_session_is_ended_without_a_transaction(database, poole
     assert "was idle" in signal_session("postgres-end-session", url, read_session(), transaction_start="none")
 
 
+@pytest.mark.parametrize("has_failed_transaction", [False, True])
+def test_a_postgres_session_without_a_start_is_spared_after_its_next_statement(
+    database, pooled_session, has_failed_transaction
+):
+    client, read_session = pooled_session
+    end_session = partial(signal_session, "postgres-end-session", build_postgres_url(database, "signaller"))
+    if has_failed_transaction:
+        with pytest.raises(psycopg.errors.DivisionByZero):
+            client.execute("BEGIN; SELECT 1 / 0")
+    earlier_session = read_session()
+    client.execute("ROLLBACK; BEGIN; SELECT pg_advisory_lock(7); COMMIT")
+    assert "no longer in that statement" in end_session(earlier_session, exit_code=1)
+
+
+def test_a_postgres_session_that_is_still_unused_is_ended(database, pooled_session):
+    _, read_session = pooled_session
+    url = build_postgres_url(database, "signaller")
+    assert "was idle" in signal_session("postgres-end-session", url, read_session())
+
+
 def test_only_the_postgres_statement_that_the_reader_saw_is_cancelled(database, pooled_session):
     client, read_session = pooled_session
     cancel_query = partial(signal_session, "postgres-cancel-query", build_postgres_url(database, "signaller"))
@@ -226,6 +246,15 @@ def test_a_mysql_session_is_signalled_only_in_the_work_that_the_reader_saw():
         cancel_query(session)
         query.result()
         assert client.fetchone() == (1,)
+
+        idle_session = read_session()
+        wait_until(lambda: read_session().state_seconds >= idle_session.state_seconds + 3)
+        client.execute("DO GET_LOCK('report', 0)")
+        assert "nothing was changed" in end_session(idle_session, exit_code=1)
+        client.execute("DO SLEEP(3)")
+        end_session(read_session())
+        client = pymysql.connect(user="shop", database="pool", **options).cursor()
+        session_id = client.connection.thread_id()
 
         client.execute("BEGIN")
         client.execute("INSERT INTO orders VALUES (1)")

@@ -204,16 +204,18 @@ def _read_sessions(reader: _StatisticsReader) -> list[Session] | None:
 
 
 def _build_session_task_parameters(row: Row, transaction: Row | None) -> dict[str, str]:
-    statement_start = None
-    if row["command"] != "Sleep" and row["command_start"]:
-        statement_start = row["command_start"].replace(tzinfo=UTC)
+    command_start = row["command_start"].replace(tzinfo=UTC) if row["command_start"] else None
+    is_sleeping = row["command"] == "Sleep"
+    transaction_start = None if is_sleeping else command_start
+    if transaction:
+        transaction_start = transaction["started"].replace(tzinfo=UTC)
     return build_task_parameters(
         login=row["login"] or "",
         database=row["db"] or "",
         # A task's login sees only a statement that is running.
         statement=strip_sql_values(row["running"] or "", "mysql"),
-        transaction_start=transaction["started"].replace(tzinfo=UTC) if transaction else statement_start,
-        statement_start=statement_start,
+        transaction_start=transaction_start,
+        statement_start=None if is_sleeping and transaction else command_start,
         transaction_id=transaction["trx_id"] if transaction else None,
     )
 

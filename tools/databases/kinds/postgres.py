@@ -193,12 +193,14 @@ def _build_session(row: Row, locks: Sequence[Row]) -> Session:
     blocked_by = list(dict.fromkeys(row["blocked_by"] or ()))
     is_unused = row["state"] == IDLE and not locks
     statement = "" if is_unused else strip_sql_values(row["query"] or "", "postgres")
+    # A transaction that has failed has no start, so its last statement identifies it.
+    is_bound_by_statement = row["state"] == "active" or not row["xact_start"]
     task_parameters = build_task_parameters(
         login=row["usename"] or "",
         database=row["datname"] or "",
         statement=statement,
         transaction_start=row["xact_start"],
-        statement_start=row["query_start"] if row["state"] in ("active", IDLE) else None,
+        statement_start=row["query_start"] if is_bound_by_statement else None,
     )
     return Session(
         id=row["pid"],
@@ -213,7 +215,7 @@ def _build_session(row: Row, locks: Sequence[Row]) -> Session:
         state_seconds=max(row["state_seconds"] or 0, 0),
         transaction_seconds=row["transaction_seconds"],
         statement=statement,
-        task_parameters={} if is_unused else task_parameters,
+        task_parameters=task_parameters,
         wait_event=row["wait_event"] or "",
         blocked_by=blocked_by,
         wanted_lock=_describe_wanted_lock(locks),
