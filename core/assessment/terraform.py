@@ -14,6 +14,7 @@ from interlock.core.assessment.model import ChangeFinding, FindingLevel
 
 DESTROYING_RULES = ("data-lost", "destroyed", "rename")
 _INSTANCE_KEY_PATTERN = re.compile(r'\[(?:"(?:[^"\\]|\\.)*"|\d+|\*)\]')
+_TYPE_VERSION_PATTERN = re.compile(r"_v\d{1,3}(?:(?:alpha|beta)\d{1,3})?$")
 _UNNAMED_LABELS = ("this", "main", "default")
 _NOUNS_OF_DATA_KINDS = (
     "database",
@@ -63,7 +64,8 @@ def describe_resource(address: str) -> str:
     keys = "".join(key for key in _INSTANCE_KEY_PATTERN.findall(address) if key != "[*]")
     noun = classify_data_stored_by_type(resource_type)
     if noun not in _NOUNS_OF_DATA_KINDS:
-        noun = resource_type.split("_", 1)[-1].replace("_", " ")
+        unversioned_type = _TYPE_VERSION_PATTERN.sub("", resource_type)
+        noun = unversioned_type.split("_", 1)[-1].replace("_", " ")
     module = ".".join(module_path[1::2])
     if not module:
         return f"the {noun} {label}{keys}"

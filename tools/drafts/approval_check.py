@@ -21,6 +21,7 @@ from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.files import redact_file
 from interlock.tools.drafts.rendered_rules import list_rendered_refusals
 from interlock.tools.drafts.review.assessment import assess_units_offline
+from interlock.tools.drafts.review.namespaces import can_change_objects, collect_unrendered_namespaces
 from interlock.tools.drafts.review.related_fields import list_unit_related_lines
 from interlock.tools.edits.draft_rules import list_draft_refusals
 from interlock.tools.edits.inputs import iter_folders_with_export_rules
@@ -81,8 +82,11 @@ def check_and_preview_draft(
         errors = [warning.text for warning in preview.warnings if warning.kind == "invalid"]
         reason = "; ".join(errors[:3]) or f"it breaks {_EXCLUDED_PART}"
         raise BadInput(f"the draft is not valid: {reason}", hint="ask for a correction")
-    gaps = [*preview.gaps, *_iter_gaps(snapshot, preview)]
+    reader_gaps = list(_iter_reader_gaps(snapshot, preview))
+    gaps = [*preview.gaps, *_iter_gaps(preview), *reader_gaps]
     assessment = preview.complete_assessment()
+    if reader_gaps and any(map(can_change_objects, comparison.changes)):
+        assessment += ChangeAssessment(namespaces=("",))
     if preview != full_preview.model_copy(update={"related": preview.related}):
         gaps.append(f"{_EXCLUDED_PART}; with them, the effect differs")
     if not set(full_preview.complete_assessment().namespaces) <= set(assessment.namespaces):
@@ -124,7 +128,8 @@ def _build_assessed_preview(
         )
         for finding in assessed_units.assessment.findings
     )
-    assessment = ChangeAssessment.from_findings(findings, assessed_units.assessment.namespaces)
+    namespaces = {*assessed_units.assessment.namespaces, *collect_unrendered_namespaces(comparison)}
+    assessment = ChangeAssessment.from_findings(findings, namespaces)
     gaps = (*preview.gaps, *map(redact, assessed_units.gaps))
     related_lines = tuple(map(redact, list_unit_related_lines(comparison.units)))
     return preview.model_copy(update={"assessment": assessment, "gaps": gaps, "related": related_lines})
@@ -164,13 +169,17 @@ def _require_visible_text(draft: Draft, new_files: Mapping[str, bytes], redact: 
             )
 
 
-def _iter_gaps(snapshot: Snapshot, preview: ChangePreview) -> Iterator[str]:
+def _iter_gaps(preview: ChangePreview) -> Iterator[str]:
     for file in preview.files:
         new_lines = (line for line in file.diff.split("\n") if line.startswith("+"))
         if any(map(_MARKER_PATTERN.search, new_lines)):
             yield f"a redacted value in a changed line of {file.path}"
     if omitted_count := sum(effect.omitted_count for effect in preview.effects):
         yield f"{omitted_count} rendered differences that the card has no room for"
+
+
+def _iter_reader_gaps(snapshot: Snapshot, preview: ChangePreview) -> Iterator[str]:
+    """Yield what may read the changed files without being seen."""
     for link, target in sorted(snapshot.links.items()):
         if any(f"{file.path}/".startswith(f"{target}/") for file in preview.files):
             yield f"what reads {target} through the symbolic link {link}"

@@ -257,12 +257,10 @@ def test_naming_an_unknown_namespace_is_a_doubt_and_no_deletion(world, forge):
 
 
 @pytest.mark.system
-@pytest.mark.parametrize(
-    ("line", "quorum"), [("namespace: payments\n", 3), ("", 3), ("namespace: shop\n", 2)]
-)
+@pytest.mark.parametrize("line", ["namespace: payments\n", "", "namespace: shop\n"])
 @pytest.mark.parametrize("resource", ["https://git.example/x/y//z?ref=v1", "missing.yaml"])
-def test_an_overlay_that_cannot_be_rendered_meets_the_rules_of_its_namespace(
-    shop_world, forge, line, quorum, resource
+def test_an_overlay_that_cannot_be_rendered_meets_the_rules_of_all_namespaces(
+    shop_world, forge, line, resource
 ):
     path = "apps/remote/kustomization.yaml"
     overlay = f"{line}resources: ['{resource}']\nreplicas: [{{name: api, count: 3}}]\n"
@@ -271,4 +269,4 @@ def test_an_overlay_that_cannot_be_rendered_meets_the_rules_of_its_namespace(
     change = request_draft(
         shop_world, forge, {path: overlay.replace("count: 3", "count: 0")}, namespace="shop"
     )
-    assert get_need(change) == ("high", quorum)
+    assert get_need(change) == ("high", 3)

@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 
+from interlock.core.assessment.terraform import describe_resource
 from interlock.core.drafts.preview import ChangePreview, TerraformCheck, UnitEffect
 from interlock.core.vendor_calls import OPT_OUT_VARIABLES
 from interlock.tools.drafts.source_editor import PreviewingEditor
@@ -56,6 +57,63 @@ def test_renaming_a_database_says_that_it_is_deleted_unless_it_is_moved(world, f
     ]
 
 
+def build_move(source, target):
+    return f"moved {{\n  from = aws_db_instance.{source}\n  to = {target}\n}}\n"
+
+
+def build_books(argument):
+    return (DATABASE % "books").replace("{\n", f"{{\n  {argument}\n")
+
+
+BOOKS_MOVE = build_move("ledger", "aws_db_instance.books")
+MODULE_MOVE = build_move("ledger", "module.store.aws_db_instance.this")
+LOSING_MOVES = {
+    "no target": BOOKS_MOVE,
+    "count 0": build_books("count = 0") + BOOKS_MOVE,
+    "missing index": build_books("count = 1") + build_move("ledger", "aws_db_instance.books[1]"),
+    "no key": build_books('for_each = toset(["x"])') + BOOKS_MOVE,
+    "missing module": MODULE_MOVE,
+}
+KEEPING_MOVES = {
+    "chain": DATABASE % "books"
+    + build_move("ledger", "aws_db_instance.old")
+    + build_move("old", "aws_db_instance.books"),
+    "last of many": DATABASE % "books"
+    + "".join(build_move(f"a{number}", f"aws_db_instance.b{number}") for number in range(20))
+    + BOOKS_MOVE,
+    "unknown count": 'variable "size" {}\n'
+    + build_books("count = var.size")
+    + build_move("ledger", "aws_db_instance.books[0]"),
+    "unread module": 'module "store" {\n  source = "acme/store/aws"\n}\n' + MODULE_MOVE,
+}
+
+
+@pytest.mark.parametrize("code", LOSING_MOVES.values(), ids=LOSING_MOVES)
+def test_a_move_to_an_address_that_does_not_exist_deletes_the_database(world, forge, code):
+    forge.push({MAIN: DATABASE % "ledger"})
+    change = request_draft(world, forge, {MAIN: code})
+    assert list_sentences(change) == ["Deletes the database ledger. This cannot be undone."]
+
+
+def test_a_move_onto_another_database_deletes_the_moved_one(world, forge):
+    forge.push({MAIN: DATABASE % "books" + DATABASE % "ledger"})
+    change = request_draft(world, forge, {MAIN: DATABASE % "books" + BOOKS_MOVE})
+    assert list_sentences(change) == ["Deletes the database ledger. This cannot be undone."]
+
+
+@pytest.mark.parametrize("code", KEEPING_MOVES.values(), ids=KEEPING_MOVES)
+def test_a_move_to_an_address_that_may_exist_deletes_nothing(world, forge, code):
+    remote_module = 'module "other" {\n  source = "acme/store/aws"\n}\n'
+    forge.push({MAIN: remote_module + DATABASE % "ledger"})
+    change = request_draft(world, forge, {MAIN: remote_module + code})
+    assert "Deletes" not in " ".join(list_sentences(change))
+
+
+@pytest.mark.parametrize("resource_type", ["kubernetes_secret_v1", "kubernetes_secret_v2beta2"])
+def test_a_resource_is_named_without_the_version_of_its_type(resource_type):
+    assert describe_resource(f"{resource_type}.login") == "the secret login"
+
+
 @pytest.mark.parametrize(
     ("lifecycle", "sentence"),
     [
@@ -86,7 +144,7 @@ def test_a_helm_release_is_judged_by_its_evaluated_repository_and_namespace(worl
         in request_draft(world, forge, {variables: 'charts = "https://other.example"\n'}).note
     )
     change = request_draft(world, forge, {MAIN: RELEASE.replace("1.0.0", "1.1.0")})
-    assert change.card.preview.assessment.namespaces == ("kube-system",)
+    assert change.card.preview.assessment.namespaces == ("", "kube-system")
 
 
 @pytest.mark.parametrize(

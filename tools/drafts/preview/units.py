@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from interlock.core.drafts.preview import Difference, TerraformCheck
 from interlock.core.text.wording import format_name_list
+from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.drafts.preview.comments import changes_only_prose
 from interlock.tools.drafts.preview.deployed_documents import list_named_documents
 from interlock.tools.drafts.preview.differences import compare_evaluations, is_input, select_unevaluated_code
@@ -25,6 +26,7 @@ from interlock.tools.drafts.preview.unrendered_sources import (
     iter_readers_of_changed_data,
     iter_users_of_changed_charts,
 )
+from interlock.tools.terraform.code.blocks import parse_hcl_file
 from interlock.tools.values.basis.environments import find_environment_word, matches_environment
 from interlock.tools.values.basis.model import Evaluation, Files, Target
 from interlock.tools.values.kubernetes.helm import REMOTE_CHART_NOTE, HelmRelease
@@ -47,7 +49,9 @@ class UnitComparison:
     gap: str = ""
     error: str = ""
     unrendered_namespaces: set[str] = field(default_factory=set)
-    """Where the objects of an overlay go that could not be rendered. '' stands for any namespace."""
+    """The namespaces that an overlay names which could not be rendered. It may reach others too."""
+    moves: list[tuple[str, str]] = field(default_factory=list)
+    """The source and the target of each `moved` block of the new Terraform code."""
     terraform: TerraformCheck | None = None
 
     @property
@@ -79,6 +83,7 @@ def compare_unit(
             difference for difference in unit.differences if difference.before and difference.after
         ]
     if pair.target.deployer in TERRAFORM_DEPLOYERS:
+        unit.moves = list(_iter_moves(pair.after, evaluator.files))
         _select_terraform_differences(unit, code_differences)
         unit.gap = unit.gap or format_unrendered_note(iter_changed_modules(unit.differences, pair.target))
         unit.gap = unit.gap or _describe_loaded_files(evaluator.files, unit)
@@ -100,9 +105,20 @@ def compare_unit(
 
 
 def _list_unrendered_namespaces(target: Target | None, files: Files, evaluation: Evaluation) -> set[str]:
-    if not isinstance(target, Overlay) or evaluation.is_complete or target.namespace:
+    if not isinstance(target, Overlay) or evaluation.is_complete:
         return set()
-    return target.list_named_namespaces(files) or {""}
+    return target.list_named_namespaces(files)
+
+
+def _iter_moves(target: Target | None, files: Files) -> Iterator[tuple[str, str]]:
+    for path in sorted(target.paths) if target else ():
+        if not path.endswith((".tf", ".tofu")) or b"moved" not in files.get(path, b""):
+            continue
+        file = parse_hcl_file(files[path], path)
+        for block in file.find_nested_blocks("moved") if file else ():
+            addresses = {name: read_node_text(entry.expression) for name, entry in block.attributes.items()}
+            if "from" in addresses and "to" in addresses:
+                yield addresses["from"], addresses["to"]
 
 
 def _describe_unrendered_inputs(evaluator: ChangedEvaluator, unit: UnitComparison) -> str:

@@ -84,7 +84,7 @@ def iter_changed_deployers(
     for difference in differences:
         subject = difference.subject
         evaluations = [evaluation for evaluation in (before, after) if subject in evaluation.manifests]
-        if not evaluations or not _is_deployer(evaluations[0].manifests[subject]):
+        if not evaluations or not is_deployer(evaluations[0].manifests[subject]):
             continue
         if len(evaluations) == 1:
             is_rendered = _is_followed(evaluations[0], subject)
@@ -143,7 +143,7 @@ def iter_changed_modules(differences: Iterable[Difference], target: Target) -> I
             yield difference.subject
 
 
-def _is_deployer(manifest: Manifest) -> bool:
+def is_deployer(manifest: Manifest) -> bool:
     return manifest.api_group in _FETCHING_GROUPS or is_argo_application(manifest)
 
 
@@ -189,7 +189,7 @@ def _read_data(manifest: Manifest | None) -> dict[str, list[object]] | None:
 
 def _iter_readers(evaluation: Evaluation, data_object: Manifest) -> Iterator[str]:
     for subject, manifest in evaluation.manifests.items():
-        if _is_deployer(manifest) and _refers_to_object(manifest, data_object):
+        if is_deployer(manifest) and _refers_to_object(manifest, data_object):
             yield subject
 
 

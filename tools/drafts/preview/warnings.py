@@ -25,7 +25,7 @@ from interlock.tools.values.kubernetes.helm import HelmRelease
 from interlock.tools.values.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.values.kubernetes.objects import is_manifest_file
 
-_INERT_FILE_NAMES = (".gitignore", "LICENSE", "LICENSE.txt", "NOTICE", "COPYING")
+INERT_FILE_NAMES = (".gitignore", "LICENSE", "LICENSE.txt", "NOTICE", "COPYING")
 
 
 def iter_error_warnings(
@@ -44,7 +44,7 @@ def iter_environment_warnings(
     unread_paths = (
         file.path
         for file in files
-        if not file.path.endswith(DOCUMENT_SUFFIXES) and not _list_readers(file, units)
+        if not file.path.endswith(DOCUMENT_SUFFIXES) and not list_readers(file, units)
     )
     doubtful_names.update(filter(None, map(find_environment_word, unread_paths)))
     names = sorted(changed_names | doubtful_names)
@@ -80,7 +80,7 @@ def iter_no_effect_warnings(
         key for unit in units if unit.pair.changed_paths & unproven_paths for key in unit.key_uses
     }
     for file in files:
-        readers = _list_readers(file, units)
+        readers = list_readers(file, units)
         if not readers or file.path.endswith(DOCUMENT_SUFFIXES) or not _can_prove_no_effect(readers):
             continue
         unused_keys |= _find_undeclared_variables(file, readers)
@@ -109,22 +109,29 @@ def iter_address_warnings(files: Sequence[ChangedFile]) -> Iterator[PreviewWarni
 def iter_gaps(files: Sequence[ChangedFile], units: Sequence[UnitComparison]) -> Iterator[str]:
     yield from _group_messages((unit.label, unit.gap) for unit in units)
     for file in files:
-        if file.path.endswith(DOCUMENT_SUFFIXES):
-            continue
-        readers = _list_readers(file, units)
-        if not readers:
-            yield f"{file.path}: no chart, overlay or Terraform root was found that reads it"
-        elif hidden_change := _describe_hidden_change(file):
-            yield f"{file.path}: {hidden_change}"
-        elif not any(unit.differences or unit.key_uses or unit.error or unit.gap for unit in readers):
-            yield f"{file.path}: an effect on values that are unknown before deployment"
+        if gap := describe_file_gap(file, units):
+            yield f"{file.path}: {gap}"
+
+
+def describe_file_gap(file: ChangedFile, units: Sequence[UnitComparison]) -> str:
+    """Say what the units do not show of a file's change. Return '' if they show all of it."""
+    if file.path.endswith(DOCUMENT_SUFFIXES):
+        return ""
+    readers = list_readers(file, units)
+    if not readers:
+        return "no chart, overlay or Terraform root was found that reads it"
+    if hidden_change := _describe_hidden_change(file):
+        return hidden_change
+    if not any(unit.differences or unit.key_uses or unit.error or unit.gap for unit in readers):
+        return "an effect on values that are unknown before deployment"
+    return ""
 
 
 def is_inert_edit(file: ChangedFile, units: Sequence[UnitComparison]) -> bool:
     """Return whether an edit is known to deploy nothing. Charts and Terraform can embed any file unseen."""
-    readers = _list_readers(file, units)
+    readers = list_readers(file, units)
     if not readers:
-        return basename(file.path) in _INERT_FILE_NAMES
+        return basename(file.path) in INERT_FILE_NAMES
     targets = [unit.pair.target for unit in readers]
     if any(isinstance(target, HelmRelease) or target.deployer in TERRAFORM_DEPLOYERS for target in targets):
         return False
@@ -133,7 +140,7 @@ def is_inert_edit(file: ChangedFile, units: Sequence[UnitComparison]) -> bool:
     return changes_only_plain_comments(file.path, file.before, file.after)
 
 
-def _list_readers(file: ChangedFile, units: Sequence[UnitComparison]) -> list[UnitComparison]:
+def list_readers(file: ChangedFile, units: Sequence[UnitComparison]) -> list[UnitComparison]:
     """Return the units that read a file, and those to which a parent passes changed values."""
     readers = [unit for unit in units if file.path in unit.pair.changed_paths]
     if readers:

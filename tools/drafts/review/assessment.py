@@ -1,7 +1,8 @@
 """Assesses the units of a change, for approvers and for reviews alike.
 
 Guarantee: all rendered objects count, however few of their differences a preview shows. What an unknown value
-keeps from being judged is a gap. The texts are not redacted again.
+keeps from being judged is a gap. The texts are not redacted again. The namespaces are those of the rendered
+objects; `namespaces` finds the others.
 """
 
 from __future__ import annotations
@@ -14,7 +15,6 @@ from interlock.core.assessment.cluster import ClusterChange, name_object
 from interlock.core.assessment.live_objects import LiveObjects
 from interlock.core.assessment.model import ChangeAssessment, ChangeFinding
 from interlock.core.assessment.objects import Check, assess_cluster_change
-from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.own_objects import has_own_labels
 from interlock.core.formats.placeholders import is_known
 from interlock.core.text.wording import format_name_list
@@ -27,7 +27,7 @@ from interlock.tools.drafts.review.rendered_objects import (
     join_units,
     split_rival_units,
 )
-from interlock.tools.drafts.review.terraform import iter_terraform_namespaces, list_terraform_findings
+from interlock.tools.drafts.review.terraform import list_terraform_findings
 from interlock.tools.values.basis.unknowns import (
     UNKNOWN_HASH_SUFFIX,
     build_placeholder,
@@ -42,11 +42,6 @@ _JUDGED_FIELD_PATTERN = re.compile(
     r"|loadBalancerSourceRanges)(?:$|[.\[])|^spec\.type$"
 )
 """The fields whose values decide whether a change is a harm."""
-_DESTINATION_PATHS = (
-    ("spec", "destination", "namespace"),
-    ("spec", "template", "spec", "destination", "namespace"),
-    ("spec", "targetNamespace"),
-)
 
 
 @dataclass(frozen=True)
@@ -82,7 +77,7 @@ def assess_units(
 ) -> AssessedUnits:
     """Assess the Terraform code of the units, and the `changes` that their objects make to clusters."""
     findings = [finding for unit in units for finding in list_terraform_findings(unit)]
-    namespaces = {namespace for unit in units for namespace in _iter_unrendered_namespaces(unit)}
+    namespaces: set[str] = set()
     for change in changes:
         assessment = assess_cluster_change(change, extra_checks)
         superseded_subjects = _collect_superseded_subjects(change)
@@ -170,26 +165,3 @@ def _iter_unknown_fields(unit: UnitComparison) -> Iterator[str]:
             keys_by_subject.setdefault(setting.subject, []).append(setting.key)
     for subject, keys in keys_by_subject.items():
         yield f"{format_name_list(keys)} of {subject}: a value is unknown before deployment"
-
-
-def _iter_unrendered_namespaces(unit: UnitComparison) -> Iterator[str]:
-    """Yield the namespaces that a unit changes although no placed object says so."""
-    yield from iter_terraform_namespaces(unit)
-    yield from unit.unrendered_namespaces
-    if unit.gap:
-        targets = (unit.pair.before, unit.pair.after)
-        yield from (target.namespace for target in targets if target and target.namespace)
-    old_documents = {subject: manifest.document for subject, manifest in unit.before.manifests.items()}
-    new_documents = {subject: manifest.document for subject, manifest in unit.after.manifests.items()}
-    for subject, document in (*old_documents.items(), *new_documents.items()):
-        if old_documents.get(subject) != new_documents.get(subject):
-            yield from _iter_reached_namespaces(KubeObject(document))
-
-
-def _iter_reached_namespaces(declaration: KubeObject) -> Iterator[str]:
-    """Yield where an object of Argo CD or Flux deploys to, and '' if that or its own namespace is open."""
-    if not is_known(declaration.namespace):
-        yield ""
-    for path in _DESTINATION_PATHS:
-        if namespace := declaration.get_text(*path):
-            yield "" if "{{" in namespace else namespace

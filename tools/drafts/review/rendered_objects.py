@@ -152,7 +152,7 @@ def _map_namespaces(evaluation: Evaluation, unit_namespace: str) -> dict[tuple[s
     return {
         (manifest.kind, manifest.name): _get_known_namespace(manifest) or unit_namespace
         for manifest in evaluation.manifests.values()
-        if not _is_cluster_scoped(manifest)
+        if not is_cluster_scoped(manifest)
     }
 
 
@@ -173,7 +173,7 @@ def _group_versions(
         metadata = {
             **KubeObject(manifest.document).get_child("metadata").raw,
             "name": manifest.name or manifest.get_string("metadata", "generateName"),
-            "namespace": "" if _is_cluster_scoped(manifest) else namespace,
+            "namespace": "" if is_cluster_scoped(manifest) else namespace,
         }
         placed_object = KubeObject({**manifest.document, "metadata": metadata})
         versions.setdefault(build_ref(placed_object), []).append(_Version(placed_object, manifest))
@@ -198,7 +198,7 @@ def _select_versions(side: _Versions, other_side: _Versions) -> dict[ObjectRef, 
     return objects
 
 
-def _is_cluster_scoped(manifest: Manifest) -> bool:
+def is_cluster_scoped(manifest: Manifest) -> bool:
     """Go by the kind. Custom kinds such as `ClusterPolicy` say it by convention, but a `Cluster` has a namespace."""
     is_named_so = manifest.kind.startswith("Cluster") and manifest.kind != "Cluster"
     return manifest.kind in _CLUSTER_KINDS or is_named_so

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
 from pydantic import JsonValue
@@ -22,6 +22,7 @@ from interlock.core.assessment.terraform import (
 )
 from interlock.core.clusters.objects import JsonView
 from interlock.core.formats.placeholders import is_known
+from interlock.tools.drafts.preview.differences import get_block_address
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource_changes, strip_instance_keys
@@ -31,7 +32,6 @@ from interlock.tools.values.basis.model import Evaluation
 from interlock.tools.values.basis.unknowns import restore_personal_markers
 
 _ADDRESS_PATTERN = re.compile(r"(?:module\.[\w-]+\.)*(\w+_\w+|module)\.([\w-]+)")
-_NAMESPACE_KEY_PATTERN = re.compile(r"(?:(?:manifest\.)?metadata(?:\[0\])?\.)?namespace")
 _STEP_PATTERN = re.compile(r"([^.\[]*)(\[[^\]]*\])?\.?(.*)", re.DOTALL)
 _CREATION_ARGUMENTS = (
     "name", "bucket", "cluster_identifier", "cluster_id", "replication_group_id", "db_name", "engine", "hash_key",
@@ -54,14 +54,15 @@ def list_terraform_findings(unit: UnitComparison) -> list[ChangeFinding]:
     return findings + [harm for harm in unit.terraform.findings if _identify_effect(harm) not in effects]
 
 
-def iter_terraform_namespaces(unit: UnitComparison) -> Iterator[str]:
-    """Yield the namespaces of the changed Helm releases and Kubernetes resources."""
-    subjects = {difference.subject for difference in unit.differences}
-    for setting in (*unit.before.settings, *unit.after.settings):
-        if setting.subject in subjects and _NAMESPACE_KEY_PATTERN.fullmatch(setting.key):
-            address = _ADDRESS_PATTERN.fullmatch(strip_instance_keys(setting.subject))
-            if address and address[1].startswith(("helm_", "kubernetes_")):
-                yield str(setting.value)
+def list_unread_modules(evaluation: Evaluation) -> list[str]:
+    """Return the module calls of which only the arguments are known."""
+    subjects = {setting.subject for setting in evaluation.settings}
+    calls = [
+        setting.subject
+        for setting in evaluation.settings
+        if setting.key == "source" and get_block_address(setting.subject).startswith("module.")
+    ]
+    return [call for call in calls if not any(subject.startswith(f"{call}.") for subject in subjects)]
 
 
 def _identify_effect(finding: ChangeFinding) -> tuple[str, str, str]:
@@ -72,31 +73,40 @@ def _identify_effect(finding: ChangeFinding) -> tuple[str, str, str]:
 def _iter_argument_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
     old_resources = _map_resources(unit.before)
     new_resources = _map_resources(unit.after)
-    move_targets = _list_block_values(unit, "moved", "to")
+    added_resources = {address: new_resources[address] for address in new_resources.keys() - old_resources}
+    move_targets = {
+        target
+        for address in old_resources.keys() - new_resources
+        for target in _follow_moves(address, unit.moves)
+    }
+    hidden_move_targets = [target for source, target in unit.moves if _can_hide_resource(unit.before, source)]
     for address in old_resources | new_resources:
         before = old_resources.get(address, {})
         after = new_resources.get(address, {})
         if before == after:
             continue
+        is_moved_here = address in move_targets or _is_named(address, hidden_move_targets)
         if not after:
-            yield from _iter_removal_findings(unit, address, before, new_resources)
-        elif before or not (_is_named(address, move_targets) or unit.before.can_hide_setting(address, "")):
+            yield from _iter_removal_findings(unit, address, before, added_resources)
+        elif before or not (is_moved_here or unit.before.can_hide_setting(address, "")):
             yield from _apply_rules(address, before, after, unit.pair.target.environment)
 
 
 def _iter_removal_findings(
-    unit: UnitComparison, address: str, before: Arguments, new_resources: Mapping[str, Arguments]
+    unit: UnitComparison, address: str, before: Arguments, added_resources: Mapping[str, Arguments]
 ) -> Iterator[ChangeFinding]:
-    """Say what becomes of a resource whose address leaves the code."""
+    """Say what becomes of a resource whose address leaves the code. A move to a missing address deletes it."""
     environment = unit.pair.target.environment
     build_note = partial(ChangeFinding, level="note", subject=address, environment=environment)
-    if new_address := _find_new_address(unit, address, new_resources):
+    move_targets = _follow_moves(address, unit.moves)
+    kept_names = _list_kept_names(unit)
+    if new_address := next((target for target in move_targets if target in added_resources), ""):
         yield build_note(rule="moved", text=f"Moves {address} to {new_address}.")
-        yield from _apply_rules(new_address, before, new_resources[new_address], environment)
-    elif _is_named(address, _list_kept_names(unit)):
+        yield from _apply_rules(new_address, before, added_resources[new_address], environment)
+    elif any(_is_named(name, kept_names) for name in (address, *move_targets)):
         yield build_note(rule="forgotten", text=f"Stops managing {describe_resource(address)}, which stays.")
     elif not (
-        _is_named(address, _list_block_values(unit, "moved", "from"))
+        any(_can_hide_resource(unit.after, target) for target in move_targets)
         or unit.after.can_hide_setting(address, "")
     ):
         yield from _apply_rules(address, before, {}, environment)
@@ -136,7 +146,7 @@ def _map_resources(evaluation: Evaluation) -> dict[str, dict[str, JsonValue]]:
 
 
 def _list_block_values(unit: UnitComparison, block: str, key: str) -> list[str]:
-    """Return one argument of each `moved` or `removed` block in the files where it changes."""
+    """Return one argument of each block of a kind in the files where it changes."""
     return [
         value
         for difference in unit.differences
@@ -150,15 +160,24 @@ def _is_named(address: str, names: Iterable[str]) -> bool:
     return any(f".{name}{suffix}" in f".{address}." for name in names for suffix in ".[")
 
 
-def _find_new_address(unit: UnitComparison, address: str, new_addresses: Container[str]) -> str:
-    """Return where a `moved` block takes the resource, or ''."""
-    moves = zip(
-        _list_block_values(unit, "moved", "from"), _list_block_values(unit, "moved", "to"), strict=False
+def _follow_moves(address: str, moves: Sequence[tuple[str, str]]) -> list[str]:
+    """Return each address to which `moved` blocks take the resource, also through one another."""
+    addresses = [address]
+    unused_moves = list(moves)
+    for current_address in addresses:  # the list grows while it is read
+        matching_moves = [move for move in unused_moves if _is_named(current_address, [move[0]])]
+        unused_moves = [move for move in unused_moves if move not in matching_moves]
+        addresses.extend(current_address.replace(source, target, 1) for source, target in matching_moves)
+    return addresses[1:]
+
+
+def _can_hide_resource(evaluation: Evaluation, address: str) -> bool:
+    """Return whether an address may exist in an unread module, or among instances that are unknown."""
+    if evaluation.can_hide_setting(address, ""):
+        return True
+    return "module." in address and any(
+        address.startswith(f"{call}.") for call in list_unread_modules(evaluation)
     )
-    candidates = (
-        address.replace(source, target, 1) for source, target in moves if _is_named(address, [source])
-    )
-    return next((candidate for candidate in candidates if candidate in new_addresses), "")
 
 
 def _list_kept_names(unit: UnitComparison) -> list[str]:
