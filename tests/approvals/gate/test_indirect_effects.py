@@ -1,14 +1,26 @@
 """Effects that reach a neighbour, or that hold only between two steps, as the gate shows them."""
 
+from contextlib import closing
+
 import pytest
+import yaml
 
 from interlock.surfaces.change_summary import describe_requested_action
-from tests.approvals.gate.test_same_on_every_route import Effect, build_edit, open_gate, request_as_draft
+from tests.approvals.gate.in_git import TRACKED, GitWorld
+from tests.approvals.gate.test_same_on_every_route import (
+    Effect,
+    build_edit,
+    open_gate,
+    open_store,
+    put_object,
+    request_as_draft,
+)
 from tests.approvals.tasks.gate import build_step
-from tests.core.assessment.objects import build_workload
+from tests.core.assessment.objects import build_workload, patch_object
 from tests.core.assessment.test_network import build_egress
 from tests.core.assessment.test_pod_counts import VOLUME_LOSS, build_autoscaler, build_database
 from tests.core.assessment.test_removals import ALLOW_ALL, API, NARROW, PERSON, build_binding
+from tests.fakes.forges import forge_server
 
 
 @pytest.mark.system
@@ -52,3 +64,21 @@ def test_two_steps_that_scale_one_workload_name_their_counts():
     steps = [build_step("scale", kind="Deployment", name="api", replicas=count) for count in (2, 1)]
     with open_gate(build_workload()) as gate:
         assert describe_requested_action(gate.request_steps(*steps)) == "scale api to 2, then scale api to 1"
+
+
+@pytest.mark.system
+@pytest.mark.parametrize(("when_scaled", "quorum"), [("Delete", 2), ("Retain", 1)])
+def test_an_action_as_a_pull_request_sees_the_volumes_of_the_scaled_workload(when_scaled, quorum):
+    autoscaler = build_autoscaler(3, 3)
+    args = {"cluster": "prod", "namespace": "shop", "name": "db", "min_replicas": 1, "max_replicas": 1}
+    with (
+        open_store() as place,
+        forge_server("gitea", {"apps/shop/autoscaler.yaml": yaml.safe_dump(autoscaler)}) as forge,
+        closing(GitWorld(*place, forge.settings())) as world,
+    ):
+        put_object(world, patch_object(autoscaler, metadata={"annotations": TRACKED}))
+        put_object(world, build_database(when_scaled))
+        change = world.ask("hpa-limits", args)
+    assert change.state == "PROPOSED", change.note
+    assert change.card.need["quorum"] == quorum
+    assert (VOLUME_LOSS in change.card.render_text()) == (when_scaled == "Delete")
