@@ -48,7 +48,7 @@ def assess_written_objects(
     versions: Sequence[ObjectVersions], context: ActionContext, revision_objects: Sequence[KubeObject] = ()
 ) -> WriteFindings:
     """Assess the writes as one change. Raises Unreachable if the cluster does not answer."""
-    needs_neighbours = not all(_changes_only_annotations(*pair) for pair in versions)
+    needs_neighbours = any(_can_affect_neighbours(*pair) for pair in versions)
     neighbours = _Neighbours(context.cluster_reader if needs_neighbours else None)
     findings = _list_findings(versions, neighbours)
     if any(finding.is_harm and finding.rule in _RESTORABLE_RULES for finding in findings):
@@ -86,8 +86,10 @@ def _list_findings(versions: Sequence[ObjectVersions], live: LiveObjects) -> tup
     return tuple(finding.model_copy(update={"cluster": ""}) for finding in findings)
 
 
-def _changes_only_annotations(before: Object, after: Object) -> bool:
-    return all("annotations" in change.path for change in diff_objects(before, after).changes)
+def _can_affect_neighbours(before: Object, after: Object) -> bool:
+    if KubeObject(after).kind == "ScaledObject":
+        return True  # KEDA scales its target to the number in an annotation.
+    return any("annotations" not in change.path for change in diff_objects(before, after).changes)
 
 
 def _collect_former_effects(

@@ -47,6 +47,13 @@ def test_an_annotation_needs_no_answer_from_the_cluster():
     assert assess_versions(versions, board=Board(down=True)) == WriteFindings()
 
 
+def test_pausing_a_keda_autoscaler_needs_the_workload_that_it_scales():
+    autoscaler = build_object("ScaledObject", spec={"scaleTargetRef": {"kind": "StatefulSet", "name": "db"}})
+    pause = {"annotations": {"autoscaling.keda.sh/paused-replicas": "1"}}
+    with pytest.raises(Unreachable, match="prod does not answer"):
+        assess_versions((autoscaler, patch_object(autoscaler, metadata=pause)), board=Board(down=True))
+
+
 def test_a_silent_cluster_stops_any_write_that_changes_more_than_annotations():
     other_workload = build_workload(name="web")
     annotation_only = (other_workload, patch_object(other_workload, metadata=ANNOTATION))
