@@ -10,9 +10,11 @@ from typing import Any
 
 import pytest
 
+from interlock.approvals.framework.repositories import PullRequest
 from interlock.approvals.state.card import Card
-from interlock.approvals.state.changes import Change, Outcome
+from interlock.approvals.state.changes import NOT_WORKING_NOTE, Change, Outcome
 from interlock.approvals.state.decisions import SignedDecision, Signer, parse_unverified_decision
+from interlock.approvals.state.follow_ups import FollowUp, Milestone, Stage
 from interlock.approvals.state.proposal import (
     ChangeRequest,
     format_stored_time,
@@ -117,6 +119,11 @@ def test_a_request_is_read_as_it_was_kept_and_anything_else_is_none() -> None:
         parse_stored_request({**said, "args": 1})
 
 
+def test_a_request_that_hides_details_still_hides_them_after_it_was_stored() -> None:
+    stored_request = replace(REQUEST, hides_details=True).to_json()
+    assert parse_stored_request(stored_request).hides_details is True
+
+
 def test_a_time_is_kept_in_one_width_and_zone_so_that_texts_compare_as_times_do() -> None:
     east = timezone(timedelta(hours=2))
     assert (
@@ -139,6 +146,12 @@ def test_a_decision_is_opened_as_it_was_signed(signer: Signer) -> None:
         "v": 1,
     }  # fmt: skip
     assert decision("ben", login_at=None).to_json()["login_at"] is None
+
+
+def test_the_groups_of_an_approver_are_signed_with_the_decision(signer: Signer) -> None:
+    group_decision = decision("ben", groups=("sre", "dba"))
+    assert group_decision.to_json()["groups"] == ["sre", "dba"]
+    assert signer.verify_decision(signer.sign_decision(group_decision)) == group_decision
 
 
 def forgeries(signer: Signer, other: Signer) -> dict[str, SignedDecision]:
@@ -256,6 +269,134 @@ STATES: dict[Any, bool] = {"REQUESTED": True, "APPROVED": True, "CLAIMED": False
 @pytest.mark.parametrize("state", STATES)
 def test_a_change_is_open_while_it_can_come_to_an_execution(state: Any) -> None:
     assert change_of(state=state).is_open is STATES[state]
+
+
+UNDO_REQUEST: dict[str, Any] = {"action": "scale", "args": {"replicas": 3}}
+UNDO_LINE = "to undo: interlock request scale --arg replicas=3 --reason '...'"
+UNVERIFIED_OUTCOME = Outcome(changed=True, verified=False, evidence="1 of 2 ready", inverse=UNDO_REQUEST)
+
+
+def build_follow_up(stage: Stage) -> FollowUp:
+    return FollowUp(milestones=(Milestone(stage=stage, at=NOW, text="checked"),))
+
+
+def test_the_stored_note_of_a_change_whose_pods_do_not_run_keeps_its_text() -> None:
+    """Rows of earlier releases are recognised by this text."""
+    assert NOT_WORKING_NOTE == "made and not working"
+
+
+def test_the_json_of_an_outcome_holds_its_pull_request() -> None:
+    pull_request = PullRequest(
+        forge="github",
+        repository="shop/deploy",
+        number=7,
+        url="https://git.example/shop/deploy/pull/7",
+        branch="scale",
+        base="main",
+        state="open",
+    )
+    outcome = replace(UNVERIFIED_OUTCOME, pull_request=pull_request)
+    assert outcome.to_json()["pull_request"] == vars(pull_request)
+
+
+def test_the_json_of_a_change_holds_its_follow_up_with_times_as_text() -> None:
+    document = change_of(follow_up=build_follow_up("gone")).to_json()
+    milestone = {"stage": "gone", "at": "2026-11-23T12:00:00Z", "text": "checked"}
+    assert document["follow_up"] == {"milestones": [milestone], "waiting": ""}
+
+
+@pytest.mark.parametrize(
+    ("outcome_fields", "lines"),
+    [
+        ({}, ["1 of 2 ready", UNDO_LINE]),
+        ({"verified": True}, ["1 of 2 ready"]),
+        ({"inverse": None}, ["1 of 2 ready"]),
+        ({"evidence": ""}, [UNDO_LINE]),
+    ],
+)
+def test_only_an_unverified_outcome_with_an_inverse_shows_the_undo_command(outcome_fields, lines):
+    assert replace(UNVERIFIED_OUTCOME, **outcome_fields).format_lines() == lines
+
+
+def test_a_viewer_must_read_the_namespace_of_the_change_and_of_each_step() -> None:
+    steps = [{"args": {"namespace": namespace}} for namespace in ("billing", "", "shop", "billing")]
+    assert change_of(args={"steps": steps}).namespaces == ["shop", "billing"]
+
+
+@pytest.mark.parametrize(
+    ("state", "stage", "should_offer"),
+    [
+        ("FAILED", None, True),
+        ("SUCCEEDED", "not_helped", True),
+        ("SUCCEEDED", "unknown", True),
+        ("SUCCEEDED", "gone", False),
+        ("SUCCEEDED", None, False),
+    ],
+)
+def test_an_undo_is_offered_after_a_failure_or_a_change_not_known_to_help(state, stage, should_offer):
+    follow_up = build_follow_up(stage) if stage else None
+    change = change_of(state=state, outcome=UNVERIFIED_OUTCOME, follow_up=follow_up)
+    assert change.should_offer_undo is should_offer
+
+
+@pytest.mark.parametrize(
+    "outcome", [None, replace(UNVERIFIED_OUTCOME, changed=False), replace(UNVERIFIED_OUTCOME, inverse=None)]
+)
+def test_no_undo_is_offered_if_nothing_changed_or_there_is_no_inverse(outcome):
+    assert change_of(state="FAILED", outcome=outcome).should_offer_undo is False
+
+
+@pytest.mark.parametrize(
+    ("state", "action", "lines"),
+    [
+        ("FAILED", "scale", ["first", "second"]),
+        ("SUCCEEDED", "run-task", ["first", "second"]),
+        ("SUCCEEDED", "steps", ["first", "second"]),
+        ("SUCCEEDED", "scale", []),
+    ],
+)
+def test_a_short_message_shows_the_outcome_of_a_failure_a_task_or_steps(state, action, lines):
+    outcome = Outcome(changed=True, verified=False, evidence="first\nsecond")
+    assert change_of(state=state, action=action, outcome=outcome).format_outcome_lines() == lines
+    assert change_of(state=state, action=action, outcome=None).format_outcome_lines() == []
+
+
+@pytest.mark.parametrize(
+    ("state", "decision_url", "next_step"),
+    [
+        ("PROPOSED", "https://ops.example/chg-1", "people decide at https://ops.example/chg-1"),
+        ("PROPOSED", "", "people decide at interlock show chg-1"),
+        ("CLAIMED", "", "it is being executed"),
+        ("DENIED", "", "nothing will happen"),
+    ],
+)
+@pytest.mark.parametrize("outcome", [None, replace(UNVERIFIED_OUTCOME, changed=False)])
+def test_the_text_of_a_change_that_changed_nothing_ends_with_its_next_step(
+    state, decision_url, next_step, outcome
+):
+    change = change_of(state=state, note="", card=None, outcome=outcome)
+    heading = f"chg-1 is {state}: scale deployments.apps shop/web in prod"
+    assert change.render_text(decision_url) == f"{heading}\n{next_step}"
+
+
+def test_the_text_of_an_executed_change_has_its_note_card_outcome_and_follow_up() -> None:
+    follow_up = build_follow_up("applied")
+    change = change_of(state="FAILED", note="timed out", outcome=UNVERIFIED_OUTCOME, follow_up=follow_up)
+    assert change.render_text("").splitlines() == [
+        "chg-1 is FAILED: scale deployments.apps shop/web in prod",
+        "timed out",
+        *CARD.render_text().splitlines(),
+        "1 of 2 ready",
+        UNDO_LINE,
+        "12:00 UTC  checked",
+    ]
+
+
+def test_the_commands_in_the_text_of_a_demo_change_stay_in_the_demo() -> None:
+    open_text = change_of(outcome=None).render_text("", is_demo=True)
+    assert open_text.endswith("\npeople decide at interlock show --demo chg-1")
+    failed_text = change_of(state="FAILED", outcome=UNVERIFIED_OUTCOME).render_text("", is_demo=True)
+    assert "\nto undo: interlock request --demo scale " in failed_text
 
 
 def test_the_digest_without_autoscaled_replicas_is_signed_only_where_there_is_one() -> None:
