@@ -14,18 +14,21 @@ from interlock.approvals.execution.audit_lookup import (
     has_final_event_record,
     has_write_intent_record,
 )
+from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
 from interlock.approvals.state.decisions import Decision, SignedDecision
 from interlock.approvals.state.proposal import ChangeRequest, format_stored_time
 from interlock.approvals.state.states import TransitionNotAllowed
-from interlock.approvals.state.store import ChangeRow, ChangeStore
+from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent, serialize_write_intent
 from interlock.core.audit import AuditLog, Record
 from interlock.core.audit.chain import GENESIS, link
 from interlock.core.audit.checkpoint import Checkpoint, Sealer
 from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.errors import NotFound, PolicyDenied
+from interlock.core.formats.canonical_json import Digest
 from interlock.core.store import Store
 from interlock.core.store.tables import audit, change, change_event, execution, halt, outbox
 from tests.approvals.gate.alone import store_kind  # noqa: F401  a fixture
+from tests.approvals.gate.judging import proposal
 from tests.approvals.gate.world import Moving
 
 NOW = "2026-11-23T12:00:00.000000+00:00"
@@ -383,7 +386,55 @@ def test_what_was_claimed_in_this_cluster_since_then_is_counted_and_this_one_is_
         assert transaction.list_execution_times_since(start - SECOND) == []
 
 
+def test_each_signed_step_counts_and_a_removed_proposal_counts_once(change_store: ChangeStore) -> None:
+    sequence = proposal(step_count=3)
+    claim(change_store)
+    put(change_store, proposal=sequence.to_canonical_json())
+    with change_store.store.write() as connection:
+        connection.execute(update(execution).values(digest=sequence.digest))
+    proposed(change_store, "chg-2")
+    now = change_store.clock.now()
+    with change_store.open_transaction("chg-2") as transaction:
+        assert transaction.list_execution_times_since(now - SECOND) == [now, now, now]
+    put(change_store, proposal=None)
+    with change_store.open_transaction("chg-2") as transaction:
+        assert transaction.list_execution_times_since(now - SECOND) == [now]
+
+
+def test_a_write_intent_is_read_as_it_was_stored(change_store: ChangeStore) -> None:
+    intent = WriteIntent(
+        target=Target("prod", "nodes", "", "n1"),
+        digest=Digest("d" * 64),
+        verb="patch",
+        version="7",
+        marks={"unschedulable": True},
+        inverse=UndoRequest("uncordon", {"name": "n1"}),
+    )
+    add(change_store)
+    put(change_store, intent=serialize_write_intent(intent))
+    change_row, _ = change_store.get("chg-1")
+    assert parse_write_intent(change_row.intent) == intent
+
+
 # Looked through.
+
+
+def test_a_conversation_lists_only_its_own_changes(change_store: ChangeStore) -> None:
+    add(change_store, "chg-1", conversation="c1")
+    add(change_store, "chg-2", conversation="c2")
+    change_rows = change_store.list_changes_in_states((), conversation="c2")
+    assert [change_row.id for change_row in change_rows] == ["chg-2"]
+
+
+def test_a_list_longer_than_one_page_holds_each_change_once(change_store: ChangeStore) -> None:
+    change_ids = [f"chg-{number:04}" for number in range(1_010)]
+    add(change_store, change_ids[0])
+    (first_row,) = rows(change_store, change)
+    copied_rows = [{**first_row, "id": change_id} for change_id in change_ids[1:]]
+    with change_store.store.write() as connection:
+        connection.execute(insert(change), copied_rows)
+    change_rows = change_store.list_changes_in_states((), limit=2_000)
+    assert [change_row.id for change_row in change_rows] == change_ids
 
 
 def test_changes_are_listed_newest_first_by_state_and_no_more_than_asked_for(
