@@ -71,6 +71,7 @@ def test_an_event_leads_where_the_design_says_or_is_refused_in_words(state: Stat
     ) as refused:
         get_next_state(state, event)
     assert refused.value.state == state
+    assert refused.value.hint == "its history says what became of it: interlock history ID"
 
 
 def test_what_can_still_come_to_an_execution_is_open() -> None:
