@@ -134,11 +134,13 @@ def request_draft_cards(case):
         return text and text.replace("https://git.example.com/ops/deploy", f"http://git.example/{REPOSITORY}")
 
     files = {path: rename_repository(text) for path, text in case["files"].items()}
+    folders = {path.partition("/")[0] for path in files}
+    editable = [{**EDITABLE[0], "paths": sorted(folders)}]
     cards = {}
     with (
         open_store() as place,
         forge_server("gitea", files) as forge,
-        closing(GitWorld(*place, forge.settings(editable=EDITABLE))) as world,
+        closing(GitWorld(*place, forge.settings(editable=editable))) as world,
     ):
         for side in SIDES:
             new_files = {path: rename_repository(text) for path, text in case[side]["files"].items()}
