@@ -26,6 +26,7 @@ from interlock.approvals.framework.writes import (
     Evict,
     ExpireSilence,
     Patch,
+    PullRequestWrite,
     Write,
 )
 from interlock.approvals.policy.effective_policy import (
@@ -34,6 +35,8 @@ from interlock.approvals.policy.effective_policy import (
     authorize_change_request,
     build_action_scope,
 )
+from interlock.approvals.sequences.arguments import SequenceStep
+from interlock.approvals.sequences.preview import ObservedSequence
 from interlock.core.errors import PolicyDenied, Unreachable
 from interlock.core.identity import Principal
 from interlock.core.policy.change_rules import ImpliedAction
@@ -256,6 +259,8 @@ WRITES: list[tuple[Write, tuple[Access, ...]]] = [
     (Evict("shop", "web-1", "u"), (Access("create", "pods", "shop", "web-1", "eviction"),)),
     (CreateSilence({}), ()),
     (ExpireSilence("s"), ()),
+    (PullRequestWrite("services", "shop", "web"), (Access("get", "services", "shop", "web"),)),
+    (PullRequestWrite("", "shop", ""), ()),
 ]
 
 
@@ -279,6 +284,19 @@ def test_a_drain_needs_evictions_in_each_namespace_once() -> None:
         Access("patch", "nodes", "", "n1"),
         Access("create", "pods", "shop", "", "eviction"),
         Access("create", "pods", "web", "", "eviction"),
+    )
+
+
+def test_a_sequence_needs_the_permissions_of_every_step() -> None:
+    no_args: Any = None
+    patch_action: Any = Writes(Patch("services", "shop", "web", {}))
+    create_action: Any = Writes(Create("jobs.batch", "billing", "run", {}))
+    patch_step = SequenceStep(number=1, action=patch_action, args=no_args)
+    create_step = SequenceStep(number=2, action=create_action, args=no_args)
+    observed = ObservedSequence(EMPTY_OBJECT, None, steps=((patch_step, SEEN), (create_step, SEEN)))
+    assert list_required_permissions(patch_action, no_args, observed) == (
+        Access("patch", "services", "shop", "web"),
+        Access("create", "jobs.batch", "billing"),
     )
 
 
