@@ -10,6 +10,7 @@ import pytest
 from sqlalchemy import insert, select, text, update
 
 from interlock.approvals.execution.audit_lookup import (
+    count_sent_steps,
     has_claim_record,
     has_final_event_record,
     has_write_intent_record,
@@ -531,6 +532,17 @@ def test_what_was_about_to_be_sent_is_known_from_the_very_first_record_on(change
     change_store.audit.append("change.intend", {"digest": "d1"})
     assert has_write_intent_record(change_store.audit, "d1") is True
     assert has_write_intent_record(change_store.audit, "d2") is False
+
+
+def test_the_sent_steps_are_the_highest_step_of_a_digest_after_a_record(change_store: ChangeStore) -> None:
+    audit_log = change_store.audit
+    audit_log.append("change.intend", {"digest": "d1", "step": 1})
+    second_step = audit_log.append("change.intend", {"digest": "d1", "step": 2})
+    audit_log.append("change.intend", {"digest": "d2", "step": 5})
+    audit_log.append("change.intend", {"digest": "d3"})
+    assert count_sent_steps(audit_log, "d1", after=0) == 2
+    assert count_sent_steps(audit_log, "d1", after=second_step.seq) == 0
+    assert count_sent_steps(audit_log, "d3", after=0) == 0
 
 
 @pytest.mark.parametrize("body", [b"[" * 3_000, b"{", b'{"digest": 1}', b"\xff"])
