@@ -117,6 +117,8 @@ explained:
   "ChangeTransaction._notify_conversation: event=event.model_dump(mode=\"json\"),: 'json' -> 'XXjson'": *text
   "serialize_write_intent: document: JsonValue = _INTENT_ADAPTER.dump_python(intent, mode=\"json\"): without mode='json'": *text
   "serialize_write_intent: document: JsonValue = _INTENT_ADAPTER.dump_python(intent, mode=\"json\"): 'json' -> 'XXjson'": *text
+  "SqlStepJournal.store_progress: document = _PROGRESS_ADAPTER.dump_python(records, mode=\"json\"): without mode='json'": *text
+  "SqlStepJournal.store_progress: document = _PROGRESS_ADAPTER.dump_python(records, mode=\"json\"): 'json' -> 'XXjson'": *text
   ": _PAGE_SIZE = 1_000: 1000 -> 1001": how much is read at once, which any number near a thousand is
   "ChangeStore.list_changes_in_states: limit: int | None = 1_000,: 1000 -> 1001": a bound on what is read at once, which any number near a thousand is; that a limit holds is tested
   "ExecutionRecorder._update_change_note: if transaction.row.state == state and transaction.row.note != note:: transaction.row.state == state and transaction.row.note != note -> transaction.row.state == state": the same note written again leaves the row as it is

@@ -19,8 +19,10 @@ from interlock.approvals.execution.journal import (
 )
 from interlock.approvals.framework.errors import NotSent, RunInterrupted
 from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
+from interlock.approvals.framework.repositories import ClosePullRequest
 from interlock.approvals.framework.steps import ActionStep
 from interlock.approvals.framework.writers import Mutator
+from interlock.approvals.sequences.progress import Stage, StepProgress
 from interlock.approvals.state.decisions import Signer
 from interlock.approvals.state.proposal import ChangeRequest, format_stored_time
 from interlock.approvals.state.store import ChangeStore, parse_write_intent, serialize_write_intent
@@ -31,6 +33,7 @@ from interlock.core.formats.canonical_json import Digest
 from interlock.core.store import Store
 from interlock.core.store.tables import change, change_step
 from tests.approvals.gate.alone import store_kind  # noqa: F401  a fixture
+from tests.approvals.gate.judging import proposal
 from tests.approvals.gate.world import Moving
 
 TICK = timedelta(microseconds=1)
@@ -247,6 +250,58 @@ def test_a_step_is_known_by_how_far_it_is(
     ]
 
 
+SEQUENCE = proposal(record=0, step_count=3)
+SEQUENCE_INTENT = replace(INTENT, digest=SEQUENCE.digest)
+
+
+def build_progress(*stages: Stage) -> list[StepProgress]:
+    step = StepProgress(SEQUENCE.preconditions, "diff", follows_own_write=False, is_verified_by_next=False)
+    return [replace(step, stage=stage, intent=INTENT) for stage in stages]
+
+
+@pytest.mark.parametrize(("stage", "record_kind"), [("sending", "change.intend"), ("made", "change.step")])
+def test_the_progress_of_a_sequence_is_stored_and_audited(stage, record_kind, journal, change_store):
+    assert journal.load_progress(SEQUENCE) == []
+    progress = build_progress("done", stage, "not started")
+    journal.store_progress(SEQUENCE_INTENT, progress, step_number=2)
+    assert journal.load_progress(SEQUENCE) == progress
+    change_row, _ = change_store.get("chg-1")
+    assert parse_write_intent(change_row.intent) == SEQUENCE_INTENT
+    record_body = {"change": "chg-1", "digest": SEQUENCE.digest, "step": 2, "state": stage}
+    assert newest(change_store) == (record_kind, record_body)
+
+
+def test_altered_progress_is_refused(journal, change_store):
+    journal.store_progress(SEQUENCE_INTENT, build_progress("sending"), step_number=1)
+    change_row, _ = change_store.get("chg-1")
+    change_row.plan["progress"][0]["stage"] = "done"
+    put(change_store, plan=change_row.plan)
+    with pytest.raises(PolicyDenied, match="the plan of this change was not made here"):
+        journal.load_progress(SEQUENCE)
+
+
+def test_progress_that_was_put_back_or_removed_is_refused(journal, change_store):
+    journal.store_progress(SEQUENCE_INTENT, build_progress("done", "not started"), step_number=1)
+    earlier_row, _ = change_store.get("chg-1")
+    journal.store_progress(SEQUENCE_INTENT, build_progress("done", "sending"), step_number=2)
+    for plan in (earlier_row.plan, None):
+        put(change_store, plan=plan)
+        with pytest.raises(PolicyDenied, match="more steps than the stored progress"):
+            journal.load_progress(SEQUENCE)
+
+
+@pytest.mark.parametrize("stop_name", STOPS)
+def test_a_stopped_sequence_stores_its_results_and_sends_no_further_step(stop_name, journal, change_store):
+    stop_change, message = STOPS[stop_name]
+    stop_change(change_store)
+    journal.renew_lease(stoppable=False)
+    progress = build_progress("done", "not started")
+    journal.store_progress(SEQUENCE_INTENT, progress, step_number=1)
+    with pytest.raises(RunInterrupted, match=message):
+        journal.store_progress(SEQUENCE_INTENT, build_progress("done", "sending"), step_number=2)
+    assert journal.load_progress(SEQUENCE) == progress
+
+
 ASKS: dict[str, tuple[tuple[Any, ...], dict[str, Any]]] = {
     "patch": (("pods", "shop", "web-1", {"a": 1}, "merge", "7"), {}),
     "create": (("jobs.batch", "shop", {"a": 1}), {}),
@@ -254,7 +309,9 @@ ASKS: dict[str, tuple[tuple[Any, ...], dict[str, Any]]] = {
     "evict": (("shop", "web-1"), {"uid": "u1", "resource_version": "7"}),
     "create_silence": (({"a": 1},), {}),
     "expire_silence": (("s1",), {}),
+    "write_to_forge": (("github", ClosePullRequest("shop/deploy", 7)), {}),
 }
+VERBS_WITHOUT_RESPONSE = ("expire_silence", "write_to_forge")
 
 
 class Keeps:
@@ -268,7 +325,7 @@ class Keeps:
     def __getattr__(self, verb: str) -> Any:
         def asked(*args: Any, **more: Any) -> Any:
             self.asked.append((verb, args, more))
-            return None if verb == "expire_silence" else {"did": verb}
+            return None if verb in VERBS_WITHOUT_RESPONSE else {"did": verb}
 
         return asked
 
@@ -279,7 +336,7 @@ def test_behind_a_claim_that_holds_a_write_leaves_as_it_was_given(verb: str) -> 
     args, more = ASKS[verb]
     answer = getattr(FencedMutator(cast("Mutator", mutator), lambda: True), verb)(*args, **more)
     assert mutator.asked == [(verb, args, more)]
-    assert answer == (None if verb == "expire_silence" else {"did": verb})
+    assert answer == (None if verb in VERBS_WITHOUT_RESPONSE else {"did": verb})
 
 
 @pytest.mark.parametrize("verb", ASKS)
