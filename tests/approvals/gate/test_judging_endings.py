@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import timedelta
 from typing import Any
 
@@ -299,3 +300,43 @@ def test_an_intent_counts_by_the_record_where_somebody_emptied_the_row(
 
 def test_the_time_to_settle_is_longer_than_both_deadlines() -> None:
     assert timedelta(seconds=75) == MAX_IN_FLIGHT_TIME
+
+
+def test_evidence_that_fits_is_redacted_and_not_shortened(endings):
+    assert "hunter2" not in endings.prepare_evidence(Untrusted(f"it is off; {SECRET}"))
+    longest_text = "up. " * 499 + "done"
+    assert endings.prepare_evidence(Untrusted(longest_text)) == longest_text
+
+
+@pytest.mark.parametrize(("omitted_count", "shown_count"), [(1, "1"), (1_200, "1,200")])
+def test_long_evidence_keeps_its_start_and_its_end_and_counts_the_rest(omitted_count, shown_count, endings):
+    start = "up. " * 250
+    end = " off" * 250
+    evidence = Untrusted(start + "." * omitted_count + end)
+    omission = f"({shown_count} characters are left out; a task's Job keeps its whole log)"
+    assert endings.prepare_evidence(evidence) == f"{start}\n{omission}\n{end}"
+
+
+@pytest.mark.parametrize("final_intent", [INTENT, None])
+def test_the_final_intent_of_a_run_replaces_the_stored_one_if_there_is_one(
+    final_intent, endings, change_store
+):
+    first_intent = replace(INTENT, inverse=UndoRequest(None))
+    put(change_store, intent=serialize_write_intent(first_intent))
+    execution_result = ExecutionResult(
+        changed=True, verified=True, evidence=NO_EVIDENCE, note="made", intent=final_intent
+    )
+    endings.record_run_result("chg-1", execution_result, "succeed")
+    assert row(change_store).intent == serialize_write_intent(final_intent or first_intent)
+
+
+def test_an_unknown_outcome_that_fails_stores_its_final_intent_and_reports_its_evidence(
+    endings, change_store
+):
+    endings.record_outcome_unknown("chg-1", "no answer")
+    execution_result = ExecutionResult(
+        changed=True, verified=False, evidence=Untrusted("step 1 is done"), note="stopped", intent=INTENT
+    )
+    endings.resolve_unknown_outcome_as_failed("chg-1", execution_result)
+    assert row(change_store).intent == serialize_write_intent(INTENT)
+    assert told(change_store) == "stopped\nstep 1 is done"
