@@ -154,3 +154,14 @@ def test_a_card_warns_of_a_freeze_before_anybody_signs(world, end, warning):
     args = {"cluster": "prod", "namespace": "shop", "kind": "Deployment", "name": "web", "replicas": 4}
     change = world.change_client.request_change(world.who("ana"), "scale", args, reason="load")
     assert change.card.warnings == (warning,)
+
+
+def test_a_card_warns_that_a_change_expires_under_a_freeze_without_an_end(world):
+    days = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"]
+    day_window = {"days": days, "start": "06:00", "end": "18:00", "zone": "UTC"}
+    night_window = {"days": days, "start": "18:00", "end": "06:00", "zone": "UTC"}
+    world.changes(freezes=[{"name": "audit", "weekly": [day_window, night_window]}])
+    args = {**SCALE, "replicas": 4}
+    change = world.change_client.request_change(world.who("ana"), "scale", args, reason="load")
+    warning = "it will expire without running, because audit freezes such changes for longer"
+    assert change.card.warnings == (warning,)
