@@ -237,7 +237,10 @@ def test_stateful_and_daemon_sets_are_restarted_and_rolled_back_by_their_own_his
     ("strategy", "down"),
     [
         ({"type": "Recreate"}, 4),
-        ({"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": "30%", "maxSurge": 1}}, 2),
+        (
+            {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": "70%", "maxSurge": 1}},
+            2,
+        ),  # rounded down
         ({"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1, "maxSurge": 1}}, 1),
     ],
 )
