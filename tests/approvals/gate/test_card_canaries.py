@@ -16,6 +16,7 @@ from tests.approvals.gate.test_same_on_every_route import Effect, build_edit, op
 from tests.approvals.pull_requests.drafts import CONFIG_MAP, EDITABLE, request_draft
 from tests.core.assessment.objects import build_object, build_workload
 from tests.fakes.forges import forge_server
+from tests.tools.values.conftest import put_programs_on_path
 
 INNOCENT_NAMES = ("conn", "login", "upstream", "greeting", "handle", "seed")
 MAIN = "apps/prod/main.tf"
@@ -132,7 +133,8 @@ def publish_draft(canary, old_texts, new_texts):
 
 @pytest.mark.sandbox
 @pytest.mark.parametrize("place", REMOVALS)
-def test_a_removal_names_its_files_and_shows_no_value(place):
+def test_a_removal_names_its_files_and_shows_no_value(place, monkeypatch):
+    put_programs_on_path(monkeypatch)
     canary = Canary(f"removal {place}")
     old_texts, new_texts = REMOVALS[place]
     published_text = publish_draft(canary, old_texts, new_texts)
@@ -142,7 +144,8 @@ def test_a_removal_names_its_files_and_shows_no_value(place):
 
 @pytest.mark.sandbox
 @pytest.mark.parametrize("place", [place for place in REMOVALS if place != "generator"])
-def test_a_replaced_secret_shows_neither_value(place):
+def test_a_replaced_secret_shows_neither_value(place, monkeypatch):
+    put_programs_on_path(monkeypatch)
     canary = Canary(f"replacement {place}")
     old_texts, _ = REMOVALS[place]
     new_texts = {

@@ -23,6 +23,10 @@ PATH = ":".join(
 
 @pytest.fixture(autouse=True)
 def programs(monkeypatch):
+    put_programs_on_path(monkeypatch)
+
+
+def put_programs_on_path(monkeypatch):
     monkeypatch.setenv("PATH", PATH)
     if not all(map(shutil.which, ("helm", "helmfile", "kubectl", "tofu"))):
         missing("no helm, helmfile, kubectl or tofu: run make test-deps")
