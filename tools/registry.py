@@ -68,10 +68,11 @@ if TYPE_CHECKING:  # listing the tools does not need the database
     from interlock.tools.hidden_values import HiddenValues
 
 T = TypeVar("T")
-_PACKAGES_WITHOUT_TOOLS = ("mcp", "connectors", "edits")
+_PACKAGES_WITHOUT_TOOLS = ("mcp", "connectors", "edits", "rendering")
 """Packages that are not searched for tools.
 
-The tools of `mcp` and `connectors` exist only once configured, and `edits` serves the approvals.
+The tools of `mcp` and `connectors` exist only once configured, `edits` serves the approvals, and
+`rendering` serves other tools.
 """
 _CLUSTER_SCOPED_SYSTEMS = ("kubernetes", "diagnose")
 _MAX_OPENING_GAP_CHARS = 240

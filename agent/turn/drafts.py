@@ -25,7 +25,7 @@ from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.report import DRAFT_TOOL, DraftConversation, DraftReport
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import shipped_folder
-from interlock.tools.values.basis.environments import matches_environment
+from interlock.tools.rendering.basis.environments import matches_environment
 
 _ALL_ENVIRONMENTS_PATTERN = re.compile(
     r"(?i)\beverywhere\b|\b(?:all|every|each|both) (?:\w+ ){0,2}(?:env|envs|environments?|clusters?)\b"

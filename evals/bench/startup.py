@@ -36,7 +36,7 @@ UNUSED = (
     "rich",
     "interlock.tools.terraform.review",
     "interlock.tools.metrics.questions",
-    "interlock.tools.knowledge.drift",
+    "interlock.tools.drift.comparison",
 )
 
 

@@ -17,19 +17,19 @@ from evals.relay.drafts import SUITE
 from evals.relay.jobs import Job, JobFolder, Played
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.core.errors import InterlockError
+from interlock.core.formats.file_tree import Files
 from interlock.core.redaction import Redactor
 from interlock.core.strict_model import StrictModel
 from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.drafts.editing.lines import format_unified_diff
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES, HCL_SUFFIXES
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
-from interlock.tools.values.basis.environments import (
+from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
     find_environment_word,
     matches_environment,
 )
-from interlock.tools.values.basis.model import Files
+from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
 
 READER_PROMPT = """\
 You get a request, the real commit that fulfilled it, and a candidate change to the same files. Decide whether the candidate

@@ -10,13 +10,14 @@ from posixpath import basename, dirname, join
 import yaml
 from pydantic import JsonValue
 
-from interlock.tools.values.basis.layers import iter_leaves
-from interlock.tools.values.basis.model import Files, Target
-from interlock.tools.values.basis.programs import find_program, run_on_files
-from interlock.tools.values.kubernetes.helm import HelmRelease
-from interlock.tools.values.kubernetes.helmfile import find_helmfile_targets
-from interlock.tools.values.kubernetes.kustomize import Overlay
-from interlock.tools.values.kubernetes.objects import name_objects, parse_objects
+from interlock.core.formats.file_tree import Files
+from interlock.tools.rendering.basis.layers import iter_leaves
+from interlock.tools.rendering.basis.model import Target
+from interlock.tools.rendering.basis.programs import find_program, run_on_files
+from interlock.tools.rendering.kubernetes.helm import HelmRelease
+from interlock.tools.rendering.kubernetes.helmfile import find_helmfile_targets
+from interlock.tools.rendering.kubernetes.kustomize import Overlay
+from interlock.tools.rendering.kubernetes.objects import name_objects, parse_objects
 
 Values = dict[str, dict[str, JsonValue]]
 _PROBE = b"apiVersion: v1\nkind: Probe\nmetadata: {name: values}\nvalues: {{ toJson .Values }}\n"

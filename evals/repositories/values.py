@@ -18,12 +18,13 @@ from evals.repositories.clones import add_folders_argument, find_clones, open_pr
 from evals.repositories.real_kubernetes import render_real_values
 from evals.repositories.real_terraform import plan_real_value
 from interlock.core.errors import InterlockError
+from interlock.core.formats.file_tree import Files
 from interlock.core.settings.load import resolve_cache_dir
-from interlock.tools.values.basis.model import Files, Setting, Target
-from interlock.tools.values.evaluator import Evaluator
-from interlock.tools.values.lookup.trees import iter_trees
-from interlock.tools.values.terraform.roots import TerraformRoot
-from interlock.tools.values.terraform.terragrunt import TerragruntUnit
+from interlock.tools.knowledge.trees import iter_trees
+from interlock.tools.rendering.basis.model import Setting, Target
+from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.rendering.terraform.roots import TerraformRoot
+from interlock.tools.rendering.terraform.terragrunt import TerragruntUnit
 
 _VALUES_PER_TARGET = 5
 

@@ -25,7 +25,7 @@ from interlock.tools.drafts.review.namespaces import can_change_objects, collect
 from interlock.tools.drafts.review.related_fields import list_unit_related_lines
 from interlock.tools.edits.draft_rules import list_draft_refusals
 from interlock.tools.edits.inputs import iter_folders_with_export_rules
-from interlock.tools.values.basis.unknowns import format_placeholders
+from interlock.tools.rendering.basis.unknowns import format_placeholders
 
 if TYPE_CHECKING:
     from interlock.approvals.framework.repositories import Snapshot

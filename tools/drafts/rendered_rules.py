@@ -22,9 +22,9 @@ from interlock.tools.edits.code_sources import (
 )
 from interlock.tools.edits.draft_rules import describe_new_source
 from interlock.tools.edits.guarded_content import Section, describe_hook_program, load_documents
+from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.terraform.plan.changes import strip_instance_keys
-from interlock.tools.values.basis.model import Evaluation
-from interlock.tools.values.kubernetes.helm import HelmRelease
 
 _HELM_RELEASE_PATTERN = re.compile(r"(?:module\.[\w-]+\.)*helm_release\.[\w-]+")
 

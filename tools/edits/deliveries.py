@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import posixpath
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -12,6 +11,7 @@ from pydantic import JsonValue
 from interlock.core.clusters.gitops import list_application_sources
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.formats.documents import parse_yaml
+from interlock.core.formats.file_tree import join_repository_path
 
 _ANY_FIELD = "*"
 _FIELD_BY_KUSTOMIZE_OVERRIDE = {
@@ -53,12 +53,6 @@ class Delivery:
             (name for name, affected_field in self.overrides if affected_field in (_ANY_FIELD, field_name)),
             "",
         )
-
-
-def join_repository_path(folder: str, path: str) -> str:
-    """Join a folder and a path into a path relative to the repository root. Return '' for the root itself."""
-    joined = posixpath.normpath(posixpath.join(folder, path)).lstrip("/")
-    return "" if joined == "." else joined
 
 
 def parse_argocd_deliveries(app: KubeObject) -> list[Delivery]:

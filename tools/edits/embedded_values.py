@@ -16,7 +16,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.documents import describe_yaml_error
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.edits.fields import EditRefused, get_value_at_path
-from interlock.tools.knowledge.drift.manifests import Manifest, parse_yaml_mapping
+from interlock.tools.rendering.basis.manifests import Manifest, parse_yaml_mapping
 
 _NAME_HASH_PATTERN = compile_linear(r"-[2456789bcdfghkmt]{10}$")
 """The suffix that Kustomize adds to the name of a generated ConfigMap."""

@@ -11,11 +11,10 @@ from functools import cached_property
 from itertools import takewhile
 from typing import TYPE_CHECKING
 
+from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.text.linear_regex import compile_linear
 from interlock.index.splitting import hcl
-from interlock.tools.edits.deliveries import join_repository_path
 from interlock.tools.edits.fields import EditRefused
-from interlock.tools.edits.rendering import Files
 from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
 from interlock.tools.terraform.code.expressions import (
     Unknown,

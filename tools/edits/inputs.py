@@ -15,8 +15,8 @@ from collections.abc import Collection, Iterator, Mapping
 from interlock.approvals.framework.repositories import Snapshot
 from interlock.approvals.settings import TerraformFolder
 from interlock.core.formats.canonical_json import compute_json_digest
+from interlock.core.formats.file_tree import join_repository_path
 from interlock.core.text.linear_regex import compile_linear
-from interlock.tools.edits.deliveries import join_repository_path
 from interlock.tools.edits.rendering import DeliverySource
 
 _LOCAL_MODULE_PATTERN = compile_linear(r'source"?\s*[=:]\s*"(\.\.?/[^"]*)"')

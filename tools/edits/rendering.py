@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import posixpath
 import tempfile
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from functools import cached_property, lru_cache
 from pathlib import Path
@@ -20,20 +20,20 @@ from pydantic import JsonValue
 from interlock.core.clusters.objects import JsonView, KubeObject
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import describe_yaml_error
+from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.formats.text_file import decode_text
-from interlock.tools.edits.deliveries import Delivery, join_repository_path, merge_helm_values
-from interlock.tools.edits.embedded_values import EmbeddedValues
-from interlock.tools.edits.fields import EditRefused
-from interlock.tools.knowledge.drift.manifests import Manifest, parse_manifests, parse_yaml_mapping
-from interlock.tools.knowledge.drift.render import (
+from interlock.tools.drift.comparison.render import (
     CHART_FILE_NAME,
     KUSTOMIZATION_FILE_NAMES,
     Release,
     render_helm_chart,
     render_kustomization,
 )
+from interlock.tools.edits.deliveries import Delivery, merge_helm_values
+from interlock.tools.edits.embedded_values import EmbeddedValues
+from interlock.tools.edits.fields import EditRefused
+from interlock.tools.rendering.basis.manifests import Manifest, parse_manifests, parse_yaml_mapping
 
-Files = Mapping[str, bytes]
 HELM_VALUES_KIND = "HelmValues"
 """The kind of the placeholder object for a chart that cannot be rendered here.
 

@@ -29,7 +29,7 @@ from interlock.tools.edits.literals import (
     parse_yaml_literals,
 )
 from interlock.tools.edits.rendering import DeliverySource
-from interlock.tools.knowledge.drift.manifests import Manifest
+from interlock.tools.rendering.basis.manifests import Manifest
 
 MAX_TRIALS = 12
 """Maximum number of trial edits for one field. Each trial runs Helm or Kustomize."""

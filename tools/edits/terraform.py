@@ -18,6 +18,7 @@ from interlock.approvals.framework.repositories import Snapshot, Splice, apply_s
 from interlock.approvals.settings import TerraformFolder
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.file_tree import Files
 from interlock.core.text.linear_regex import compile_linear
 from interlock.index.code.owner_terraform import parse_kubernetes_kind_from_address
 from interlock.index.splitting import hcl
@@ -38,7 +39,6 @@ from interlock.tools.edits.hcl_values import (
 )
 from interlock.tools.edits.literals import decode_text_file
 from interlock.tools.edits.manifests import CheckedEdit
-from interlock.tools.edits.rendering import Files
 from interlock.tools.edits.search import FileEdit
 from interlock.tools.edits.sharing import build_shared_value_error, require_no_symlink_to_file
 from interlock.tools.terraform.code.blocks import Block, parse_hcl_file

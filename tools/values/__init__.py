@@ -1,1 +1,1 @@
-"""Computes the values that a tree of files gives each environment. `evaluator` is the entry point."""
+"""The `iac_values` tool, which compares the effective values of environments."""

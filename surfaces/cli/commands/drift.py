@@ -104,7 +104,7 @@ def _resolve_drift_root_and_path(
 
     Raises BadInput unless exactly one of `folder` and `file` is given and exists as such.
     """
-    from interlock.tools.knowledge.drift.sources import find_common_root_folder
+    from interlock.tools.drift.comparison.sources import find_common_root_folder
 
     if (folder is None) == (file is None):
         raise BadInput("give a folder, or -f FILE", hint="interlock drift ./deploy")

@@ -14,7 +14,7 @@ from interlock.core.errors import PolicyDenied
 from interlock.core.process import Sandbox, run
 from interlock.core.process.run import find_landlock_problem
 from interlock.core.settings import Settings
-from interlock.tools.knowledge.drift.render import render_kustomization
+from interlock.tools.drift.comparison.render import render_kustomization
 from tests.support.lanes import missing
 
 pytestmark = pytest.mark.system

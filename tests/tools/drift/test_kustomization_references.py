@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.tools.knowledge.drift.sources import _iter_kustomization_references
+from interlock.tools.drift.comparison.sources import _iter_kustomization_references
 
 
 def test_a_string_with_a_nul_is_no_reference(tmp_path):

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from interlock.core.errors import NotFound
-from interlock.tools.knowledge.drift.sources import load_declared_objects
+from interlock.tools.drift.comparison.sources import load_declared_objects
 from interlock.tools.knowledge.folders import KnowledgeSource
 
 CONFIG = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: one\ndata:\n  a: '1'\n"

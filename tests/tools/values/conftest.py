@@ -10,7 +10,7 @@ import pytest
 from interlock.core.redaction import Redactor
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
-from interlock.tools.values.evaluator import evaluate_environment
+from interlock.tools.rendering.evaluator import evaluate_environment
 from tests.support.lanes import missing
 
 PATH = ":".join(

@@ -13,9 +13,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from interlock.core.errors import BadInput
-from interlock.tools.values.ansible.formats import parse_inventory
-from interlock.tools.values.basis.layers import iter_leaves
-from interlock.tools.values.evaluator import evaluate_environment
+from interlock.tools.rendering.ansible.formats import parse_inventory
+from interlock.tools.rendering.basis.layers import iter_leaves
+from interlock.tools.rendering.evaluator import evaluate_environment
 from tests.support.lanes import missing
 
 pytestmark = pytest.mark.system

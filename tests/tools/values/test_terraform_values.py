@@ -7,8 +7,8 @@ import shutil
 
 import pytest
 
-from interlock.tools.values.evaluator import list_environments
-from interlock.tools.values.terraform.console import ConsoleInput, compute_values, format_hcl_value
+from interlock.tools.rendering.evaluator import list_environments
+from interlock.tools.rendering.terraform.console import ConsoleInput, compute_values, format_hcl_value
 from tests.tools.values.conftest import evaluate_files
 
 pytestmark = pytest.mark.sandbox

@@ -19,7 +19,7 @@ from interlock.index.git.revisions import read_blobs
 from interlock.tools.drafts.editing.view import FileView
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.repositories import NamedSource
-from interlock.tools.values.lookup.trees import iter_source_trees
+from interlock.tools.knowledge.trees import iter_source_trees
 
 MAX_FILE_BYTES = 2_000_000
 

@@ -10,6 +10,7 @@ import time
 from collections.abc import Sequence
 
 from interlock.core.drafts.preview import ChangePreview, FileDiff, TerraformCheck, UnitEffect
+from interlock.core.formats.file_tree import Files
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.preview.differences import compare_expressions
 from interlock.tools.drafts.preview.files import ChangedFile, redact_file
@@ -27,11 +28,11 @@ from interlock.tools.drafts.preview.warnings import (
     iter_gaps,
     iter_no_effect_warnings,
 )
+from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.terraform.loaded_workspace import Permit
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
-from interlock.tools.values.basis.model import Evaluation, Files
-from interlock.tools.values.evaluator import Evaluator
 
 MAX_SECONDS = 120
 _MAX_UNIT_DIFFERENCES = 40

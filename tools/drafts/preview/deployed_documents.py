@@ -7,8 +7,9 @@ from collections.abc import Collection, Iterator
 from fnmatch import fnmatchcase
 from posixpath import dirname, join, normpath
 
+from interlock.core.formats.file_tree import Files
 from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES, HCL_SUFFIXES
-from interlock.tools.values.basis.model import Files, Target
+from interlock.tools.rendering.basis.model import Target
 
 _COMMENT_PATTERN = re.compile(r"(?m)(?:^|\s)(?:#|//).*")
 _PATH_LITERAL_PATTERN = re.compile(r'(\b(?:template)?file\(\s*)?"([^"\s]+)(?=")')

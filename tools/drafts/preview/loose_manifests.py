@@ -11,17 +11,17 @@ from posixpath import basename, dirname
 
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.tools.drafts.preview.differences import compare_evaluations
 from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.preview.targets import ChangedEvaluator, TargetPair
 from interlock.tools.drafts.preview.units import UnitComparison
-from interlock.tools.edits.deliveries import join_repository_path
-from interlock.tools.knowledge.drift.manifests import parse_manifests
-from interlock.tools.values.basis.environments import split_environment
-from interlock.tools.values.basis.layers import read_yaml_layer
-from interlock.tools.values.basis.model import Evaluation, Files
-from interlock.tools.values.kubernetes.kustomize import Overlay
-from interlock.tools.values.kubernetes.objects import list_object_settings, name_objects
+from interlock.tools.rendering.basis.environments import split_environment
+from interlock.tools.rendering.basis.layers import read_yaml_layer
+from interlock.tools.rendering.basis.manifests import parse_manifests
+from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.kubernetes.kustomize import Overlay
+from interlock.tools.rendering.kubernetes.objects import list_object_settings, name_objects
 
 _DEFINITION_KIND = "CustomResourceDefinition"
 """Renderings leave this kind out."""

@@ -16,8 +16,8 @@ from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.drafts.preview import Difference
 from interlock.tools.drafts.preview.differences import get_block_address, is_input, remove_indexes
 from interlock.tools.drafts.preview.units import UnitComparison, get_top_key
-from interlock.tools.values.basis.model import Evaluation, Setting
-from interlock.tools.values.basis.unknowns import build_placeholder, format_placeholders
+from interlock.tools.rendering.basis.model import Evaluation, Setting
+from interlock.tools.rendering.basis.unknowns import build_placeholder, format_placeholders
 
 _HIDDEN_VALUE = "(hidden)"
 _SENSITIVE_VALUE = build_placeholder("sensitive")

@@ -9,14 +9,14 @@ from functools import cached_property
 from itertools import zip_longest
 from posixpath import basename, dirname, join, splitext
 
+from interlock.core.formats.file_tree import FileTree
 from interlock.tools.drafts.preview.deployed_documents import list_named_documents
 from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES, HCL_SUFFIXES, ChangedFile
-from interlock.tools.values.basis.file_tree import FileTree
-from interlock.tools.values.basis.model import Evaluation, Target
-from interlock.tools.values.basis.unknowns import format_placeholders
-from interlock.tools.values.evaluator import Evaluator
-from interlock.tools.values.kubernetes.helm import HelmRelease
-from interlock.tools.values.kubernetes.helmfile import HelmfileEnvironment
+from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.basis.unknowns import format_placeholders
+from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.rendering.kubernetes.helm import HelmRelease
+from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 
 TERRAFORM_DEPLOYERS = ("terraform", "terragrunt")
 _FILE_READ_PATTERN = re.compile(rb"file\w*\(|read_terragrunt_config|var_files|var-file")
@@ -46,7 +46,7 @@ class ChangedEvaluator(Evaluator):
         kept_files = {
             path: content for path, content in base.files.items() if path not in self._changed_paths
         }
-        self.files = FileTree(sorted({**kept_files, **self.files}.items()))
+        self.files = FileTree(dict(sorted({**kept_files, **self.files}.items())))
         self._has_same_paths = self.files.keys() == base.files.keys()
         self._paths_by_chart = self._map_changed_charts()
         self._old_targets: dict[object, list[Target]] = {}

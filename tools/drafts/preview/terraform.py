@@ -17,6 +17,7 @@ from interlock.core.assessment.terraform import mask_instance_keys
 from interlock.core.drafts.model import apply_hunks
 from interlock.core.drafts.preview import PreviewWarning, TerraformCheck
 from interlock.core.errors import BadInput, InterlockError
+from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.formats.text_file import decode_text
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.index.chunks import RedactText
@@ -24,7 +25,11 @@ from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.drafts.editing.lines import transfer_change
 from interlock.tools.drafts.preview.files import ChangedFile, redact_file
 from interlock.tools.drafts.preview.targets import ChangedEvaluator
-from interlock.tools.edits.deliveries import join_repository_path
+from interlock.tools.rendering.basis.model import Target
+from interlock.tools.rendering.basis.unknowns import format_placeholders, prepare_redacted_file
+from interlock.tools.rendering.terraform.roots import TerraformRoot
+from interlock.tools.rendering.terraform.terragrunt import TerragruntUnit
+from interlock.tools.rendering.terraform.variables import list_automatic_files
 from interlock.tools.terraform.code.blocks import parse_hcl_file
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER, list_module_code_files
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
@@ -34,11 +39,6 @@ from interlock.tools.terraform.review.effects import list_plan_harms
 from interlock.tools.terraform.run.inputs import Inputs
 from interlock.tools.terraform.run.runner import TerraformRun, TerraformRunner
 from interlock.tools.terraform.workspaces import Workspaces
-from interlock.tools.values.basis.model import Files, Target
-from interlock.tools.values.basis.unknowns import format_placeholders, prepare_redacted_file
-from interlock.tools.values.terraform.roots import TerraformRoot
-from interlock.tools.values.terraform.terragrunt import TerragruntUnit
-from interlock.tools.values.terraform.variables import list_automatic_files
 
 _MAX_SECONDS = 120
 _MAX_REASON_CHARS = 200

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from interlock.core.drafts.preview import Difference, TerraformCheck
+from interlock.core.formats.file_tree import Files
 from interlock.core.text.wording import format_name_list
 from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.drafts.preview.comments import changes_only_prose
@@ -26,12 +27,12 @@ from interlock.tools.drafts.preview.unrendered_sources import (
     iter_readers_of_changed_data,
     iter_users_of_changed_charts,
 )
+from interlock.tools.rendering.basis.environments import find_environment_word, matches_environment
+from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.kubernetes.helm import REMOTE_CHART_NOTE, HelmRelease
+from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
+from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.terraform.code.blocks import parse_hcl_file
-from interlock.tools.values.basis.environments import find_environment_word, matches_environment
-from interlock.tools.values.basis.model import Evaluation, Files, Target
-from interlock.tools.values.kubernetes.helm import REMOTE_CHART_NOTE, HelmRelease
-from interlock.tools.values.kubernetes.helmfile import HelmfileEnvironment
-from interlock.tools.values.kubernetes.kustomize import Overlay
 
 
 @dataclass

@@ -13,12 +13,13 @@ from posixpath import basename, dirname, join
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES
-from interlock.tools.knowledge.drift.helm_branches import TemplatePart, list_cluster_dependent_parts
-from interlock.tools.values.basis.layers import iter_leaves, read_yaml_layer
-from interlock.tools.values.basis.model import Evaluation, Files, Target
-from interlock.tools.values.kubernetes.helm import VALUES_SUBJECT, HelmRelease, collect_chart_files
+from interlock.tools.rendering.basis.layers import iter_leaves, read_yaml_layer
+from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.kubernetes.helm import VALUES_SUBJECT, HelmRelease, collect_chart_files
+from interlock.tools.rendering.kubernetes.helm_branches import TemplatePart, list_cluster_dependent_parts
 
 _METADATA_FILE_PATTERN = re.compile(r"values[^/]*\.(?:ya?ml|json)|Chart\.(?:yaml|lock)|NOTES\.txt")
 

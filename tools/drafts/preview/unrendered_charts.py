@@ -8,8 +8,8 @@ from posixpath import basename, dirname, join
 
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
-from interlock.tools.values.basis.layers import read_yaml_layer
-from interlock.tools.values.basis.model import Files
+from interlock.core.formats.file_tree import Files
+from interlock.tools.rendering.basis.layers import read_yaml_layer
 
 _DEPENDENCY_FILE_NAMES = ("Chart.yaml", "Chart.lock", "requirements.yaml", "requirements.lock")
 _EXACT_VERSION_PATTERN = re.compile(r"\d+\.\d+\.\d+(?:[-+]\S+)?")

@@ -14,18 +14,18 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import JsonView
 from interlock.core.drafts.preview import Difference
+from interlock.core.formats.file_tree import join_repository_path
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import remove_comments
-from interlock.tools.edits.deliveries import join_repository_path
-from interlock.tools.knowledge.drift.manifests import Manifest
-from interlock.tools.values.basis.environments import DEFAULT_ENVIRONMENT, matches_environment
-from interlock.tools.values.basis.layers import iter_leaves
-from interlock.tools.values.basis.model import Evaluation, Target
-from interlock.tools.values.evaluator import Evaluator
-from interlock.tools.values.kubernetes.argocd import KUSTOMIZE_FIELDS, is_argo_application
-from interlock.tools.values.kubernetes.kustomize import FLUX_GROUP
-from interlock.tools.values.kubernetes.objects import remove_name_hash
-from interlock.tools.values.kubernetes.substitution import read_substitution
+from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, matches_environment
+from interlock.tools.rendering.basis.layers import iter_leaves
+from interlock.tools.rendering.basis.manifests import Manifest
+from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.rendering.kubernetes.argocd import KUSTOMIZE_FIELDS, is_argo_application
+from interlock.tools.rendering.kubernetes.kustomize import FLUX_GROUP
+from interlock.tools.rendering.kubernetes.objects import remove_name_hash
+from interlock.tools.rendering.kubernetes.substitution import read_substitution
 
 _FETCHING_GROUPS = {
     FLUX_GROUP,

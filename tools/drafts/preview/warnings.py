@@ -15,15 +15,15 @@ from interlock.tools.drafts.preview.comments import changes_only_plain_comments
 from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES, ChangedFile
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison, get_top_key
-from interlock.tools.terraform.code.blocks import parse_hcl_file
-from interlock.tools.values.basis.environments import (
+from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
     find_environment_word,
     matches_environment,
 )
-from interlock.tools.values.kubernetes.helm import HelmRelease
-from interlock.tools.values.kubernetes.helmfile import HelmfileEnvironment
-from interlock.tools.values.kubernetes.objects import is_manifest_file
+from interlock.tools.rendering.kubernetes.helm import HelmRelease
+from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
+from interlock.tools.rendering.kubernetes.objects import is_manifest_file
+from interlock.tools.terraform.code.blocks import parse_hcl_file
 
 INERT_FILE_NAMES = (".gitignore", "LICENSE", "LICENSE.txt", "NOTICE", "COPYING")
 

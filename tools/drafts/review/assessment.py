@@ -28,13 +28,13 @@ from interlock.tools.drafts.review.rendered_objects import (
     split_rival_units,
 )
 from interlock.tools.drafts.review.terraform import list_terraform_findings
-from interlock.tools.values.basis.unknowns import (
+from interlock.tools.rendering.basis.unknowns import (
     UNKNOWN_HASH_SUFFIX,
     build_placeholder,
     format_placeholders,
     restore_personal_markers,
 )
-from interlock.tools.values.kubernetes.objects import remove_name_hash
+from interlock.tools.rendering.kubernetes.objects import remove_name_hash
 
 _JUDGED_FIELD_PATTERN = re.compile(
     r"(?:^|\.)(?:securityContext|image|replicas|m(?:in|ax)Replicas|serviceAccount(?:Name)?|host(?:Network|PID|IPC|Path)"

@@ -26,12 +26,12 @@ from interlock.tools.drafts.review.report import ChangeReview, ChangeVerdict, Ia
 from interlock.tools.drafts.review.trees import ChangedTrees, read_changed_trees
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import add_source_locators
+from interlock.tools.rendering.basis.unknowns import format_placeholders
 from interlock.tools.terraform.review.acceptance import ACCEPTANCE_FILE_NAME
 from interlock.tools.terraform.terraform_plan import TerraformPlan, build_workspace_permission_check
 from interlock.tools.terraform.workspaces import Workspaces
 from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
-from interlock.tools.values.basis.unknowns import format_placeholders
 
 
 def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeReview]:

@@ -17,12 +17,12 @@ from interlock.tools.drafts.review.rendered_objects import (
     join_units,
     split_rival_units,
 )
-from interlock.tools.tool import Context
-from interlock.tools.values.basis.environments import (
+from interlock.tools.rendering.basis.environments import (
     find_environment_word,
     list_environment_spellings,
     matches_environment,
 )
+from interlock.tools.tool import Context
 
 
 def list_cluster_changes(

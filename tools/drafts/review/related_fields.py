@@ -12,8 +12,8 @@ from interlock.tools.drafts.preview.differences import is_input
 from interlock.tools.drafts.preview.secret_fields import SecretFields, find_secret_fields
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
-from interlock.tools.values.basis.model import Evaluation
-from interlock.tools.values.basis.unknowns import format_placeholders
+from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.basis.unknowns import format_placeholders
 
 
 def list_unit_related_lines(units: Sequence[UnitComparison]) -> tuple[str, ...]:

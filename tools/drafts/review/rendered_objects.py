@@ -11,8 +11,8 @@ from interlock.core.assessment.live_objects import LiveObjects, Objects
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview.units import UnitComparison
-from interlock.tools.knowledge.drift.manifests import Manifest
-from interlock.tools.values.basis.model import Evaluation
+from interlock.tools.rendering.basis.manifests import Manifest
+from interlock.tools.rendering.basis.model import Evaluation
 
 GUESSED_NAMESPACE = "default"
 """Where an object is placed if nothing names its namespace."""

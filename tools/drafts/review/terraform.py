@@ -25,11 +25,11 @@ from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview.differences import get_block_address
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.basis.unknowns import restore_personal_markers
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource_changes, strip_instance_keys
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
 from interlock.tools.terraform.review.rules.table import RULES
-from interlock.tools.values.basis.model import Evaluation
-from interlock.tools.values.basis.unknowns import restore_personal_markers
 
 _ADDRESS_PATTERN = re.compile(r"(?:module\.[\w-]+\.)*(\w+_\w+|module)\.([\w-]+)")
 _STEP_PATTERN = re.compile(r"([^.\[]*)(\[[^\]]*\])?\.?(.*)", re.DOTALL)

@@ -20,9 +20,9 @@ from interlock.tools.drafts.preview.units import UnitComparison, get_top_key
 from interlock.tools.drafts.preview.unrendered_sources import is_deployer
 from interlock.tools.drafts.review.rendered_objects import is_cluster_scoped
 from interlock.tools.drafts.review.terraform import list_unread_modules
-from interlock.tools.knowledge.drift.manifests import parse_manifests
+from interlock.tools.rendering.basis.manifests import parse_manifests
+from interlock.tools.rendering.basis.model import Evaluation
 from interlock.tools.terraform.plan.changes import strip_instance_keys
-from interlock.tools.values.basis.model import Evaluation
 
 _PROVIDERS = "(?:kubernetes|kubectl|helm)"
 _RESOURCE_PATTERN = re.compile(rf"{_PROVIDERS}_\w+\.[\w-]+")

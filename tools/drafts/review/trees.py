@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from posixpath import dirname, join, normpath
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files
 from interlock.core.text.wording import format_count
 from interlock.index.folder import walk_source_files
 from interlock.index.git import Repository
@@ -16,7 +17,6 @@ from interlock.index.git.revisions import read_blobs
 from interlock.index.splitting.formats import find_file_refusal_reason
 from interlock.tools.drafts.editing.repository import DraftRepository
 from interlock.tools.drafts.review.ranges import CommitRange
-from interlock.tools.values.basis.model import Files
 
 MAX_CHANGED_FILES = 1_000
 _MAX_TREE_BYTES = 200_000_000

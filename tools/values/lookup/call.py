@@ -10,11 +10,12 @@ from interlock.core.errors import UnknownName
 from interlock.core.evidence.model import FileLocator
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import add_source_locators
+from interlock.tools.knowledge.trees import Tree, iter_trees
+from interlock.tools.rendering.basis.environments import matches_environment
+from interlock.tools.rendering.basis.layers import get_leaf_name
 from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
 from interlock.tools.values.arguments import IacValuesArgs
-from interlock.tools.values.basis.environments import matches_environment
-from interlock.tools.values.basis.layers import get_leaf_name
 from interlock.tools.values.lookup.live import LiveReader
 from interlock.tools.values.lookup.rows import (
     build_row,
@@ -23,7 +24,6 @@ from interlock.tools.values.lookup.rows import (
     iter_locators,
     summarize_notes,
 )
-from interlock.tools.values.lookup.trees import Tree, iter_trees
 from interlock.tools.values.lookup.units import (
     Comparison,
     Unit,

@@ -10,11 +10,11 @@ from pydantic import JsonValue
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, UnknownName, Unreachable
 from interlock.tools.cloud.accounts import CloudAccounts
-from interlock.tools.knowledge.drift.manifests import Manifest
+from interlock.tools.rendering.basis.environments import list_environment_spellings
+from interlock.tools.rendering.basis.layers import iter_leaves
+from interlock.tools.rendering.basis.manifests import Manifest
+from interlock.tools.rendering.basis.model import Evaluation, Setting
 from interlock.tools.tool import Context, ToolCall
-from interlock.tools.values.basis.environments import list_environment_spellings
-from interlock.tools.values.basis.layers import iter_leaves
-from interlock.tools.values.basis.model import Evaluation, Setting
 from interlock.tools.values.lookup.units import Comparison
 from interlock.tools.values.report import LiveValue
 

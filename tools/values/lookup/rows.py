@@ -8,10 +8,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from pydantic import JsonValue
 
 from interlock.core.evidence.model import FileLocator
-from interlock.tools.values.basis.layers import is_same_scalar
-from interlock.tools.values.basis.model import Assignment
-from interlock.tools.values.basis.unknowns import format_placeholders
-from interlock.tools.values.lookup.trees import Tree
+from interlock.tools.knowledge.trees import Tree
+from interlock.tools.rendering.basis.layers import is_same_scalar
+from interlock.tools.rendering.basis.model import Assignment
+from interlock.tools.rendering.basis.unknowns import format_placeholders
 from interlock.tools.values.lookup.units import Comparison, Unit
 from interlock.tools.values.report import EffectiveValue, Presence, SettingRow, SourceLine
 

@@ -7,11 +7,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from interlock.core.cancellation import map_in_threads
-from interlock.tools.values.basis.environments import remove_environment
-from interlock.tools.values.basis.layers import get_leaf_name
-from interlock.tools.values.basis.model import Evaluation, FailedTarget, Setting, Target
-from interlock.tools.values.basis.unknowns import COMPUTED, build_placeholder
-from interlock.tools.values.lookup.trees import Tree
+from interlock.tools.knowledge.trees import Tree
+from interlock.tools.rendering.basis.environments import remove_environment
+from interlock.tools.rendering.basis.layers import get_leaf_name
+from interlock.tools.rendering.basis.model import Evaluation, FailedTarget, Setting, Target
+from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
 from interlock.tools.values.lookup.words import Words
 
 _WORKERS = 3

@@ -1,0 +1,1 @@
+"""Compares what the code deploys with a cluster."""

@@ -1,0 +1,126 @@
+"""The data of an evaluation: what is deployed where, its settings, and the lines behind them."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Literal
+
+from pydantic import JsonValue
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files
+from interlock.core.formats.placeholders import is_known
+from interlock.tools.rendering.basis.manifests import Manifest
+
+Deployer = Literal[
+    "terraform", "terragrunt", "helm", "helmfile", "kustomize", "argocd", "flux", "manifests", "ansible"
+]
+
+
+@dataclass(frozen=True, slots=True)
+class Assignment:
+    """A line that gives `key` a value. `inputs` are the assignments that its expression reads.
+
+    `line` is 0 if only the file is known.
+    """
+
+    path: str
+    line: int
+    key: str
+    value: JsonValue = field(compare=False)
+    inputs: tuple[Assignment, ...] = field(default=(), compare=False)
+
+
+@dataclass(frozen=True, slots=True)
+class Setting:
+    """One effective value of a `subject`: a resource, an object, or the variables or values of a unit.
+
+    The last of `assignments` wins over the others. There is none if the line could not be traced. Unknown
+    parts of `value` are placeholders (see `unknowns`).
+    """
+
+    subject: str
+    key: str
+    value: JsonValue
+    assignments: tuple[Assignment, ...] = ()
+
+    @property
+    def is_known(self) -> bool:
+        return is_known(self.value) and is_known(self.subject + self.key)
+
+
+@dataclass(frozen=True)
+class Evaluation:
+    """The result for one target. `manifests` are its rendered objects by subject.
+
+    `children` are the targets that it deploys. `notes` state assumptions and what was not read. If
+    `is_complete` is false, a missing setting may exist all the same. `error` says why the files were rejected.
+    `followed_subjects` are the Argo CD and Flux objects whose chart or folders are in the repository and were
+    followed.
+    """
+
+    settings: tuple[Setting, ...] = ()
+    manifests: Mapping[str, Manifest] = field(default_factory=dict)
+    children: tuple[Target, ...] = ()
+    notes: tuple[str, ...] = ()
+    is_complete: bool = True
+    error: str = ""
+    followed_subjects: frozenset[str] = frozenset()
+    _unknown_keys: dict[str, list[str]] = field(init=False, repr=False, default_factory=dict)
+
+    def __post_init__(self) -> None:
+        for setting in self.settings:
+            if not setting.is_known:
+                self._unknown_keys.setdefault(setting.subject, []).append(setting.key)
+
+    def can_hide_setting(self, subject: str, key: str) -> bool:
+        """Return whether a setting that is not listed may lie inside something unknown."""
+        blocks = (subject[:index] for index, character in enumerate(subject) if character == "[")
+        if not self.is_complete or any(block in self._unknown_keys for block in blocks):
+            return True
+        parents = (unknown_key.partition("[*]")[0] for unknown_key in self._unknown_keys.get(subject, ()))
+        return any(key.startswith((f"{parent}.", f"{parent}[")) for parent in parents)
+
+
+@dataclass(frozen=True, eq=False, kw_only=True)
+class Target(ABC):
+    """One unit (a root module, a release, an overlay) in one environment.
+
+    `unit` is the same in all environments. A target holds data from its tree of files, so list the targets
+    again after an edit, and pair them by `identity`. The names of its settings occur in the files at `paths`
+    or in `inline_text`.
+    """
+
+    deployer: Deployer
+    environment: str
+    unit: str
+    folder: str | None
+    paths: frozenset[str]
+    namespace: str = ""
+    inline_text: str = ""
+    notes: tuple[str, ...] = ()
+
+    @property
+    def identity(self) -> tuple[str, str, str]:
+        return self.deployer, self.unit, self.environment
+
+    def can_have_children(self, files: Files) -> bool:
+        return False
+
+    @abstractmethod
+    def evaluate(self, files: Files) -> Evaluation:
+        """Compute the settings. Raises InterlockError if nothing can be computed."""
+
+
+@dataclass(frozen=True, eq=False, kw_only=True)
+class FailedTarget(Target):
+    """A unit that a parent deploys, and whose inputs cannot be read. `definition` shows whether it was edited."""
+
+    reason: str
+    paths: frozenset[str] = frozenset()
+    definition: Mapping[str, JsonValue] = field(default_factory=dict)
+
+    def evaluate(self, files: Files) -> Evaluation:
+        raise BadInput(self.reason)

@@ -1,0 +1,90 @@
+"""Adds what the Argo CD and Flux objects of a rendered target deploy."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files
+from interlock.tools.rendering.basis.model import Evaluation, FailedTarget, Setting, Target
+from interlock.tools.rendering.kubernetes.argocd import (
+    is_argo_application,
+    iter_application_inputs,
+    iter_application_targets,
+    iter_generated_applications,
+)
+from interlock.tools.rendering.kubernetes.deployment import DeployingObject
+from interlock.tools.rendering.kubernetes.flux import evaluate_helm_release, iter_kustomization_targets
+from interlock.tools.rendering.kubernetes.helm import VALUES_SUBJECT
+from interlock.tools.rendering.kubernetes.kustomize import FLUX_GROUP
+
+
+def add_gitops_children(files: Files, parent: Target, evaluation: Evaluation) -> Evaluation:
+    settings_by_subject: dict[str, list[Setting]] = {}
+    for setting in evaluation.settings:
+        settings_by_subject.setdefault(setting.subject, []).append(setting)
+    parent_values = settings_by_subject.get(VALUES_SUBJECT, [])
+    owners = [
+        DeployingObject(parent, manifest, settings_by_subject.get(subject, []), parent_values)
+        for subject, manifest in evaluation.manifests.items()
+    ]
+    children: list[Target] = []
+    parts = [evaluation]
+    followed_subjects = set()
+    for subject, owner in zip(evaluation.manifests, owners, strict=True):
+        if owner.manifest.api_group == "helm.toolkit.fluxcd.io":
+            release = _evaluate_release(files, owner, owners)
+            parts.append(release)
+            is_followed = bool(release.manifests)
+        elif owner.manifest.api_group == FLUX_GROUP or is_argo_application(owner.manifest):
+            own_children = list(_iter_children(files, owner, owners))
+            children += own_children
+            is_followed = all(child.folder is not None for child in own_children)
+        else:
+            continue
+        if is_followed:
+            followed_subjects.add(subject)
+    return Evaluation(
+        settings=tuple(setting for part in parts for setting in part.settings),
+        manifests={subject: manifest for part in parts for subject, manifest in part.manifests.items()},
+        children=(*evaluation.children, *children),
+        notes=tuple(note for part in parts for note in part.notes),
+        is_complete=evaluation.is_complete,
+        error=evaluation.error,
+        followed_subjects=frozenset(followed_subjects),
+    )
+
+
+def _evaluate_release(
+    files: Files, owner: DeployingObject, neighbours: Sequence[DeployingObject]
+) -> Evaluation:
+    try:
+        return evaluate_helm_release(files, owner, neighbours)
+    except BadInput as error:
+        return Evaluation(
+            notes=(f"only the fields of HelmRelease {owner.manifest.name} are known: {error.message}",)
+        )
+
+
+def _iter_children(
+    files: Files, owner: DeployingObject, neighbours: Sequence[DeployingObject]
+) -> Iterator[Target]:
+    manifest = owner.manifest
+    try:
+        if manifest.api_group == FLUX_GROUP:
+            yield from iter_kustomization_targets(files, owner, neighbours)
+        elif (manifest.api_group, manifest.kind) == ("argoproj.io", "Application"):
+            yield from iter_application_targets(files, owner)
+        elif (manifest.api_group, manifest.kind) == ("argoproj.io", "ApplicationSet"):
+            for application in iter_generated_applications(files, owner):
+                yield from _iter_children(files, application, ())
+    except BadInput as error:
+        environment, unit = owner.name_child()
+        yield FailedTarget(
+            deployer="flux" if manifest.api_group == FLUX_GROUP else "argocd",
+            environment=environment,
+            unit=unit,
+            folder=None,
+            paths=frozenset(iter_application_inputs(files, owner)),
+            reason=error.message,
+        )

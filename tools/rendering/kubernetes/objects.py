@@ -1,0 +1,100 @@
+"""Turns rendered Kubernetes objects into settings."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from pydantic import JsonValue
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files
+from interlock.tools.rendering.basis.layers import iter_leaves
+from interlock.tools.rendering.basis.manifests import Manifest, parse_manifests
+from interlock.tools.rendering.basis.model import Assignment, Setting
+from interlock.tools.rendering.basis.unknowns import NAME_HASH_PATTERN, build_placeholder, merge_runs
+
+Trace = Callable[[Manifest, str, JsonValue], tuple[Assignment, ...]]
+"""Returns the assignments behind the value of a key of an object."""
+_PARENT_PATTERN = re.compile(
+    rb"(?m)^(?:apiVersion: *[\"']?kustomize\.toolkit\.fluxcd\.io|kind: *[\"']?Application(?:Set)?\b)"
+)
+_IDENTITY_KEYS = ("apiVersion", "kind")
+
+
+def has_gitops_objects(files: Files, paths: Iterable[str]) -> bool:
+    contents = (files.get(path, b"") for path in paths)
+    return any(
+        (b"kustomize.toolkit" in content or b"argoproj" in content) and _PARENT_PATTERN.search(content)
+        for content in contents
+    )
+
+
+def parse_objects(path: str, text: str) -> list[Manifest]:
+    manifests, problem = parse_manifests(path, text)
+    if problem:
+        raise BadInput(problem)
+    return [manifest for manifest in manifests if manifest.kind != "CustomResourceDefinition"]
+
+
+def remove_name_hash(name: str) -> str:
+    """Return a name without the hash that a Kustomize generator adds."""
+    return NAME_HASH_PATTERN.sub("", name)
+
+
+def name_objects(manifests: Sequence[Manifest]) -> dict[str, Manifest]:
+    """Key objects by kind and name. The namespace is added only where needed, since environments differ in it.
+
+    Of several declarations of one object, the last has the plain name, and the others are numbered.
+    """
+    names = [
+        f"{manifest.kind} {remove_name_hash(manifest.name) or manifest.get_string('metadata', 'generateName')}"
+        for manifest in manifests
+    ]
+    identities = {
+        (name, manifest.namespace, manifest.api_group)
+        for name, manifest in zip(names, manifests, strict=True)
+    }
+    counts = Counter(name for name, _, _ in identities)
+    subjects = [
+        name
+        if counts[name] == 1
+        else f"{name} in {manifest.namespace} ({manifest.api_group})".removesuffix(" ()")
+        for name, manifest in zip(names, manifests, strict=True)
+    ]
+    later_counts = Counter(subjects)
+    objects = {}
+    for subject, manifest in zip(subjects, manifests, strict=True):
+        later_counts[subject] -= 1
+        objects[f"{subject} (copy {later_counts[subject]})" if later_counts[subject] else subject] = manifest
+    return objects
+
+
+def merge_object_runs(first: Mapping[str, Manifest], second: Mapping[str, Manifest]) -> dict[str, Manifest]:
+    """Mark the fields in which two renderings differ as unknown."""
+    merged = {}
+    for subject, manifest in first.items():
+        other_document = second[subject].document if subject in second else {"kind": manifest.kind}
+        document = merge_runs(dict(manifest.document), dict(other_document))
+        merged[subject] = replace(manifest, document=document if isinstance(document, dict) else {})
+    return merged
+
+
+def list_object_settings(manifests: Mapping[str, Manifest], trace: Trace) -> list[Setting]:
+    settings = []
+    for subject, manifest in manifests.items():
+        for key, path, value in iter_leaves(dict(manifest.document)):
+            if manifest.kind == "Secret" and path[0] in ("data", "stringData"):
+                settings.append(Setting(subject, key, build_placeholder("redacted")))
+            elif path[0] not in (*_IDENTITY_KEYS, "sops"):
+                settings.append(Setting(subject, key, value, trace(manifest, key, value)))
+    return settings
+
+
+def is_manifest_file(files: Files, path: str) -> bool:
+    if not path.endswith((".yaml", ".yml")) or b"backstage.io/v1" in files[path]:
+        return False
+    text = b"\n" + files[path].removeprefix(b"\xef\xbb\xbf")
+    return all(key in text for key in (b"\napiVersion:", b"\nkind:", b"\nmetadata:"))

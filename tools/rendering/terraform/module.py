@@ -1,0 +1,215 @@
+"""Evaluates a Terraform module and its local modules, and traces each value to its lines."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+
+from pydantic import JsonValue
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files, join_repository_path
+from interlock.core.formats.placeholders import is_known
+from interlock.index.splitting.hcl import read_node_text
+from interlock.tools.rendering.basis.layers import iter_leaves
+from interlock.tools.rendering.basis.model import Assignment, Evaluation, Setting
+from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
+from interlock.tools.rendering.terraform.console import compute_values
+from interlock.tools.rendering.terraform.module_code import Argument, ModuleCode, read_module_code
+from interlock.tools.rendering.terraform.syntax import (
+    find_nearest_expression,
+    map_nested_expressions,
+    read_literal,
+)
+from interlock.tools.rendering.terraform.translation import (
+    REPETITION_KEYS,
+    Translation,
+    depends_on_instance,
+    is_sensitive,
+)
+from interlock.tools.rendering.terraform.variables import ANY_VARIABLE, VariableInput
+from interlock.tools.terraform.code.tree import list_module_code_files
+
+_MAX_MODULE_INSTANCES = 40
+_REFERENCE_PATTERN = re.compile(r"\b(?:var|local)(?:\.[\w-]+)+")
+
+
+@dataclass
+class _Run:
+    """What the modules of one root share. `results` has each module instance by address and inputs."""
+
+    files: Files
+    notes: list[str] = field(default_factory=list)
+    results: dict[object, list[Setting]] = field(default_factory=dict)
+    is_complete: bool = True
+
+
+def evaluate_root_module(
+    files: Files, folder: str, inputs: Sequence[VariableInput], generated_files: Files
+) -> Evaluation:
+    """Evaluate a module with `inputs`, of which a later one overrides an earlier one."""
+    run = _Run(files)
+    code = read_module_code(folder, {**_select_code_files(files, folder), **generated_files})
+    settings = _ModuleInstance(run, code, inputs, "").compute_settings()
+    return Evaluation(tuple(settings), notes=tuple(run.notes), is_complete=run.is_complete)
+
+
+class _ModuleInstance:
+    def __init__(self, run: _Run, code: ModuleCode, inputs: Sequence[VariableInput], prefix: str) -> None:
+        self._run = run
+        self._code = code
+        self._prefix = prefix
+        self._inputs = {name: _list_variable_inputs(code, name, inputs) for name in code.variables}
+        self._traces: dict[str, tuple[Assignment, ...]] = {}
+
+    def compute_settings(self) -> list[Setting]:
+        """Evaluate the module, and again while its local modules give it new scalar outputs."""
+        outputs: dict[str, JsonValue] = {}
+        while True:
+            translation = Translation(self._run.files, self._code, self._inputs, outputs)
+            settings = list(self._iter_settings(translation, compute_values(translation.console_input)))
+            known_outputs = {
+                setting.subject.removeprefix(self._prefix).replace(".output.", "."): setting.value
+                for setting in settings
+                if setting.key == "value" and setting.is_known and not isinstance(setting.value, list | dict)
+            }
+            if not (translation.used_outputs & known_outputs.keys()) - outputs.keys():
+                return settings
+            outputs |= known_outputs
+
+    def _iter_settings(self, translation: Translation, values: dict[str, JsonValue]) -> Iterator[Setting]:
+        for name in translation.console_input.declarations:
+            yield from self._iter_variable_settings(name, values[f"var.{name}"])
+        for name, local in self._code.locals.items():
+            for setting in self._iter_argument_settings("local", name, local, values[f"local.{name}"]):
+                self._traces[f"local.{setting.key}"] = setting.assignments
+                yield setting
+        for address, arguments in self._code.blocks.items():
+            block_values = {key: values[translation.references[address, key]] for key in arguments}
+            if address not in translation.instance_references:
+                yield from self._iter_block_settings(address, arguments, block_values)
+                continue
+            instance_keys = values[translation.instance_references[address]]
+            repetition = arguments.get("count") or arguments["for_each"]
+            extent = block_values.get("count", instance_keys)
+            yield from self._iter_argument_settings(address, repetition.key, repetition, extent)
+            for label, instance_values in _iter_instances(arguments, block_values, instance_keys):
+                yield from self._iter_block_settings(f"{address}[{label}]", arguments, instance_values)
+
+    def _iter_variable_settings(self, name: str, value: JsonValue) -> Iterator[Setting]:
+        subject = f"{self._prefix}var"
+        if is_sensitive(self._code, name):
+            yield Setting(subject, name, build_placeholder("sensitive"))
+            return
+        path, block = self._code.variables[name]
+        inputs = self._inputs[name]
+        layers = [{assignment.key: assignment for assignment in layer.assignments} for layer in inputs]
+        if value == COMPUTED and not (layers and layers[-1]):
+            value = build_placeholder("input")
+        for key, _, leaf in iter_leaves(value, name):
+            assignments = [layer[key] for layer in layers if key in layer]
+            if not layers or key not in layers[-1] or (layers[-1][key].value is None and leaf is not None):
+                # The declaration fills in optional attributes, and replaces null if that is not allowed.
+                assignments = [Assignment(path, block.line, key, leaf)]
+            self._traces[f"var.{key}"] = tuple(assignments)
+            yield Setting(subject, key, leaf, tuple(assignments))
+
+    def _iter_block_settings(
+        self, address: str, arguments: dict[str, Argument], values: dict[str, JsonValue]
+    ) -> Iterator[Setting]:
+        if address.startswith("output.") and values.get("sensitive"):
+            return
+        inputs = []
+        for name, value in values.items():
+            settings = [
+                setting
+                for key, element in _expand_dynamic_blocks(name, value)
+                for setting in self._iter_argument_settings(address, key, arguments[name], element)
+            ]
+            inputs.append(
+                VariableInput.from_value(
+                    name,
+                    value,
+                    tuple(replace(setting.assignments[-1], key=setting.key) for setting in settings),
+                )
+            )
+            yield from settings
+        if address.startswith("module.") and "source" in arguments:
+            yield from self._evaluate_module_call(
+                address, str(read_literal(arguments["source"].node)), inputs
+            )
+
+    def _iter_argument_settings(
+        self, address: str, name: str, argument: Argument, value: JsonValue
+    ) -> Iterator[Setting]:
+        expressions = map_nested_expressions(argument.node)
+        for key, path, leaf in iter_leaves(value, name):
+            node = find_nearest_expression(expressions, path)
+            text = read_node_text(node)
+            # A plain reference passes its value on, so the lines that set it are the lines to show.
+            assignments = self._traces.get(text + key.removeprefix(name) if node == argument.node else text)
+            if not assignments:
+                traces = (self._traces.get(reference) for reference in _REFERENCE_PATTERN.findall(text))
+                inputs = tuple(dict.fromkeys(trace[-1] for trace in traces if trace))
+                assignments = (Assignment(argument.path, node.start_point[0] + 1, key, leaf, inputs),)
+            yield Setting(self._prefix + address, key, leaf, assignments)
+
+    def _evaluate_module_call(self, address: str, source: str, inputs: list[VariableInput]) -> list[Setting]:
+        run = self._run
+        folder = join_repository_path(self._code.folder, source)
+        code_files = _select_code_files(run.files, folder) if source.startswith(".") else {}
+        if not code_files:
+            run.notes.append("modules outside the repository were not read: only their arguments are known")
+            return []
+        prefix = f"{self._prefix}{address}."
+        call = (prefix, *inputs)
+        if call not in run.results:
+            run.results[call] = []
+            try:
+                if len(run.results) > _MAX_MODULE_INSTANCES:
+                    raise BadInput(f"the root has more than {_MAX_MODULE_INSTANCES} module instances")
+                run.results[call] = _ModuleInstance(
+                    run, read_module_code(folder, code_files), inputs, prefix
+                ).compute_settings()
+            except BadInput as error:
+                run.notes.append(f"module {folder} was not evaluated: {error.message}")
+                run.is_complete = False
+        return run.results[call]
+
+
+def _select_code_files(files: Files, folder: str) -> dict[str, bytes]:
+    return {path: files[path] for path in list_module_code_files(files, folder)}
+
+
+def _list_variable_inputs(
+    code: ModuleCode, name: str, inputs: Sequence[VariableInput]
+) -> list[VariableInput]:
+    path, block = code.variables[name]
+    own_inputs = [variable_input for variable_input in inputs if variable_input.name in (name, ANY_VARIABLE)]
+    if default := block.attributes.get("default"):
+        own_inputs.insert(0, VariableInput.from_literal(name, path, default.expression))
+    return own_inputs
+
+
+def _iter_instances(
+    arguments: dict[str, Argument], values: dict[str, JsonValue], instance_keys: JsonValue
+) -> Iterator[tuple[str, dict[str, JsonValue]]]:
+    """Yield the label and arguments of each instance. If the instances are unknown, `*` stands for all."""
+    shared_values = {key: value for key, value in values.items() if key not in REPETITION_KEYS}
+    varying_values = {key: value for key, value in values.items() if depends_on_instance(arguments[key])}
+    if not isinstance(instance_keys, list) or not is_known(instance_keys):
+        yield "*", shared_values | dict.fromkeys(varying_values, COMPUTED)
+        return
+    for index, instance_key in enumerate(instance_keys):
+        own_values = {key: value[index] for key, value in varying_values.items() if isinstance(value, list)}
+        yield json.dumps(instance_key), shared_values | own_values
+
+
+def _expand_dynamic_blocks(key: str, value: JsonValue) -> Iterator[tuple[str, JsonValue]]:
+    if "{}" in key and isinstance(value, list):
+        for index, element in enumerate(value):
+            yield from _expand_dynamic_blocks(key.replace("{}", str(index), 1), element)
+    else:
+        yield key.replace("{}", "*"), value

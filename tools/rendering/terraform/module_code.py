@@ -1,0 +1,106 @@
+"""Reads the variables, locals and block arguments of one Terraform module."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files, join_repository_path
+from interlock.index.splitting.hcl import read_node_text
+from interlock.tools.rendering.terraform.variables import parse_hcl
+from interlock.tools.terraform.code.blocks import Block
+from interlock.tools.terraform.code.tree import is_override_file, list_module_code_files
+
+if TYPE_CHECKING:
+    from tree_sitter import Node
+
+_LOCAL_SOURCE_PATTERN = re.compile(rb'(?m)^[^#\n]*?\bsource\s*=\s*"(\.\.?(?:/[^"]*)?)"')
+_SKIPPED_BLOCKS = frozenset({"lifecycle", "provisioner", "connection", "precondition"})
+_SKIPPED_ARGUMENTS = frozenset({"depends_on", "provider", "providers"})
+
+
+@dataclass(frozen=True)
+class Argument:
+    """An expression in a file. `key` has a `{}` for each of `loops`, the dynamic blocks around it."""
+
+    key: str
+    path: str
+    node: Node
+    loops: tuple[tuple[str, Node], ...] = ()
+
+
+@dataclass
+class ModuleCode:
+    """`blocks` has the arguments of resources, data sources, module calls and outputs, by address and key."""
+
+    folder: str
+    variables: dict[str, tuple[str, Block]] = field(default_factory=dict)
+    locals: dict[str, Argument] = field(default_factory=dict)
+    blocks: dict[str, dict[str, Argument]] = field(default_factory=dict)
+
+
+def read_module_code(folder: str, code_files: Files) -> ModuleCode:
+    """Parse a module. Raises BadInput if a file is invalid or could change values in a way not followed here."""
+    code = ModuleCode(folder)
+    for path, content in code_files.items():
+        if path.endswith(".json"):
+            raise BadInput(f"{path}: Terraform's JSON syntax is not supported")
+        for block in parse_hcl(path, content).blocks:
+            if is_override_file(path) and block.kind not in ("terraform", "provider", "locals"):
+                raise BadInput(f"{path}: override files are not supported")
+            if block.kind == "variable" and re.fullmatch(r"[\w-]+", block.name):
+                code.variables[block.name] = (path, block)
+            elif block.kind == "locals":
+                code.locals |= {
+                    name: Argument(name, path, attribute.expression)
+                    for name, attribute in block.attributes.items()
+                }
+            elif block.kind in ("resource", "data", "module", "output"):
+                address = f"{block.kind}.{block.name}".removeprefix("resource.")
+                code.blocks[address] = {
+                    argument.key: argument for argument in _iter_arguments(path, block, "", ())
+                }
+    return code
+
+
+def collect_module_files(files: Files, folder: str) -> frozenset[str]:
+    """Return the code files of a module and of the local modules below it."""
+    paths: set[str] = set()
+    visited_folders = {folder}
+    pending_folders = [folder]
+    while pending_folders:
+        current_folder = pending_folders.pop()
+        for path in list_module_code_files(files, current_folder):
+            paths.add(path)
+            sources = _LOCAL_SOURCE_PATTERN.findall(files[path])
+            called_folders = {
+                join_repository_path(current_folder, source.decode(errors="replace")) for source in sources
+            }
+            pending_folders += called_folders - visited_folders
+            visited_folders |= called_folders
+    return frozenset(paths)
+
+
+def _iter_arguments(
+    path: str, block: Block, prefix: str, loops: tuple[tuple[str, Node], ...]
+) -> Iterator[Argument]:
+    for name, attribute in block.attributes.items():
+        if prefix or name not in _SKIPPED_ARGUMENTS:
+            yield Argument(prefix + name, path, attribute.expression, loops)
+    siblings: dict[str, list[Block]] = {}
+    for child in block.blocks:
+        if child.kind not in _SKIPPED_BLOCKS:
+            siblings.setdefault(child.name if child.kind == "dynamic" else child.kind, []).append(child)
+    for name, children in siblings.items():
+        for index, child in enumerate(children):
+            key = f"{prefix}{name}[{index}]" if len(children) > 1 else prefix + name
+            if child.kind != "dynamic":
+                yield from _iter_arguments(path, child, f"{key}.", loops)
+            elif collection := child.attributes.get("for_each"):
+                iterator = child.attributes.get("iterator")
+                loop = (read_node_text(iterator.expression) if iterator else name, collection.expression)
+                for content in child.find_nested_blocks("content"):
+                    yield from _iter_arguments(path, content, key + "[{}].", (*loops, loop))

@@ -1,0 +1,161 @@
+"""Finds Terraform's root modules, and pairs them with the variable files of each environment.
+
+Terraform does not record this pairing; a pipeline does. So it is inferred from paths and variable names.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass
+from posixpath import basename, commonpath, dirname
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files
+from interlock.tools.rendering.basis.environments import (
+    DEFAULT_ENVIRONMENT,
+    SHARED_NAMES,
+    find_environment_word,
+    split_environment,
+)
+from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.terraform.module import evaluate_root_module
+from interlock.tools.rendering.terraform.module_code import collect_module_files
+from interlock.tools.rendering.terraform.variables import list_automatic_files, parse_variable_file
+from interlock.tools.terraform.code.tree import CODE_FILE_SUFFIXES
+
+_DECLARATION_PATTERN = re.compile(rb'(?m)^[ \t]*variable\s+"?([\w-]+)')
+_CONTENT_PATTERN = re.compile(rb"(?m)^[ \t]*(?:resource|module|data|locals|output)\s")
+_LIBRARY_FOLDERS = frozenset({"modules", "examples", "vendor"})
+_PIPELINE_NOTE = (
+    "variable files were paired by their paths; -var, TF_VAR_ and workspace variables are not read"
+)
+
+
+@dataclass(frozen=True, eq=False, kw_only=True)
+class TerraformRoot(Target):
+    """A root module with its variable files, lowest precedence first."""
+
+    variable_files: tuple[str, ...]
+
+    def evaluate(self, files: Files) -> Evaluation:
+        inputs = [value for path in self.variable_files for value in parse_variable_file(path, files[path])]
+        return evaluate_root_module(files, self.folder or "", inputs, {})
+
+
+def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | None]) -> list[TerraformRoot]:
+    code_files = {path: content for path, content in files.items() if path.endswith(CODE_FILE_SUFFIXES)}
+    folders = {
+        dirname(path)
+        for path, content in code_files.items()
+        if _CONTENT_PATTERN.search(content) or path.endswith(".json")
+    }
+    module_files = {folder: collect_module_files(code_files, folder) for folder in sorted(folders)}
+    called_folders = {
+        dirname(path)
+        for folder, paths in module_files.items()
+        for path in paths
+        if dirname(path) != folder and "examples" not in folder.split("/")
+    }
+    declared_names: dict[str, set[str]] = {
+        folder: set() for folder in sorted(folders - called_folders - set(terragrunt_folders))
+    }
+    for path, content in code_files.items():
+        declared_names.get(dirname(path), set()).update(
+            name.decode() for name in _DECLARATION_PATTERN.findall(content)
+        )
+    automatic_files = {folder: list_automatic_files(files, folder) for folder in folders}
+    named_files: dict[str, list[str]] = {folder: [] for folder in declared_names}
+    for path in sorted(files):
+        if path.endswith((".tfvars", ".tfvars.json")) and path not in automatic_files.get(dirname(path), ()):
+            for folder in _select_roots(files, path, declared_names):
+                named_files[folder].append(path)
+    return [
+        TerraformRoot(
+            deployer="terraform",
+            environment=environment,
+            unit=split_environment(folder)[1],
+            folder=folder,
+            paths=module_files[folder].union(automatic_files[folder], variable_files),
+            variable_files=(*automatic_files[folder], *variable_files),
+            notes=(_PIPELINE_NOTE,),
+        )
+        for folder, paths in named_files.items()
+        for environment, variable_files in _iter_environments(folder, paths)
+    ]
+
+
+def _select_roots(files: Files, path: str, declared_names: Mapping[str, set[str]]) -> list[str]:
+    """Return the roots of a variable file: the one around it, the one it names, or the nearest that fit."""
+    try:
+        names = {value.name for value in parse_variable_file(path, files[path])}
+    except BadInput:  # the evaluation of its root reports this
+        names = set()
+    if re.search(r"(?<![a-z])backend", basename(path)) and names & {
+        "key",
+        "bucket",
+        "storage_account_name",
+        "prefix",
+    }:
+        return []
+    roots = [folder for folder, declared in declared_names.items() if not names or names & declared]
+    if enclosing_roots := [folder for folder in declared_names if path.startswith(f"{folder}/")]:
+        return [folder for folder in roots if folder == max(enclosing_roots, key=len)]
+    stem = _get_stem(path)
+    words = {*dirname(path).split("/"), stem}
+    if any(basename(folder) in words for folder in declared_names if folder):
+        roots = [folder for folder in roots if basename(folder) in words]
+    else:
+        roots = [folder for folder in roots if names and _LIBRARY_FOLDERS.isdisjoint(folder.split("/"))]
+        if stem not in SHARED_NAMES:
+            roots = [
+                folder
+                for folder in roots
+                if 2 * len(names & declared_names[folder]) > min(len(names), len(declared_names[folder]))
+            ]
+    closeness = {folder: len(commonpath([folder, path])) for folder in roots}
+    return [folder for folder in roots if closeness[folder] == max(closeness.values())]
+
+
+def _iter_environments(folder: str, paths: list[str]) -> Iterator[tuple[str, list[str]]]:
+    groups: dict[str, list[str]] = {}
+    for path in sorted(paths, key=lambda path: _get_stem(path) not in SHARED_NAMES):
+        groups.setdefault(_name_environment(folder, path), []).append(path)
+    shared_files = groups.pop(DEFAULT_ENVIRONMENT, [])
+    for environment, group in groups.items():
+        own_files = [path for path in group if basename(folder) in re.split("[/.]", path)]
+        # A folder that is named after the root wins over the folder of some other root.
+        kept_files = [
+            path for path in group if not own_files or path in own_files or _is_shared_with(path, own_files)
+        ]
+        folders = {dirname(path) for path in kept_files}
+        for leaf_folder in sorted(
+            leaves := {name for name in folders if not any(other.startswith(f"{name}/") for other in folders)}
+        ):
+            layers = [path for path in kept_files if f"{leaf_folder}/".startswith(f"{dirname(path)}/")]
+            name = environment if len(leaves) == 1 else f"{environment} ({leaf_folder})"
+            yield name, shared_files + sorted(layers, key=lambda path: path.count("/"))
+    if not groups and _LIBRARY_FOLDERS.isdisjoint(folder.split("/")):
+        yield split_environment(folder)[0], shared_files
+
+
+def _is_shared_with(path: str, own_files: list[str]) -> bool:
+    return any(
+        own_file.startswith(f"{dirname(path)}/")
+        and (dirname(own_file) != dirname(path) or _get_stem(path) in SHARED_NAMES)
+        for own_file in own_files
+    )
+
+
+def _name_environment(folder: str, path: str) -> str:
+    stem = _get_stem(path)
+    folder_environment = split_environment(dirname(path))[0]
+    if stem in SHARED_NAMES or stem == basename(folder):
+        return folder_environment
+    if find_environment_word(folder_environment) and not find_environment_word(stem):
+        return f"{folder_environment}/{stem}" if re.search(r"\d", stem) else folder_environment
+    return stem
+
+
+def _get_stem(path: str) -> str:
+    return basename(path).partition(".tfvars")[0].removesuffix(".auto")

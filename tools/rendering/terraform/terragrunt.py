@@ -1,0 +1,252 @@
+"""Evaluates Terragrunt units: their merged inputs, and their module if it is in the repository."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from pydantic import JsonValue
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files
+from interlock.index.splitting.hcl import read_node_text
+from interlock.tools.rendering.basis.environments import split_environment
+from interlock.tools.rendering.basis.model import Evaluation, Setting, Target
+from interlock.tools.rendering.basis.unknowns import COMPUTED
+from interlock.tools.rendering.terraform.module import evaluate_root_module
+from interlock.tools.rendering.terraform.module_code import collect_module_files
+from interlock.tools.rendering.terraform.syntax import map_nested_expressions, unwrap_expression
+from interlock.tools.rendering.terraform.terragrunt_scope import (
+    ENVIRONMENT_VARIABLE_PATTERN,
+    compute_expressions,
+    find_local_expression,
+    open_configs,
+    resolve_file_argument,
+)
+from interlock.tools.rendering.terraform.variables import (
+    ANY_VARIABLE,
+    VariableInput,
+    list_automatic_files,
+    locate_leaves,
+    parse_variable_file,
+)
+from interlock.tools.terraform.code.expressions import (
+    evaluate_call_arguments,
+    evaluate_expression,
+    list_argument_nodes,
+)
+from interlock.tools.terraform.code.tree import CODE_FILE_SUFFIXES, list_module_code_files
+from interlock.tools.terraform.terragrunt.units import Layer, Unit, read_terragrunt_units
+
+if TYPE_CHECKING:
+    from tree_sitter import Node
+
+_MAX_LOCAL_HOPS = 5
+
+
+@dataclass(frozen=True, eq=False, kw_only=True)
+class TerragruntUnit(Target):
+    """A unit. `folder` is that of its module, or None if the module is not in the repository."""
+
+    config: Unit
+
+    def evaluate(self, files: Files) -> Evaluation:
+        unit = self.config
+        if unit.parse_error:
+            raise BadInput(unit.parse_error)
+        inputs = [*_iter_inputs(files, unit), *_iter_variable_file_inputs(files, unit, self.folder)]
+        if self.folder is not None:
+            return evaluate_root_module(files, self.folder, inputs, dict(_iter_added_code(files, unit)))
+        is_complete = all(value.name != ANY_VARIABLE for value in inputs)
+        return Evaluation(tuple(_iter_input_settings(inputs)), is_complete=is_complete)
+
+
+def find_terragrunt_targets(files: Files) -> list[TerragruntUnit]:
+    code_files = {path: content for path, content in files.items() if path.endswith(CODE_FILE_SUFFIXES)}
+    targets = []
+    for unit in read_terragrunt_units(files, open_configs(files)):
+        environment, name = split_environment(unit.path)
+        folder = _find_module_folder(code_files, unit)
+        paths = {layer.file for layer in unit.layers}
+        if folder is not None:
+            paths |= collect_module_files(code_files, folder)
+        targets.append(
+            TerragruntUnit(
+                deployer="terragrunt",
+                environment=environment,
+                unit=name,
+                folder=folder,
+                paths=frozenset(paths),
+                inline_text=" ".join(
+                    f"{value.name} {value.value}"
+                    for value in unit.inputs
+                    if folder is None or isinstance(value.value, dict)
+                ),
+                notes=tuple(_iter_assumptions(files, unit, folder)),
+                config=unit,
+            )
+        )
+    return targets
+
+
+def _find_module_folder(code_files: Files, unit: Unit) -> str | None:
+    if unit.source is None:
+        return unit.path if list_module_code_files(code_files, unit.path) else None
+    source = unit.source.value
+    sources = [source] if isinstance(source, str) else re.findall(r'"(\.\.?/[\w./-]*)"', str(source))
+    folders = (unit.layers[0].scope.resolve_path(source).lstrip("/") for source in sources)
+    return next((folder for folder in folders if list_module_code_files(code_files, folder)), None)
+
+
+def _iter_assumptions(files: Files, unit: Unit, folder: str | None) -> Iterator[str]:
+    if folder is None:
+        yield "the module is outside the repository: only the inputs are known"
+    elif unit.source and not isinstance(unit.source.value, str):
+        yield "the module's source is chosen at run time; the local folder was evaluated"
+    for layer in unit.layers:
+        for name in re.findall(r'get_env\(\s*"(\w+)"', files[layer.file].decode(errors="replace")):
+            if ENVIRONMENT_VARIABLE_PATTERN.fullmatch(name):
+                yield f"${name} is taken to be the name of the environment's folder"
+
+
+def _iter_inputs(files: Files, unit: Unit) -> Iterator[VariableInput]:
+    """Yield the inputs of the includes and of the unit, lowest precedence first."""
+    parts = [
+        (layer, node)
+        for layer in reversed(unit.layers)
+        if (attribute := layer.config.attributes.get("inputs"))
+        for node in _split_merge(layer, attribute.expression)
+    ]
+    includes = unit.layers[0].config.find_nested_blocks("include")
+    strategies = [
+        unit.layers[0].scope.evaluate_as_text(block.attributes.get("merge_strategy")) for block in includes
+    ]
+    has_unread_include = len(includes) - strategies.count("no_merge") >= len(unit.layers)
+    if has_unread_include:
+        yield VariableInput(ANY_VARIABLE)
+    names: set[str] = set()
+    for (layer, node), values in zip(parts, compute_expressions(parts), strict=True):
+        if not isinstance(values, dict) or (has_unread_include and layer is not unit.layers[0]):
+            yield VariableInput(ANY_VARIABLE)
+            continue
+        merged_names = {
+            name
+            for name in names & values.keys()
+            if "deep" in strategies and isinstance(values[name], dict | list)
+        }
+        yield from _locate_inputs(files, layer, node, values | dict.fromkeys(merged_names, COMPUTED))
+        names |= values.keys()
+
+
+def _locate_inputs(
+    files: Files, layer: Layer, node: Node, values: dict[str, JsonValue]
+) -> Iterator[VariableInput]:
+    expressions = map_nested_expressions(node)
+    path = _find_read_file(files, layer, node)
+    file_inputs = (
+        {value.name: value for value in parse_variable_file(path, files[path])}
+        if path.endswith((".tfvars", ".json"))
+        else {}
+    )
+    for name, value in values.items():
+        if name in file_inputs:
+            assignments = file_inputs[name].assignments
+        else:
+            assignments = locate_leaves(
+                name, value, layer.file, _follow_locals(layer, expressions.get((name,), node))
+            )
+        # Inputs travel as TF_VAR_ text, so the effect of null depends on the variable's type.
+        yield VariableInput.from_value(name, COMPUTED if value is None else value, assignments)
+
+
+def _follow_locals(layer: Layer, node: Node) -> Node:
+    for _ in range(_MAX_LOCAL_HOPS):
+        if reference := re.fullmatch(r"local\.([\w-]+)", read_node_text(node)):
+            node = find_local_expression(layer, reference[1]) or node
+    return node
+
+
+def _split_merge(layer: Layer, node: Node, depth: int = 0) -> list[Node]:
+    node = _follow_locals(layer, node)
+    call = unwrap_expression(node)
+    if _get_function_name(call) != "merge" or "..." in read_node_text(call) or depth == 2:
+        return [node]
+    return [
+        part for argument in list_argument_nodes(call) for part in _split_merge(layer, argument, depth + 1)
+    ]
+
+
+def _get_function_name(node: Node) -> str:
+    return read_node_text(node.named_children[0]) if node.type == "function_call" else ""
+
+
+def _find_read_file(files: Files, layer: Layer, node: Node) -> str:
+    """Return the file whose content is the value of an expression, or ''."""
+    call = unwrap_expression(node)
+    function = _get_function_name(call)
+    if function not in ("jsondecode", "file", "read_tfvars_file") or not list_argument_nodes(call):
+        return ""
+    if function == "jsondecode":
+        return _find_read_file(files, layer, list_argument_nodes(call)[0])
+    path = resolve_file_argument(layer.scope, function, str(evaluate_call_arguments(call, layer.scope)[0]))
+    return path if path in files else ""
+
+
+def _iter_variable_file_inputs(files: Files, unit: Unit, folder: str | None) -> Iterator[VariableInput]:
+    """Yield the values of variable files, which Terraform prefers to Terragrunt's inputs."""
+    paths = [] if folder in (None, unit.path) else list_automatic_files(files, folder or "")
+    paths += list_automatic_files(files, unit.path)
+    paths += [file.name for file in unit.generated_files if ".tfvars" in file.name]
+    for layer in reversed(unit.layers):
+        paths += _iter_extra_variable_files(files, layer)
+    for path in paths:
+        yield from parse_variable_file(path, files[path]) if path in files else [VariableInput(ANY_VARIABLE)]
+
+
+def _iter_extra_variable_files(files: Files, layer: Layer) -> Iterator[str]:
+    """Yield the files that `extra_arguments` pass, and '' for variables that cannot be read."""
+    for terraform in layer.config.find_nested_blocks("terraform"):
+        for block in terraform.find_nested_blocks("extra_arguments"):
+            for key in ("env_vars", "arguments", "required_var_files", "optional_var_files"):
+                attribute = block.attributes.get(key)
+                value = evaluate_expression(attribute.expression, layer.scope) if attribute else []
+                for entry in value if isinstance(value, list) else [value]:
+                    if not key.endswith("_files") and not re.search("-var|TF_VAR_", str(entry)):
+                        continue
+                    path = (
+                        layer.scope.resolve_path(entry.removeprefix("-var-file=")).lstrip("/")
+                        if isinstance(entry, str)
+                        else ""
+                    )
+                    if key != "optional_var_files" or not path or path in files:
+                        yield path
+
+
+def _iter_added_code(files: Files, unit: Unit) -> Iterator[tuple[str, bytes]]:
+    """Yield the code that Terragrunt puts beside the module, under the path of the file that holds it."""
+    yield from ((path, files[path]) for path in list_module_code_files(files, unit.path))
+    for layer in reversed(unit.layers):
+        inline_code = ""
+        for block in layer.config.find_nested_blocks("generate"):
+            contents = block.attributes.get("contents")
+            if not contents or not layer.scope.evaluate_as_text(block.attributes.get("path")).endswith(".tf"):
+                continue
+            if path := _find_read_file(files, layer, contents.expression):
+                yield path, files[path]
+            elif isinstance(text := evaluate_expression(contents.expression, layer.scope), str):
+                inline_code += "\n" * max(1, contents.line - inline_code.count("\n")) + text
+        yield layer.file, inline_code.encode()
+
+
+def _iter_input_settings(inputs: list[VariableInput]) -> Iterator[Setting]:
+    for name in dict.fromkeys(value.name for value in inputs if value.name != ANY_VARIABLE):
+        layers = [value for value in inputs if value.name in (name, ANY_VARIABLE)]
+        if not layers[-1].assignments:
+            yield Setting("var", name, COMPUTED)
+        for winner in layers[-1].assignments:
+            assignments = tuple(
+                line for layer in layers for line in layer.assignments if line.key == winner.key
+            )
+            yield Setting("var", winner.key, winner.value, assignments)

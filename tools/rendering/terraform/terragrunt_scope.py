@@ -1,0 +1,133 @@
+"""Computes the expressions of a Terragrunt unit without Terragrunt, which would run `run_cmd` and hooks.
+
+Terragrunt's own functions are resolved from the files. The console computes Terraform's functions.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Sequence
+from functools import lru_cache
+from posixpath import dirname, join
+from typing import TYPE_CHECKING
+
+from pydantic import JsonValue
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files
+from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, split_environment
+from interlock.tools.rendering.basis.layers import decode_file
+from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
+from interlock.tools.rendering.terraform.console import (
+    UNKNOWN_REFERENCE,
+    ConsoleInput,
+    compute_values,
+    format_hcl_value,
+)
+from interlock.tools.rendering.terraform.syntax import (
+    IMPURE_FUNCTION_PATTERN,
+    convert_to_json,
+    read_literal,
+    rewrite_expression,
+)
+from interlock.tools.rendering.terraform.variables import parse_hcl
+from interlock.tools.terraform.code.expressions import Unknown, Value, evaluate_call_arguments
+from interlock.tools.terraform.terragrunt.configs import Configs
+from interlock.tools.terraform.terragrunt.scope import ConfigScope
+from interlock.tools.terraform.terragrunt.units import Layer
+
+if TYPE_CHECKING:
+    from tree_sitter import Node
+
+ENVIRONMENT_VARIABLE_PATTERN = re.compile(r"(?:TF_VAR_|TG_)?(?i:env|environment|stage)")
+_TERRAGRUNT_FUNCTION_PATTERN = re.compile(r"(?:get|read|find_in|path_relative|sops|run|mark_as)_\w+")
+
+
+def open_configs(files: Files) -> Configs:
+    """Return the files with the functions that read other files of the repository."""
+
+    def read_file(scope: ConfigScope, name: str) -> Value:
+        path = resolve_file_argument(scope, "file", name)
+        return decode_file(files, path) if path in files else Unknown(name)
+
+    def read_variable_file(scope: ConfigScope, name: str) -> Value:
+        path = resolve_file_argument(scope, "read_tfvars_file", name)
+        return _convert_variable_file(path, files[path]) if path in files else Unknown(name)
+
+    functions: dict[str, Callable[..., Value]] = {
+        "file": read_file,
+        "read_tfvars_file": read_variable_file,
+        "jsondecode": lambda _scope, text: json.loads(text),
+        "get_env": _assume_environment_variable,
+    }
+    return Configs(files, functions=functions)
+
+
+def resolve_file_argument(scope: ConfigScope, function: str, name: str) -> str:
+    """Resolve a path. `file` starts at the file that calls it, and Terragrunt's functions at the unit."""
+    return scope.resolve_path(join(dirname(scope.file), name) if function == "file" else name).lstrip("/")
+
+
+def find_local_expression(layer: Layer, name: str) -> Node | None:
+    blocks = layer.config.find_nested_blocks("locals")
+    return next((block.attributes[name].expression for block in blocks if name in block.attributes), None)
+
+
+def compute_expressions(expressions: Sequence[tuple[Layer, Node]]) -> list[JsonValue]:
+    """Compute expressions of a unit's files in one run of the console."""
+    console_input = ConsoleInput()
+    local_names: dict[tuple[str, int], str] = {}
+
+    def define_local(layer: Layer, node: Node) -> str:
+        place = (layer.file, node.id)
+        if place not in local_names:
+            local_names[place] = f"value_{len(local_names)}"
+            text = rewrite_expression(
+                node,
+                lambda steps: replace_reference(layer, steps),
+                lambda name, call: _replace_call(layer, name, call),
+            )
+            console_input.locals[local_names[place]] = f"({text}\n)"
+        return f"local.{local_names[place]}"
+
+    def replace_reference(layer: Layer, steps: list[str]) -> str:
+        if steps[0] == "local" and (node := find_local_expression(layer, steps[1])):
+            return ".".join([define_local(layer, node), *steps[2:]])
+        return _format_static_value(layer.scope.resolve_reference(steps))
+
+    references = [define_local(layer, node) for layer, node in expressions]
+    values = compute_values(console_input) if references else {}
+    return [values[reference] for reference in references]
+
+
+def _replace_call(layer: Layer, name: str, call: Node) -> str | None:
+    if not (_TERRAGRUNT_FUNCTION_PATTERN.fullmatch(name) or IMPURE_FUNCTION_PATTERN.fullmatch(name)):
+        return None
+    return _format_static_value(
+        layer.scope.call_function(name, evaluate_call_arguments(call, layer.scope)), name
+    )
+
+
+def _format_static_value(value: Value, function: str = "") -> str:
+    if isinstance(value, str) and re.fullmatch(r"get_\w+_dir|get_repo_root|find_in_\w+|abspath", function):
+        value = build_placeholder("checkout") + value
+    return f"({format_hcl_value(convert_to_json(value)).replace(json.dumps(COMPUTED), UNKNOWN_REFERENCE)})"
+
+
+def _assume_environment_variable(scope: ConfigScope, name: str, _default: Value = None) -> Value:
+    environment = split_environment(dirname(scope.unit).lstrip("/"))[0]
+    if ENVIRONMENT_VARIABLE_PATTERN.fullmatch(name) and environment != DEFAULT_ENVIRONMENT:
+        return environment
+    return Unknown(name)
+
+
+@lru_cache(maxsize=64)
+def _convert_variable_file(path: str, content: bytes) -> Value:
+    try:
+        if path.endswith(".json"):
+            return decode_file({path: content}, path)
+        attributes = parse_hcl(path, content).attributes
+    except BadInput:
+        return Unknown(path)
+    return json.dumps({name: read_literal(attribute.expression) for name, attribute in attributes.items()})

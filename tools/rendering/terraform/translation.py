@@ -1,0 +1,188 @@
+"""Translates a module into variables and locals for the console.
+
+Each argument becomes a local, and `count`, `for_each` and dynamic blocks become loops. Whatever needs a
+provider, a state or another module refers to a variable without a value.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from pydantic import JsonValue
+
+from interlock.core.formats.file_tree import Files, join_repository_path
+from interlock.index.splitting.hcl import read_node_text
+from interlock.tools.rendering.terraform.console import UNKNOWN_REFERENCE, ConsoleInput, format_hcl_value
+from interlock.tools.rendering.terraform.module_code import Argument, ModuleCode
+from interlock.tools.rendering.terraform.syntax import (
+    IMPURE_FUNCTION_PATTERN,
+    ConstantScope,
+    read_literal,
+    rewrite_expression,
+)
+from interlock.tools.rendering.terraform.variables import VariableInput
+from interlock.tools.terraform.code.expressions import Value, evaluate_expression, list_argument_nodes
+
+if TYPE_CHECKING:
+    from tree_sitter import Node
+
+REPETITION_KEYS = ("count", "for_each")
+
+
+class Translation:
+    """The console input for one instance of a module.
+
+    `references` names the local of each argument by address and key. `instance_references` names the local
+    with the instance keys of each repeated block.
+    """
+
+    def __init__(
+        self,
+        files: Files,
+        code: ModuleCode,
+        inputs: Mapping[str, Sequence[VariableInput]],
+        module_outputs: Mapping[str, JsonValue],
+    ) -> None:
+        self._files = files
+        self._code = code
+        self._inputs = inputs
+        self._module_outputs = module_outputs
+        self._local_names: dict[str, str] = {}
+        self._names_in_progress: set[str] = set()
+        self.console_input = ConsoleInput()
+        self.used_outputs: set[str] = set()
+        self.references: dict[tuple[str, str], str] = {}
+        self.instance_references: dict[str, str] = {}
+        for name, local in code.locals.items():
+            self.console_input.locals[name] = self._rewrite(local.node)
+        for address, arguments in code.blocks.items():
+            self._translate_block(address, arguments)
+
+    def _translate_block(self, address: str, arguments: Mapping[str, Argument]) -> None:
+        iterator = ""
+        instances = ""
+        if count := arguments.get("count"):
+            iterator = "count"
+            instances = self._define_local(
+                f"[for i in range({self._rewrite(count.node)}) : {{key = i, index = i}}]"
+            )
+        elif collection := arguments.get("for_each"):
+            iterator = "each"
+            instances = self._define_local(_format_iteration(self._rewrite(collection.node)))
+        if instances:
+            self.instance_references[address] = self._define_local(f"[for i in {instances} : i.key]")
+        for key, argument in arguments.items():
+            bound_names = [iterator, *(name for name, _ in argument.loops)]
+            expression = self._rewrite(argument.node, bound_names)
+            for name, node in reversed(argument.loops):
+                expression = (
+                    f"[for {name} in {_format_iteration(self._rewrite(node, bound_names))} : {expression}]"
+                )
+            if instances and depends_on_instance(argument):
+                expression = f"[for {iterator} in {instances} : {expression}]"
+            self.references[address, key] = self._define_local(expression)
+
+    def _define_local(self, expression: str) -> str:
+        name = self._local_names.setdefault(expression, f"interlock_{len(self._local_names)}")
+        self.console_input.locals[name] = expression
+        return f"local.{name}"
+
+    def _rewrite(self, node: Node, bound_names: Collection[str] = ()) -> str:
+        text = rewrite_expression(
+            node,
+            lambda steps: None if steps[0] in bound_names else self._replace_reference(steps),
+            lambda name, call: self._replace_call(name, call, bound_names),
+        )
+        return f"({text}\n)"  # a heredoc ends only at a line break
+
+    def _replace_reference(self, steps: list[str]) -> str | None:
+        if steps[0] == "var" and steps[1] in self._code.variables:
+            self._declare_variable(steps[1])
+            return None
+        if steps[0] == "local" and steps[1] in self._code.locals:
+            return None
+        if steps[0] == "module":
+            output = ".".join(steps[:3])
+            self.used_outputs.add(output)
+            if output in self._module_outputs:
+                return ".".join(
+                    [self._define_local(format_hcl_value(self._module_outputs[output])), *steps[3:]]
+                )
+        elif steps[-1] == "name":  # a provider may normalise other arguments
+            return self._resolve_resource_name(".".join(steps[:-1]))
+        return UNKNOWN_REFERENCE
+
+    def _resolve_resource_name(self, address: str) -> str:
+        arguments = self._code.blocks.get(address, {})
+        if "name" not in arguments or address in self._names_in_progress:
+            return UNKNOWN_REFERENCE
+        self._names_in_progress.add(address)
+        name = self._define_local(self._rewrite(arguments["name"].node))
+        self._names_in_progress.remove(address)
+        return self._define_local(f"{name} == null ? {UNKNOWN_REFERENCE} : {name}")
+
+    def _declare_variable(self, name: str) -> None:
+        attributes = self._code.variables[name][1].attributes
+        inputs = self._inputs[name]
+        if is_sensitive(self._code, name) or not inputs or not inputs[-1].expression:
+            self.console_input.declarations[name] = ""
+            return
+        keys = [key for key in ("type", "default", "nullable") if key in attributes]
+        self.console_input.declarations[name] = "\n".join(
+            f"{key} = {read_node_text(attributes[key].expression)}" for key in keys
+        )
+        self.console_input.values[name] = inputs[-1].expression
+
+    def _replace_call(self, name: str, call: Node, bound_names: Collection[str]) -> str | None:
+        if not IMPURE_FUNCTION_PATTERN.fullmatch(name):
+            return None
+        arguments = list_argument_nodes(call)
+        if (
+            name not in ("file", "templatefile")
+            or not arguments
+            or not (path := self._resolve_file(arguments[0]))
+        ):
+            return UNKNOWN_REFERENCE
+        content = self._files[path]
+        if name == "templatefile" and re.search(
+            rf"\b(?:{IMPURE_FUNCTION_PATTERN.pattern})\(".encode(), content
+        ):
+            return UNKNOWN_REFERENCE
+        self.console_input.templates[f"files/{path}"] = content
+        texts = [
+            format_hcl_value(f"files/{path}"),
+            *(self._rewrite(node, bound_names) for node in arguments[1:]),
+        ]
+        return f"{name}({', '.join(texts)})"
+
+    def _resolve_file(self, node: Node) -> str:
+        """Return the file of the repository that a path from `path.module` names, or ''."""
+        constants: dict[str, Value] = {"path.module": f"/{self._code.folder}"}
+        for name, inputs in self._inputs.items():
+            if inputs and re.fullmatch(r'"[\w./-]*"', inputs[-1].expression):
+                constants[f"var.{name}"] = inputs[-1].expression.strip('"')
+        value = evaluate_expression(node, ConstantScope(constants))
+        if not isinstance(value, str) or "path.module" not in read_node_text(node):
+            return ""
+        path = join_repository_path("", value.lstrip("/"))
+        return path if path in self._files else ""
+
+
+def is_sensitive(code: ModuleCode, variable: str) -> bool:
+    attributes = code.variables[variable][1].attributes
+    return any(
+        read_literal(attributes[key].expression) for key in ("sensitive", "ephemeral") if key in attributes
+    )
+
+
+def depends_on_instance(argument: Argument) -> bool:
+    nodes = (argument.node, *(node for _, node in argument.loops))
+    return argument.key not in REPETITION_KEYS and any(
+        re.search(r"\b(?:each|count)[.\[]", read_node_text(node)) for node in nodes
+    )
+
+
+def _format_iteration(collection: str) -> str:
+    return f"[for k, v in {collection} : {{key = k, value = v}}]"
