@@ -18,9 +18,10 @@ from evals.relay.jobs import Job, JobFolder, Played
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.core.errors import InterlockError
 from interlock.core.formats.file_tree import Files
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.parser import read_node_text
 from interlock.core.redaction import Redactor
 from interlock.core.strict_model import StrictModel
-from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.drafts.editing.lines import format_unified_diff
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES, HCL_SUFFIXES
@@ -29,7 +30,6 @@ from interlock.tools.rendering.basis.environments import (
     find_environment_word,
     matches_environment,
 )
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
 
 READER_PROMPT = """\
 You get a request, the real commit that fulfilled it, and a candidate change to the same files. Decide whether the candidate

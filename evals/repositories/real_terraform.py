@@ -14,9 +14,10 @@ from posixpath import dirname, join, normpath
 from pydantic import JsonValue
 
 from interlock.core.formats.file_tree import Files
+from interlock.core.hcl.blocks import Block
+from interlock.core.hcl.parser import read_node_text
 from interlock.core.process import Sandbox, run
 from interlock.core.process.sequence import Step, in_sequence
-from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.edits.rendering import copy_to_temp_directory
 from interlock.tools.rendering.basis.layers import iter_leaves
 from interlock.tools.rendering.basis.model import Setting
@@ -24,7 +25,6 @@ from interlock.tools.rendering.basis.programs import find_program
 from interlock.tools.rendering.terraform.roots import TerraformRoot
 from interlock.tools.rendering.terraform.terragrunt import TerragruntUnit
 from interlock.tools.rendering.terraform.variables import parse_hcl, parse_variable_file
-from interlock.tools.terraform.code.blocks import Block
 
 _UNKNOWN = "terraform_data.unknown.output"
 _OUTSIDE_REFERENCE_PATTERN = re.compile(

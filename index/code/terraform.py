@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 from posixpath import basename
 from typing import TYPE_CHECKING
 
+from interlock.core.hcl.parser import find_body_node, parse_hcl, read_block_type_and_labels, read_node_text
 from interlock.index.code import hcl_scanner
 from interlock.index.code.model import CodeAttribute, CodeBlock, ParsedFile, Ref, flatten_and_truncate
-from interlock.index.splitting import hcl
 
 if TYPE_CHECKING:
     from tree_sitter import Node
@@ -38,7 +38,7 @@ _UNLABELLED_BLOCK_KINDS = ("locals", "inputs")
 def parse_hcl_file(path: str, text: str) -> ParsedFile:
     """Parse an HCL file into its blocks and references."""
     lines = text.split("\n")
-    tree = hcl.parse_hcl(text)
+    tree = parse_hcl(text)
     if tree is None:
         return ParsedFile(
             path,
@@ -47,7 +47,7 @@ def parse_hcl_file(path: str, text: str) -> ParsedFile:
             tuple(iter_terraform_references(lines)),
             is_well_formed=False,
         )
-    body = hcl.find_body_node(tree)
+    body = find_body_node(tree)
     blocks = tuple(_iter_top_level_blocks(path, body)) if body is not None else ()
     return ParsedFile(path, "hcl", blocks, tuple(iter_terraform_references(lines)))
 
@@ -111,32 +111,32 @@ def _strip_attribute_path_prefix(attributes: Sequence[CodeAttribute], prefix: st
 
 
 def _parse_hcl_block_node(node: Node) -> Iterator[CodeBlock]:
-    kind, labels = hcl.read_block_type_and_labels(node)
+    kind, labels = read_block_type_and_labels(node)
     attributes = tuple(_iter_block_attributes(node, "", 0))
     start, end = _get_node_line_range(node)
     yield CodeBlock(kind, ".".join(labels) or kind, start, end, attributes)
 
 
 def _iter_block_attributes(block: Node, prefix: str, depth: int) -> Iterator[CodeAttribute]:
-    body = hcl.find_body_node(block)
+    body = find_body_node(block)
     for node in body.named_children if body is not None else ():
         if node.type == "attribute":
             yield from _parse_attribute_node(node, prefix, depth)[1]
         elif node.type == "block" and depth < MAX_ATTRIBUTE_DEPTH:
-            kind, labels = hcl.read_block_type_and_labels(node)
+            kind, labels = read_block_type_and_labels(node)
             yield from _iter_block_attributes(node, prefix + ".".join([kind, *labels]) + ".", depth + 1)
 
 
 def _parse_attribute_node(node: Node, prefix: str, depth: int) -> tuple[str, list[CodeAttribute]]:
     name, expression = node.named_children[0], node.named_children[-1]
-    key = hcl.read_node_text(name)
+    key = read_node_text(name)
     return key, _flatten_expression_into_attributes(prefix + key, expression, node.start_point[0] + 1, depth)
 
 
 def _flatten_expression_into_attributes(
     path: str, expression: Node, line: int, depth: int
 ) -> list[CodeAttribute]:
-    expression_text = hcl.read_node_text(expression)
+    expression_text = read_node_text(expression)
     attributes = [CodeAttribute(path, _unquote_string_literal(expression_text), line)]
     if "{" in expression_text and "=" in expression_text and depth < MAX_ATTRIBUTE_DEPTH:
         attributes += [
@@ -170,7 +170,7 @@ def _iter_object_literal_attributes(node: Node, path: str, depth: int) -> Iterat
         key = element.child_by_field_name("key") if element.type == "object_elem" else None
         value_node = element.child_by_field_name("val") if key is not None else None
         if key is not None and value_node is not None:
-            name = hcl.read_node_text(key).strip('"')
+            name = read_node_text(key).strip('"')
             yield from _flatten_expression_into_attributes(
                 f"{path}.{name}", value_node, element.start_point[0] + 1, depth
             )

@@ -7,8 +7,9 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 
 from interlock.core.clusters.objects import JsonView
+from interlock.core.hcl.blocks import Attribute, Block, parse_hcl_file
+from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.linear_regex import compile_linear
-from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.edits.guarded_content import (
     HCL_CODE_SUFFIXES,
     TEMPLATE_ACTION_PATTERN,
@@ -17,7 +18,6 @@ from interlock.tools.edits.guarded_content import (
     iter_keyed_mappings,
     load_documents,
 )
-from interlock.tools.terraform.code.blocks import Attribute, Block, parse_hcl_file
 from interlock.tools.terraform.terragrunt.units import read_terragrunt_units
 
 _LISTING_FILE_NAMES = (

@@ -12,9 +12,9 @@ import yaml
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import BoundedLoader
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.linear_regex import compile_linear
-from interlock.index.splitting.hcl import read_node_text
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
 
 HCL_CODE_SUFFIXES = (".tf", ".tofu", ".hcl")
 _SCRIPT_SUFFIXES = (".sh", ".bash", ".ps1", ".bat", ".cmd", ".groovy", ".zsh", ".py", ".rb", ".pl")

@@ -12,18 +12,18 @@ from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from interlock.core.formats.file_tree import Files, join_repository_path
-from interlock.core.text.linear_regex import compile_linear
-from interlock.index.splitting import hcl
-from interlock.tools.edits.fields import EditRefused
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
-from interlock.tools.terraform.code.expressions import (
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.expressions import (
     Unknown,
     Value,
     evaluate_expression,
     get_nested_value,
     iter_object_entries,
 )
-from interlock.tools.terraform.code.tree import list_module_code_files
+from interlock.core.hcl.module_files import list_module_code_files
+from interlock.core.hcl.parser import read_node_text
+from interlock.core.text.linear_regex import compile_linear
+from interlock.tools.edits.fields import EditRefused
 
 if TYPE_CHECKING:
     from tree_sitter import Node
@@ -181,7 +181,7 @@ class Module:
 def resolve_local_module_folder(folder: str, block: Block) -> str | None:
     """Return the folder of the module that a block calls by a local path, or None."""
     source = block.attributes.get("source") if block.kind == "module" else None
-    text = hcl.read_node_text(source.expression).strip('"') if source else ""
+    text = read_node_text(source.expression).strip('"') if source else ""
     return join_repository_path(folder, text) if text.startswith(("./", "../")) else None
 
 
@@ -197,7 +197,7 @@ def iter_source_literals(
         node = node.named_children[0]
     if depth > _MAX_DEPTH:
         return
-    if _REFERENCE_PATTERN.fullmatch(text := hcl.read_node_text(node)):
+    if _REFERENCE_PATTERN.fullmatch(text := read_node_text(node)):
         reference_steps = text.split(".")
         if definition := expression.module.find_variable_definition(reference_steps):
             plain_steps = list(takewhile(lambda step: not step.startswith("["), steps))
@@ -249,9 +249,9 @@ def _iter_variable_references(block: Node) -> Iterator[tuple[Node, list[str]]]:
     while pending_nodes:
         node = pending_nodes.pop()
         pending_nodes += node.named_children
-        if node.type == "variable_expr" and hcl.read_node_text(node) in ("var", "local"):
-            steps, sibling = [hcl.read_node_text(node)], node.next_named_sibling
+        if node.type == "variable_expr" and read_node_text(node) in ("var", "local"):
+            steps, sibling = [read_node_text(node)], node.next_named_sibling
             while sibling is not None and sibling.type == "get_attr":
-                steps.append(hcl.read_node_text(sibling.named_children[0]))
+                steps.append(read_node_text(sibling.named_children[0]))
                 sibling = sibling.next_named_sibling
             yield node, steps

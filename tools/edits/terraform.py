@@ -19,9 +19,11 @@ from interlock.approvals.settings import TerraformFolder
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.file_tree import Files
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.expressions import Unknown, Value, get_nested_value
+from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.linear_regex import compile_linear
 from interlock.index.code.owner_terraform import parse_kubernetes_kind_from_address
-from interlock.index.splitting import hcl
 from interlock.tools.edits.chart_values import NOT_RENDERED_NOTE, map_change_to_helm_value
 from interlock.tools.edits.deliveries import expand_dotted_key, merge_helm_values
 from interlock.tools.edits.fields import (
@@ -41,8 +43,6 @@ from interlock.tools.edits.literals import decode_text_file
 from interlock.tools.edits.manifests import CheckedEdit
 from interlock.tools.edits.search import FileEdit
 from interlock.tools.edits.sharing import build_shared_value_error, require_no_symlink_to_file
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
-from interlock.tools.terraform.code.expressions import Unknown, Value, get_nested_value
 
 _CHECKED_NOTE = "the value was evaluated before and after, and nothing else in the code reads it"
 _EXTERNAL_VARIABLES_NOTE = "variables that are set outside the repository were not seen"
@@ -246,7 +246,7 @@ def _build_setting_edit(snapshot: Snapshot, resource: _Resource, setting: _Setti
 
 
 def _build_hcl_literal_splice(files: Files, literal: Expression, change: FieldChange) -> Splice | None:
-    literal_text, file = hcl.read_node_text(literal.node), decode_text_file(files[literal.path])
+    literal_text, file = read_node_text(literal.node), decode_text_file(files[literal.path])
     text = literal_text.lstrip(":@")  # the text after an interpolation, as in "${var.repository}:1.2"
     value = compute_literal_replacement(change, text)
     if file is None or value is None or not _SAFE_VALUE_PATTERN.fullmatch(value):
@@ -278,7 +278,7 @@ def _require_literal_not_shared(
     for lifecycle in resource.block.find_nested_blocks("lifecycle"):
         ignored = lifecycle.attributes.get("ignore_changes")
         if ignored and any(
-            word in hcl.read_node_text(ignored.expression).lower()
+            word in read_node_text(ignored.expression).lower()
             for word in ("all", "spec", "set", "manifest")
         ):
             raise EditRefused(
@@ -300,7 +300,7 @@ def _require_literal_not_shared(
 def _require_single_instance(block: Block, path: str, location: str) -> None:
     count = block.attributes.get("count")
     if "for_each" in block.attributes or (
-        count and not _CONDITIONAL_COUNT_PATTERN.fullmatch(hcl.read_node_text(count.expression))
+        count and not _CONDITIONAL_COUNT_PATTERN.fullmatch(read_node_text(count.expression))
     ):
         raise build_shared_value_error(location, f"every instance of {block.name} in {path}")
 

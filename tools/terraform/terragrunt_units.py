@@ -10,8 +10,8 @@ from pydantic import Field, JsonValue
 from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotFound
 from interlock.core.evidence.model import FileLocator, QueryLocator
+from interlock.core.hcl.expressions import Unknown, Value
 from interlock.core.text.wording import format_count, format_name_list
-from interlock.tools.terraform.code.expressions import Unknown, Value
 from interlock.tools.terraform.terraform_plan import WORKSPACE_ARG_DESCRIPTION, require_workspaces
 from interlock.tools.terraform.terragrunt.units import Setting, Unit, list_stack_files, read_terragrunt_units
 from interlock.tools.tool import Args, Context, Result, Tool

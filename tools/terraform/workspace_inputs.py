@@ -15,14 +15,10 @@ from posixpath import join, normpath, relpath
 
 from pydantic import JsonValue
 
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
 from interlock.core.text.wording import format_name_list
 from interlock.tools.terraform.code.file_reads import find_file_reads
-from interlock.tools.terraform.code.tree import (
-    CODE_FILE_SUFFIXES,
-    FETCHED_FOLDER,
-    FETCHED_SANDBOX_PATH,
-    build_module_tree,
-)
+from interlock.tools.terraform.code.tree import FETCHED_FOLDER, FETCHED_SANDBOX_PATH, build_module_tree
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
 from interlock.tools.terraform.modules.fetcher import ModuleFetcher
 from interlock.tools.terraform.run.inputs import is_plan_input_file

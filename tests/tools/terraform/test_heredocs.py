@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from interlock.tools.terraform.code.blocks import parse_hcl_file
-from interlock.tools.terraform.code.expressions import evaluate_expression
+from interlock.core.hcl.blocks import parse_hcl_file
+from interlock.core.hcl.expressions import evaluate_expression
 
 
 def test_a_backslash_in_a_heredoc_is_literal():

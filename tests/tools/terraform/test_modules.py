@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from interlock.core.errors import BadInput, InterlockError, Unreachable
-from interlock.tools.terraform.code.blocks import apply_hcl_edits, parse_hcl_file
+from interlock.core.hcl.blocks import apply_hcl_edits, parse_hcl_file
 from interlock.tools.terraform.modules.registry import select_newest_allowed_version
 from interlock.tools.terraform.modules.sources import find_allowed_module_source, parse_module_address
 from interlock.tools.terraform.settings import ModuleSource

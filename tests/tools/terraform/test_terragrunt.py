@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from interlock.core.errors import NotFound
-from interlock.tools.terraform.code.expressions import Unknown
+from interlock.core.hcl.expressions import Unknown
 from interlock.tools.terraform.run.adapter import PlanOnlyTerraform, Verb
 from interlock.tools.terraform.terragrunt.units import Unit, read_terragrunt_units
 from tests.tools.terraform.conftest import MakeRunner

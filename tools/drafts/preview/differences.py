@@ -10,12 +10,12 @@ from pydantic import JsonValue
 
 from interlock.core.drafts.preview import Difference
 from interlock.core.formats.file_tree import Files
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.wording import truncate_words_with_ellipsis
-from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.drafts.editing.lines import count_common_start, list_line_changes
 from interlock.tools.rendering.basis.model import Evaluation, Setting
 from interlock.tools.rendering.basis.unknowns import format_placeholders
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
 
 _MAX_VALUE_CHARS = 240
 _LEAD_CHARS = 40

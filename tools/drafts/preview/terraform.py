@@ -19,9 +19,11 @@ from interlock.core.drafts.preview import PreviewWarning, TerraformCheck
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.formats.text_file import decode_text
+from interlock.core.hcl.blocks import parse_hcl_file
+from interlock.core.hcl.module_files import list_module_code_files, list_variable_files
+from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.index.chunks import RedactText
-from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.drafts.editing.lines import transfer_change
 from interlock.tools.drafts.preview.files import ChangedFile, redact_file
 from interlock.tools.drafts.preview.targets import ChangedEvaluator
@@ -29,9 +31,7 @@ from interlock.tools.rendering.basis.model import Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders, prepare_redacted_file
 from interlock.tools.rendering.terraform.roots import TerraformRoot
 from interlock.tools.rendering.terraform.terragrunt import TerragruntUnit
-from interlock.tools.rendering.terraform.variables import list_automatic_files
-from interlock.tools.terraform.code.blocks import parse_hcl_file
-from interlock.tools.terraform.code.tree import FETCHED_FOLDER, list_module_code_files
+from interlock.tools.terraform.code.tree import FETCHED_FOLDER
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
 from interlock.tools.terraform.plan.document import read_plan
 from interlock.tools.terraform.review.assemble import review_plan
@@ -105,7 +105,7 @@ class TerraformChecker:
                 continue
             if isinstance(target, TerraformRoot):
                 variable_files = {join_repository_path(folder, path) for path in settings.var_files}
-                variable_files.update(list_automatic_files(self.evaluator.base.files, folder))
+                variable_files.update(list_variable_files(self.evaluator.base.files, folder))
                 if variable_files != set(target.variable_files):
                     continue
             if self._has_same_code(self.workspaces.load_local_files(name).job, target):

@@ -8,8 +8,9 @@ from dataclasses import dataclass, field
 
 from interlock.core.drafts.preview import Difference, TerraformCheck
 from interlock.core.formats.file_tree import Files
+from interlock.core.hcl.blocks import parse_hcl_file
+from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.wording import format_name_list
-from interlock.index.splitting.hcl import read_node_text
 from interlock.tools.drafts.preview.comments import changes_only_prose
 from interlock.tools.drafts.preview.deployed_documents import list_named_documents
 from interlock.tools.drafts.preview.differences import compare_evaluations, is_input, select_unevaluated_code
@@ -32,7 +33,6 @@ from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.kubernetes.helm import REMOTE_CHART_NOTE, HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
-from interlock.tools.terraform.code.blocks import parse_hcl_file
 
 
 @dataclass

@@ -9,6 +9,7 @@ from posixpath import basename
 from interlock.core.drafts.preview import PreviewWarning
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
+from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN, has_secret_marker
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import changes_only_plain_comments
@@ -23,7 +24,6 @@ from interlock.tools.rendering.basis.environments import (
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
-from interlock.tools.terraform.code.blocks import parse_hcl_file
 
 INERT_FILE_NAMES = (".gitignore", "LICENSE", "LICENSE.txt", "NOTICE", "COPYING")
 

@@ -12,8 +12,8 @@ import re
 from pydantic import JsonValue
 
 from interlock.core.formats.placeholders import PLACEHOLDER_PATTERN, is_known
+from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.redaction.markers import MARKER_PATTERN
-from interlock.tools.terraform.code.blocks import parse_hcl_file
 
 NAME_HASH_PATTERN = re.compile(r"-[245-9bcdfghkmt]{10}$")
 """What a Kustomize generator adds to a name."""

@@ -12,7 +12,8 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.formats.placeholders import is_known
-from interlock.index.splitting.hcl import read_node_text
+from interlock.core.hcl.module_files import list_module_code_files
+from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.basis.layers import iter_leaves
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, Setting
 from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
@@ -30,7 +31,6 @@ from interlock.tools.rendering.terraform.translation import (
     is_sensitive,
 )
 from interlock.tools.rendering.terraform.variables import ANY_VARIABLE, VariableInput
-from interlock.tools.terraform.code.tree import list_module_code_files
 
 _MAX_MODULE_INSTANCES = 40
 _REFERENCE_PATTERN = re.compile(r"\b(?:var|local)(?:\.[\w-]+)+")

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path
-from interlock.index.splitting.hcl import read_node_text
+from interlock.core.hcl.blocks import Block
+from interlock.core.hcl.module_files import is_override_file, list_module_code_files
+from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.terraform.variables import parse_hcl
-from interlock.tools.terraform.code.blocks import Block
-from interlock.tools.terraform.code.tree import is_override_file, list_module_code_files
 
 if TYPE_CHECKING:
     from tree_sitter import Node

@@ -12,6 +12,7 @@ from posixpath import basename, commonpath, dirname
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, list_variable_files
 from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
     SHARED_NAMES,
@@ -21,8 +22,7 @@ from interlock.tools.rendering.basis.environments import (
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.terraform.module import evaluate_root_module
 from interlock.tools.rendering.terraform.module_code import collect_module_files
-from interlock.tools.rendering.terraform.variables import list_automatic_files, parse_variable_file
-from interlock.tools.terraform.code.tree import CODE_FILE_SUFFIXES
+from interlock.tools.rendering.terraform.variables import parse_variable_file
 
 _DECLARATION_PATTERN = re.compile(rb'(?m)^[ \t]*variable\s+"?([\w-]+)')
 _CONTENT_PATTERN = re.compile(rb"(?m)^[ \t]*(?:resource|module|data|locals|output)\s")
@@ -64,7 +64,7 @@ def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | No
         declared_names.get(dirname(path), set()).update(
             name.decode() for name in _DECLARATION_PATTERN.findall(content)
         )
-    automatic_files = {folder: list_automatic_files(files, folder) for folder in folders}
+    automatic_files = {folder: list_variable_files(files, folder) for folder in folders}
     named_files: dict[str, list[str]] = {folder: [] for folder in declared_names}
     for path in sorted(files):
         if path.endswith((".tfvars", ".tfvars.json")) and path not in automatic_files.get(dirname(path), ()):

@@ -8,15 +8,15 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.index.splitting.hcl import read_node_text
-from interlock.tools.rendering.basis.manifests import FieldPath
-from interlock.tools.rendering.basis.unknowns import COMPUTED
-from interlock.tools.terraform.code.expressions import (
+from interlock.core.hcl.expressions import (
     Unknown,
     Value,
     evaluate_expression,
     iter_object_entries,
 )
+from interlock.core.hcl.parser import read_node_text
+from interlock.tools.rendering.basis.manifests import FieldPath
+from interlock.tools.rendering.basis.unknowns import COMPUTED
 
 if TYPE_CHECKING:
     from tree_sitter import Node

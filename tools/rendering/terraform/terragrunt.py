@@ -11,7 +11,13 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
-from interlock.index.splitting.hcl import read_node_text
+from interlock.core.hcl.expressions import (
+    evaluate_call_arguments,
+    evaluate_expression,
+    list_argument_nodes,
+)
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, list_module_code_files, list_variable_files
+from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.basis.environments import split_environment
 from interlock.tools.rendering.basis.model import Evaluation, Setting, Target
 from interlock.tools.rendering.basis.unknowns import COMPUTED
@@ -28,16 +34,9 @@ from interlock.tools.rendering.terraform.terragrunt_scope import (
 from interlock.tools.rendering.terraform.variables import (
     ANY_VARIABLE,
     VariableInput,
-    list_automatic_files,
     locate_leaves,
     parse_variable_file,
 )
-from interlock.tools.terraform.code.expressions import (
-    evaluate_call_arguments,
-    evaluate_expression,
-    list_argument_nodes,
-)
-from interlock.tools.terraform.code.tree import CODE_FILE_SUFFIXES, list_module_code_files
 from interlock.tools.terraform.terragrunt.units import Layer, Unit, read_terragrunt_units
 
 if TYPE_CHECKING:
@@ -196,8 +195,8 @@ def _find_read_file(files: Files, layer: Layer, node: Node) -> str:
 
 def _iter_variable_file_inputs(files: Files, unit: Unit, folder: str | None) -> Iterator[VariableInput]:
     """Yield the values of variable files, which Terraform prefers to Terragrunt's inputs."""
-    paths = [] if folder in (None, unit.path) else list_automatic_files(files, folder or "")
-    paths += list_automatic_files(files, unit.path)
+    paths = [] if folder in (None, unit.path) else list_variable_files(files, folder or "")
+    paths += list_variable_files(files, unit.path)
     paths += [file.name for file in unit.generated_files if ".tfvars" in file.name]
     for layer in reversed(unit.layers):
         paths += _iter_extra_variable_files(files, layer)

@@ -16,6 +16,7 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
+from interlock.core.hcl.expressions import Unknown, Value, evaluate_call_arguments
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, split_environment
 from interlock.tools.rendering.basis.layers import decode_file
 from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
@@ -32,7 +33,6 @@ from interlock.tools.rendering.terraform.syntax import (
     rewrite_expression,
 )
 from interlock.tools.rendering.terraform.variables import parse_hcl
-from interlock.tools.terraform.code.expressions import Unknown, Value, evaluate_call_arguments
 from interlock.tools.terraform.terragrunt.configs import Configs
 from interlock.tools.terraform.terragrunt.scope import ConfigScope
 from interlock.tools.terraform.terragrunt.units import Layer

@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.core.formats.file_tree import Files, join_repository_path
-from interlock.index.splitting.hcl import read_node_text
+from interlock.core.hcl.expressions import Value, evaluate_expression, list_argument_nodes
+from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.terraform.console import UNKNOWN_REFERENCE, ConsoleInput, format_hcl_value
 from interlock.tools.rendering.terraform.module_code import Argument, ModuleCode
 from interlock.tools.rendering.terraform.syntax import (
@@ -23,7 +24,6 @@ from interlock.tools.rendering.terraform.syntax import (
     rewrite_expression,
 )
 from interlock.tools.rendering.terraform.variables import VariableInput
-from interlock.tools.terraform.code.expressions import Value, evaluate_expression, list_argument_nodes
 
 if TYPE_CHECKING:
     from tree_sitter import Node

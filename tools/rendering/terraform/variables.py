@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import lru_cache
-from posixpath import basename, dirname
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files
-from interlock.index.splitting.hcl import read_node_text
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.basis.layers import build_layer, decode_file, parse_first_document
 from interlock.tools.rendering.basis.model import Assignment
 from interlock.tools.rendering.basis.unknowns import COMPUTED
@@ -21,7 +20,6 @@ from interlock.tools.rendering.terraform.syntax import (
     map_nested_expressions,
     read_literal,
 )
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
 
 if TYPE_CHECKING:
     from tree_sitter import Node
@@ -80,14 +78,3 @@ def parse_variable_file(path: str, content: bytes) -> tuple[VariableInput, ...]:
         layer = build_layer({name: value}, path, document.find_field_line)
         inputs.append(VariableInput.from_value(name, value, tuple(layer.assignments.values())))
     return tuple(inputs)
-
-
-def list_automatic_files(files: Files, folder: str) -> list[str]:
-    """Return the variable files that Terraform loads by itself, lowest precedence first."""
-    names = {
-        path: basename(path).removesuffix(".json")
-        for path in files
-        if ".tfvars" in path and dirname(path) == folder
-    }
-    default_files = sorted(path for path, name in names.items() if name == "terraform.tfvars")
-    return default_files + sorted(path for path, name in names.items() if name.endswith(".auto.tfvars"))

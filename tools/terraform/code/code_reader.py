@@ -10,7 +10,8 @@ from pathlib import Path
 from posixpath import dirname, join, normpath
 
 from interlock.core.errors import BadInput
-from interlock.tools.terraform.code.tree import CODE_FILE_SUFFIXES, ModuleTree, build_module_tree
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
+from interlock.tools.terraform.code.tree import ModuleTree, build_module_tree
 
 _MAX_CODE_BYTES = 50_000_000
 _MODULE_MANIFEST_PATH = ".terraform/modules/modules.json"

@@ -15,9 +15,10 @@ from posixpath import relpath
 
 from pydantic import JsonValue
 
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
-from interlock.tools.terraform.code.expressions import Unknown, Value, evaluate_expression, get_nested_value
-from interlock.tools.terraform.code.tree import Module, ModuleTree, list_module_code_files
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.expressions import Unknown, Value, evaluate_expression, get_nested_value
+from interlock.core.hcl.module_files import list_module_code_files
+from interlock.tools.terraform.code.tree import Module, ModuleTree
 
 _UNKNOWN_VALUE = Unknown("")
 _META_ARGUMENTS = frozenset(

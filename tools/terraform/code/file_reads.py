@@ -15,9 +15,10 @@ from itertools import islice, product
 from posixpath import join, normpath, relpath
 from typing import TYPE_CHECKING
 
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
-from interlock.tools.terraform.code.expressions import list_argument_nodes
-from interlock.tools.terraform.code.tree import ModuleTree, list_module_code_files
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.expressions import list_argument_nodes
+from interlock.core.hcl.module_files import list_module_code_files
+from interlock.tools.terraform.code.tree import ModuleTree
 
 if TYPE_CHECKING:
     from tree_sitter import Node

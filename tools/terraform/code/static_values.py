@@ -11,8 +11,8 @@ from functools import cached_property
 from posixpath import dirname, join, normpath
 
 from interlock.core.formats import large_json
-from interlock.tools.terraform.code.blocks import Attribute, Block, parse_hcl_file
-from interlock.tools.terraform.code.expressions import Unknown, Value, evaluate_expression, get_nested_value
+from interlock.core.hcl.blocks import Attribute, Block, parse_hcl_file
+from interlock.core.hcl.expressions import Unknown, Value, evaluate_expression, get_nested_value
 
 _MAX_REFERENCE_DEPTH = 10
 

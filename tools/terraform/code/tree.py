@@ -9,7 +9,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from fnmatch import fnmatch
 from functools import partial
 from posixpath import join, normpath
 
@@ -17,13 +16,10 @@ from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats import large_json
 from interlock.core.formats.text_file import decode_text
+from interlock.core.hcl.module_files import JSON_CODE_SUFFIXES, list_module_code_files
 from interlock.index.code.model import CodeBlock, ParsedFile
 from interlock.tools.terraform.code.static_values import RootVariables, StaticScope
 
-OVERRIDE_FILE_PATTERNS = ("override.tf", "*_override.tf", "override.tf.json", "*_override.tf.json",
-             "override.tofu", "*_override.tofu", "override.tofu.json", "*_override.tofu.json")  # fmt: skip
-_JSON_SUFFIXES = (".tf.json", ".tofu.json")
-CODE_FILE_SUFFIXES = (".tf", ".tofu", *_JSON_SUFFIXES)
 _EXPRESSION_PATTERN = re.compile(r"\$\{|^(?:local|var)\.[^/]*$")
 MAX_MODULES = 2_000
 FETCHED_FOLDER = "interlock-fetched-modules"
@@ -131,19 +127,6 @@ def build_module_tree(
     )
 
 
-def list_module_code_files(files: Mapping[str, bytes], folder: str) -> list[str]:
-    """Return the code files of one module in the order in which Terraform applies them, with override files
-    last.
-    """
-    prefix = f"{folder}/" if folder else ""
-    names = [
-        name
-        for name in files
-        if name.startswith(prefix) and "/" not in name[len(prefix) :] and name.endswith(CODE_FILE_SUFFIXES)
-    ]
-    return sorted(names, key=lambda name: (is_override_file(name), name))
-
-
 def _collect_module_calls(module: Module) -> dict[str, tuple[str, str]]:
     """Return the location and source of each module call, by name. An override file may replace the source."""
     calls: dict[str, tuple[str, str]] = {}
@@ -225,9 +208,7 @@ def _parse_module_files(files: Mapping[str, bytes], folder: str) -> Iterator[Par
         except BadInput:
             continue
         yield (
-            parse_json_code_file(name, text) if name.endswith(_JSON_SUFFIXES) else parse_hcl_file(name, text)
+            parse_json_code_file(name, text)
+            if name.endswith(JSON_CODE_SUFFIXES)
+            else parse_hcl_file(name, text)
         )
-
-
-def is_override_file(name: str) -> bool:
-    return any(fnmatch(name.rpartition("/")[2], pattern) for pattern in OVERRIDE_FILE_PATTERNS)

@@ -15,17 +15,16 @@ from pathlib import Path
 from posixpath import dirname, relpath
 
 from interlock.core.errors import BadInput, InterlockError
+from interlock.core.hcl.blocks import apply_hcl_edits, parse_hcl_file
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, list_module_code_files
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.core.text.wording import format_name_list
 from interlock.index.git import clone
-from interlock.tools.terraform.code.blocks import apply_hcl_edits, parse_hcl_file
 from interlock.tools.terraform.code.tree import (
-    CODE_FILE_SUFFIXES,
     FETCHED_FOLDER,
     FETCHED_SANDBOX_PATH,
     AbsentModule,
     build_module_tree,
-    list_module_code_files,
 )
 from interlock.tools.terraform.modules.registry import download_module_archive, resolve_module_download
 from interlock.tools.terraform.modules.sources import (

@@ -23,7 +23,8 @@ from pathlib import Path
 from posixpath import dirname, relpath
 
 from interlock.core.errors import BadInput
-from interlock.tools.terraform.code.tree import FETCHED_FOLDER, OVERRIDE_FILE_PATTERNS
+from interlock.core.hcl.module_files import OVERRIDE_FILE_PATTERNS
+from interlock.tools.terraform.code.tree import FETCHED_FOLDER
 
 MAX_INPUT_FILES = 20_000
 MAX_INPUT_BYTES = 200_000_000

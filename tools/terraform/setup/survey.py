@@ -12,8 +12,9 @@ from pathlib import Path
 from posixpath import basename, commonpath, dirname
 
 from interlock.core.errors import BadInput
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
 from interlock.tools.terraform.code.file_reads import find_file_reads
-from interlock.tools.terraform.code.tree import CODE_FILE_SUFFIXES, ModuleTree, build_module_tree
+from interlock.tools.terraform.code.tree import ModuleTree, build_module_tree
 from interlock.tools.terraform.modules.sources import ModuleAddress, parse_module_address
 from interlock.tools.terraform.run.inputs import MAX_INPUT_BYTES, MAX_INPUT_FILES
 from interlock.tools.terraform.setup.templates import (

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator, Mapping
 from posixpath import dirname, join, normpath
 
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
-from interlock.tools.terraform.code.tree import list_module_code_files
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.module_files import list_module_code_files
 from interlock.tools.terraform.terragrunt.configs import UNIT_FILE
 from interlock.tools.terraform.terragrunt.units import list_stack_files
 

@@ -14,9 +14,9 @@ from posixpath import basename, dirname, relpath
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, InterlockError
+from interlock.core.hcl.blocks import parse_hcl_file
+from interlock.core.hcl.module_files import list_module_code_files
 from interlock.core.text.wording import format_name_list
-from interlock.tools.terraform.code.blocks import parse_hcl_file
-from interlock.tools.terraform.code.tree import list_module_code_files
 from interlock.tools.terraform.settings import BackendSettings
 from interlock.tools.terraform.setup.backend_values import build_backend_settings, list_s3_workspaces
 from interlock.tools.terraform.setup.survey import VARIABLE_FILE_SUFFIXES, Survey

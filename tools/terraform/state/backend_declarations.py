@@ -9,9 +9,9 @@ from dataclasses import dataclass
 
 from interlock.core.clusters.objects import JsonView
 from interlock.core.formats import large_json
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
-from interlock.tools.terraform.code.expressions import Unknown, Value, evaluate_expression
-from interlock.tools.terraform.code.tree import list_module_code_files
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.expressions import Unknown, Value, evaluate_expression
+from interlock.core.hcl.module_files import list_module_code_files
 from interlock.tools.terraform.settings import BackendSettings
 from interlock.tools.terraform.terragrunt.needs import find_unit_source_folder
 from interlock.tools.terraform.terragrunt.units import Unit, read_terragrunt_unit

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 
-from interlock.tools.terraform.code.blocks import Block, parse_hcl_file
-from interlock.tools.terraform.code.expressions import Value
+from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl.expressions import Value
 
 UNIT_FILE, STACK_FILE = "terragrunt.hcl", "terragrunt.stack.hcl"
 

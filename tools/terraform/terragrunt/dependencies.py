@@ -10,9 +10,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from interlock.index.splitting import hcl
-from interlock.tools.terraform.code.blocks import Block, apply_hcl_edits
-from interlock.tools.terraform.code.expressions import Value, evaluate_expression
+from interlock.core.hcl.blocks import Block, apply_hcl_edits
+from interlock.core.hcl.expressions import Value, evaluate_expression
+from interlock.core.hcl.parser import read_node_text
 from interlock.tools.terraform.terragrunt.units import Layer, Unit
 
 if TYPE_CHECKING:
@@ -93,9 +93,7 @@ def _build_dependency_from_blocks(name: str, blocks: list[tuple[Layer, Block]]) 
 
 
 def _render_mocked_dependency_block(layer: Layer, block: Block, outputs: str) -> str:
-    expressions = {
-        name: hcl.read_node_text(attribute.expression) for name, attribute in block.attributes.items()
-    }
+    expressions = {name: read_node_text(attribute.expression) for name, attribute in block.attributes.items()}
     mock_outputs = expressions.get("mock_outputs", "")
     if (
         outputs

@@ -12,8 +12,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 
-from interlock.tools.terraform.code.blocks import Block
-from interlock.tools.terraform.code.expressions import evaluate_expression
+from interlock.core.hcl.blocks import Block
+from interlock.core.hcl.expressions import evaluate_expression
 from interlock.tools.terraform.terragrunt.units import (
     Layer,
     Unit,

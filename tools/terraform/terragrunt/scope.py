@@ -12,8 +12,8 @@ from contextlib import suppress
 from functools import partial
 from posixpath import basename, dirname, join, normpath, relpath
 
-from interlock.tools.terraform.code.blocks import Attribute
-from interlock.tools.terraform.code.expressions import Unknown, Value, evaluate_expression, get_nested_value
+from interlock.core.hcl.blocks import Attribute
+from interlock.core.hcl.expressions import Unknown, Value, evaluate_expression, get_nested_value
 from interlock.tools.terraform.terragrunt.configs import UNIT_FILE, Configs
 
 _UNKNOWN_VALUE = Unknown("")

@@ -12,15 +12,15 @@ from dataclasses import dataclass
 from posixpath import dirname, join
 from typing import TYPE_CHECKING
 
-from interlock.index.splitting import hcl
-from interlock.tools.terraform.code.blocks import Attribute, Block
-from interlock.tools.terraform.code.expressions import (
+from interlock.core.hcl.blocks import Attribute, Block
+from interlock.core.hcl.expressions import (
     Unknown,
     Value,
     evaluate_expression,
     iter_object_entries,
     list_argument_nodes,
 )
+from interlock.core.hcl.parser import read_node_text
 from interlock.tools.terraform.terragrunt.configs import STACK_FILE, UNIT_FILE, Configs
 from interlock.tools.terraform.terragrunt.scope import ConfigScope
 
@@ -230,7 +230,7 @@ def _iter_inputs_in_expression(layer: Layer, node: Node) -> Iterator[Setting]:
     elif node.type == "object":
         for name, expression, line in iter_object_entries(node):
             yield Setting(name, evaluate_expression(expression, layer.scope), layer.format_location(line))
-    elif node.type == "function_call" and hcl.read_node_text(children[0]) == "merge":
+    elif node.type == "function_call" and read_node_text(children[0]) == "merge":
         for argument in reversed(list_argument_nodes(node)):
             yield from _iter_inputs_in_expression(layer, argument)
     else:

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from textwrap import dedent
 from typing import TYPE_CHECKING, Protocol
 
-from interlock.index.splitting import hcl
+from interlock.core.hcl.parser import read_node_text
 
 if TYPE_CHECKING:
     from tree_sitter import Node
@@ -50,7 +50,7 @@ class Scope(Protocol):
 
 def evaluate_expression(node: Node, scope: Scope, depth: int = 0) -> Value:
     """Evaluate an HCL expression. Return an `Unknown` if its value cannot be determined."""
-    unknown = Unknown(" ".join(hcl.read_node_text(node).split()))
+    unknown = Unknown(" ".join(read_node_text(node).split()))
     parts = node.named_children
     if depth > _MAX_DEPTH or not parts:
         return unknown
@@ -74,7 +74,7 @@ def _evaluate_single_term(node: Node, scope: Scope, depth: int, unknown: Unknown
     if node.type == "literal_value":
         return _parse_literal(node, unknown)
     if node.type == "variable_expr":
-        return _replace_unknown_or_oversized(scope.resolve_reference((hcl.read_node_text(node),)), unknown)
+        return _replace_unknown_or_oversized(scope.resolve_reference((read_node_text(node),)), unknown)
     if node.type in ("quoted_template", "heredoc_template"):
         return _evaluate_string_template(node, scope, depth, unknown)
     if node.type == "tuple":
@@ -88,11 +88,11 @@ def _evaluate_single_term(node: Node, scope: Scope, depth: int, unknown: Unknown
     if node.type == "function_call":
         return _replace_unknown_or_oversized(
             scope.call_function(
-                hcl.read_node_text(node.named_children[0]), evaluate_call_arguments(node, scope, depth)
+                read_node_text(node.named_children[0]), evaluate_call_arguments(node, scope, depth)
             ),
             unknown,
         )
-    if node.type == "operation" and _NEGATIVE_NUMBER_PATTERN.fullmatch(text := hcl.read_node_text(node)):
+    if node.type == "operation" and _NEGATIVE_NUMBER_PATTERN.fullmatch(text := read_node_text(node)):
         return float(text) if "." in text else int(text)
     return unknown
 
@@ -130,17 +130,17 @@ def iter_object_entries(node: Node) -> Iterator[tuple[str, Node, int]]:
     for element in node.named_children:
         expressions = [child for child in element.named_children if child.type == "expression"]
         if element.type == "object_elem" and len(expressions) == 2:
-            yield hcl.read_node_text(expressions[0]).strip('"'), expressions[1], element.start_point[0] + 1
+            yield read_node_text(expressions[0]).strip('"'), expressions[1], element.start_point[0] + 1
 
 
 def _parse_reference_path(parts: Sequence[Node], scope: Scope, depth: int) -> tuple[str, ...]:
     """Split a reference such as `local.a["b"].c` into its steps. Return () for any other expression."""
     if parts[0].type != "variable_expr":
         return ()
-    steps = [hcl.read_node_text(parts[0])]
+    steps = [read_node_text(parts[0])]
     for part in parts[1:]:
         if part.type == "get_attr":
-            steps.append(hcl.read_node_text(part.named_children[0]))
+            steps.append(read_node_text(part.named_children[0]))
         elif part.type == "index" and part.named_children and part.named_children[0].named_children:
             key = evaluate_expression(part.named_children[0].named_children[0], scope, depth + 1)
             if not isinstance(key, str | int):
@@ -153,7 +153,7 @@ def _parse_reference_path(parts: Sequence[Node], scope: Scope, depth: int) -> tu
 
 def _parse_literal(node: Node, unknown: Unknown) -> Value:
     literal_node = node.named_children[0]
-    text = hcl.read_node_text(literal_node)
+    text = read_node_text(literal_node)
     if literal_node.type == "string_lit":
         return _unescape_hcl_string(text[1:-1])
     if text in _LITERALS:

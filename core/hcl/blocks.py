@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import decode_text
-from interlock.index.splitting import hcl
+from interlock.core.hcl.parser import find_body_node, parse_hcl, read_block_type_and_labels, read_node_text
 
 if TYPE_CHECKING:
     from tree_sitter import Node
@@ -41,7 +41,7 @@ class Block:
 def parse_hcl_file(raw: bytes, name: str) -> Block | None:
     """Parse an HCL file into one unnamed block. Return None if the file is not text or has a syntax error."""
     try:
-        root = hcl.parse_hcl(decode_text(raw, name).replace("\r\n", "\n"))
+        root = parse_hcl(decode_text(raw, name).replace("\r\n", "\n"))
     except BadInput:
         return None
     return None if root is None else _build_block_from_node("", "", 1, root)
@@ -75,16 +75,16 @@ def _convert_byte_to_text_offset(node: Node, byte_offset: int, lines_before: Seq
 
 
 def _build_block_from_node(kind: str, name: str, line: int, block_node: Node) -> Block:
-    body = hcl.find_body_node(block_node)
+    body = find_body_node(block_node)
     attributes: dict[str, Attribute] = {}
     blocks: list[Block] = []
     for node in body.named_children if body is not None else ():
         start_line = node.start_point[0] + 1
         if node.type == "attribute":
-            attributes[hcl.read_node_text(node.named_children[0])] = Attribute(
+            attributes[read_node_text(node.named_children[0])] = Attribute(
                 node.named_children[-1], start_line
             )
         elif node.type == "block":
-            block_kind, labels = hcl.read_block_type_and_labels(node)
+            block_kind, labels = read_block_type_and_labels(node)
             blocks.append(_build_block_from_node(block_kind, ".".join(labels), start_line, node))
     return Block(kind, name, line, attributes, tuple(blocks), block_node)

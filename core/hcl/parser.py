@@ -1,0 +1,59 @@
+"""Parses HCL with tree-sitter, which is loaded when the first file is read.
+
+Threat: text that is built to keep the parser busy (a run of line separators takes quadratic time). Mechanism:
+such characters are replaced with spaces, and a large file is parsed only if it is within a size limit and its
+braces are balanced. Guarantee: a file takes at most a few seconds.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from tree_sitter import Node, Parser
+
+MAX_PARSE_CHARS, MAX_UNBALANCED_CHARS = 256 * 1024, 32 * 1024
+_NON_ASCII_SPACE_PATTERN = re.compile(r"[^\S\x00-\x7f]")
+
+
+def parse_hcl(text: str) -> Node | None:
+    """Parse HCL and return the root node. Return None if the text has a syntax error or is too large."""
+    if len(text) > MAX_PARSE_CHARS or (
+        len(text) > MAX_UNBALANCED_CHARS and text.count("{") != text.count("}")
+    ):
+        return None
+    root = (
+        _load_hcl_parser().parse(_NON_ASCII_SPACE_PATTERN.sub(" ", text).encode("utf-8", "replace")).root_node
+    )
+    return None if root.has_error else root
+
+
+def find_body_node(node: Node) -> Node | None:
+    """Return the body node of a file or a block, or None if it is empty."""
+    return next((child for child in node.named_children if child.type == "body"), None)
+
+
+def read_block_type_and_labels(block: Node) -> tuple[str, list[str]]:
+    """Return the type of a block, such as `resource`, and its labels."""
+    children = block.named_children
+    labels = [
+        read_node_text(child).strip('"')
+        for child in children[1:]
+        if child.type in ("string_lit", "identifier")
+    ]
+    return read_node_text(children[0]), labels
+
+
+def read_node_text(node: Node) -> str:
+    """Return the source text of a node."""
+    return (node.text or b"").decode("utf-8", "replace")
+
+
+@cache
+def _load_hcl_parser() -> Parser:
+    import tree_sitter
+    import tree_sitter_hcl
+
+    return tree_sitter.Parser(tree_sitter.Language(tree_sitter_hcl.language()))
