@@ -17,7 +17,7 @@ from pydantic import JsonValue
 
 from evals.rename import expected, rename
 from evals.runner import Outcome, Scored, opened, scored
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 Triage = Callable[[Path], Mapping[str, JsonValue]]
 """From an incident folder to the answer that `triage --json` gives."""

@@ -22,8 +22,8 @@ from evals.rows import BUILT_IN
 from evals.runner import ASKER, answered, opened
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.core.process import run
 from interlock.core.settings import Settings
 from interlock.core.settings.load import resolve_cache_dir

@@ -16,7 +16,7 @@ from interlock.approvals.state.card_findings import format_finding, merge_equal_
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.request_steps import list_request_steps
 from interlock.core.assessment.model import ChangeFinding
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis

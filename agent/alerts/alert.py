@@ -17,10 +17,10 @@ from pydantic import JsonValue
 from interlock.agent.alerts.azure_monitor import convert_azure_monitor_alert, is_azure_monitor_alert
 from interlock.agent.alerts.pagerduty import convert_pagerduty_event_to_alerts, is_pagerduty_event
 from interlock.core.clock import parse_epoch_time, parse_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.formats.documents import parse_json
+from interlock.core.formats.json_view import JsonView
 
 AlertStatus = Literal["firing", "resolved"]
 _MAX_ALERTS = 1000

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.model import ALERT_RESOURCE_LABEL
 
 _COMMON_SCHEMA_ID = "azureMonitorCommonAlertSchema"

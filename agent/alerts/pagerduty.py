@@ -14,7 +14,7 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_settings import ServiceAccess
 
 PAGERDUTY_API_URL = "https://api.pagerduty.com"

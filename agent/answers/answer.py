@@ -17,8 +17,8 @@ from interlock.agent.answers.offers import Command, Offer
 from interlock.agent.answers.parts import Part, Sentences, parse_answer_sections
 from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.agent.spend import Usage
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.model import Evidence, Locator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.strict_model import StrictModel
 from interlock.tools.diagnose.model import Category
 

@@ -9,7 +9,8 @@ from pydantic import Field, JsonValue, TypeAdapter
 
 from interlock.approvals.state.request_steps import list_request_steps
 from interlock.approvals.state.symptoms import MeasuredSymptom
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.core.strict_model import StrictModel
 
 PULL_REQUEST, PULL_REQUEST_UNDO = "pull-request", "pull-request-undo"

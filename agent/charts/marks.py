@@ -8,8 +8,8 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.charts import ChartMark, MarkKind
 from interlock.agent.context.suspect_activity import select_suspect_activity
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import contains_whole_name
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.changes.fields import shorten_old_and_new_values

@@ -8,8 +8,8 @@ from __future__ import annotations
 from interlock.agent.answers.answer import UNVERIFIED_PREFIX, CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.citations.sentences import extract_cited_ids
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView
 
 _SUMMARY_LINES = 3
 

@@ -25,9 +25,9 @@ from interlock.agent.answers.evidence_list import EvidenceList, summarize_eviden
 from interlock.agent.citations.sentences import quote_evidence_line
 from interlock.agent.spend import Spend
 from interlock.core.cancellation import BackgroundCall, raise_if_stopped
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden, InterlockError
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import Event, ToolFinished, ToolStarted
 from interlock.core.source_outages import limit_source_wait
 from interlock.tools.kubernetes.tables import render_table_row

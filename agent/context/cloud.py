@@ -11,7 +11,7 @@ from pydantic import JsonValue
 from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.reader import Reader
 from interlock.agent.question.words import COMMON_QUESTION_WORDS, FUNCTION_WORDS
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count
 from interlock.tools.cloud.accounts import CloudAccounts
 from interlock.tools.cloud.model import ALERT_RESOURCE_LABEL, AccountReport

@@ -10,7 +10,8 @@ from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.suspect_activity import select_suspect_activity
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.compare.model import ComparisonReport, Observation
 from interlock.tools.dependencies.activity import Activity

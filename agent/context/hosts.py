@@ -6,7 +6,8 @@ import re
 
 from interlock.agent.context.names import ROLLOUT_KINDS
 from interlock.agent.context.reader import Reader
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.json_view import JsonView
 
 _ADDRESS_PATTERN = re.compile(
     r"(?<![\w.@-])((?:[a-z0-9-]{1,63}\.){1,8}[a-z]{2,24})(?![\w-])(?::\d{1,5})?(/[\w./-]{0,200})?"

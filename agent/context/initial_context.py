@@ -41,7 +41,9 @@ from interlock.agent.question.language import translate_words_to_english
 from interlock.agent.question.words import extract_content_words, select_topic_words
 from interlock.core.cancellation import Stopped
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.image_names import shorten_image_name
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis
 from interlock.tools.diagnose.inputs.large_cluster import MIN_DEPLOYMENTS_FOR_SELECTED_HISTORY
 from interlock.tools.diagnose.report.sentences import (
@@ -538,7 +540,7 @@ def _describe_pods(namespace: str, rows: Sequence[JsonView]) -> list[str]:
     rows_by_state: dict[tuple[bool, str, str], list[JsonView]] = defaultdict(list)
     for row in rows:
         ready, _, total = row.get_text("ready").partition("/")
-        images = ", ".join(image.rpartition("/")[2] for image in row.get_string_list("images"))
+        images = ", ".join(map(shorten_image_name, row.get_string_list("images")))
         state = (
             f"{row.get_text('ready')} {row.get_text('status')}, {row.get_text('restarts')} restarts, {images}"
         )

@@ -11,7 +11,9 @@ from functools import cached_property
 from typing import Literal
 
 from interlock.agent.context.calls import Fact
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.image_names import split_image_name
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.objects import render_object_fields
 from interlock.tools.kubernetes.texts import iter_referenced_config_maps
 
@@ -150,7 +152,7 @@ class CitedObject:
     @property
     def version(self) -> str:
         """The image tag of the first container, or '' if there is no container or its image has no tag."""
-        return parse_image_tag(self.containers[0].get_text("image")) if self.containers else ""
+        return split_image_name(self.containers[0].get_text("image")).tag if self.containers else ""
 
     @property
     def config_references(self) -> frozenset[ObjectRef]:
@@ -268,11 +270,6 @@ def parse_pod_row(row: JsonView, fact: Fact) -> Pod:
         ready == total != "0",
         row.get_int("restarts") or 0,
         row.get_text("node"),
-        parse_image_tag(next(iter(row.get_string_list("images")), "")),
+        split_image_name(next(iter(row.get_string_list("images")), "")).tag,
         fact,
     )
-
-
-def parse_image_tag(image: str) -> str:
-    """Return the tag of an image reference, or '' if it has no tag."""
-    return image.partition("@")[0].rpartition("/")[2].partition(":")[2]

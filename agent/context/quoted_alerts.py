@@ -14,8 +14,9 @@ from interlock.agent.alerts.alert import Alert
 from interlock.agent.context.reader import Reader
 from interlock.agent.question.quotes import Origin
 from interlock.agent.question.words import COMMON_QUESTION_WORDS, KIND_WORDS
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import LinearRegex
 from interlock.tools.diagnose.inputs.names import infer_cronjob_name, infer_pod_owner_names
 from interlock.tools.diagnose.inputs.scope import KINDS_BY_LABEL, NAMESPACE_LABELS

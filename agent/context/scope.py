@@ -16,7 +16,8 @@ from pydantic import JsonValue
 from interlock.agent.context.names import CONTROLLER_KINDS, find_implied_namespace
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import Passage, parse_search_passages
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.json_view import JsonView
 
 MAX_NAMESPACES, MAX_DEPENDENCIES = 2, 4
 _MAX_PASSAGES = 400

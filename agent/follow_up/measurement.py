@@ -7,9 +7,9 @@ from math import isfinite
 
 from interlock.agent.context.calls import ToolCaller
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotFound, UnknownName
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.tools.metrics.report import MetricReport
 from interlock.tools.metrics.units import Unit, format_metric_value

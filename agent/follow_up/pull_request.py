@@ -20,9 +20,10 @@ from interlock.agent.follow_up.pull_request_checks import iter_plan_results, rea
 from interlock.agent.interfaces import CallsTools, HasPolicy, HasRepositories, HasSettings, HasStore
 from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
 from interlock.approvals.state.follow_ups import Progress
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.quantities import is_same_quantity
 from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 from interlock.tools.changes.model import parse_changes_from_tool_data
 from interlock.tools.platforms.forge import Forge

@@ -13,10 +13,11 @@ from typing import Literal
 from interlock.agent.context.diagnosis import CitedProblem
 from interlock.agent.context.names import parse_object_ref
 from interlock.approvals.state.follow_ups import SymptomToEnd
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.good_news import Unproven, conclude_good_news
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 from interlock.tools.diagnose.inputs.behaviour_summary import ReplicaCoverage, StoppedWork
 from interlock.tools.diagnose.problem import Problem, Symptom

@@ -26,8 +26,8 @@ from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.routing.target_cluster import find_alert_cluster
 from interlock.core.audit.chain import Record
 from interlock.core.clock import SystemClock
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.policy import AuthzRequest, authorize, enforce

@@ -17,8 +17,8 @@ from pydantic import JsonValue
 from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.incidents.incident import Incident
 from interlock.core.clock import format_time, parse_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:

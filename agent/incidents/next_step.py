@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import re
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.store.evidence import EvidenceStore
 from interlock.tools.diagnose.report.sentences import format_name_with_namespace

@@ -15,7 +15,7 @@ from pydantic import JsonValue
 from interlock.agent.incidents.answers import load_triage_answer
 from interlock.agent.incidents.fix import list_incident_changes
 from interlock.agent.incidents.incident import Incident
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:

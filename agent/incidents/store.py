@@ -16,8 +16,8 @@ from sqlalchemy import text as sql_text
 from interlock.agent.alerts.alert import AlertStatus
 from interlock.agent.incidents.incident import AlertCause, EventKind, Incident, IncidentAlert, IncidentEvent
 from interlock.core.clock import Clock
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotFound
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX
 from interlock.core.store import Store
 from interlock.core.store.tables import incident, incident_alert, incident_event, posted

@@ -15,8 +15,8 @@ from pydantic import JsonValue
 
 from interlock.agent.incidents.incident import Incident, IncidentEvent
 from interlock.agent.incidents.store import IncidentStore
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import PostedMessage, Thread, ThreadMessage, ThreadPoster
 
 MAX_REPLIES = 4

@@ -13,8 +13,8 @@ from dataclasses import replace
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.llm.evidence_text import PAGING_TOOL, format_evidence_for_model, format_tool_call
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden, NotFound, StoreFailed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.redaction.marker_numbers import remove_counted_numbers
 from interlock.core.store.conversations import Turn

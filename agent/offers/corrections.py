@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change

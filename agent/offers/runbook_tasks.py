@@ -10,8 +10,8 @@ from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.offers import Offer, describe_change_request
 from interlock.approvals.tasks.catalogue import TaskCatalogue
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import capitalize_sentence
 from interlock.tools.knowledge.runbook_tasks import RunbookTask, parse_runbook_tasks
 

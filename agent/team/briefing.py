@@ -15,8 +15,8 @@ from interlock.agent.team.access import GUIDANCE_TOOL
 from interlock.agent.team.guidance import GuidanceContext, TeamGuidance, format_guidance_for_prompt
 from interlock.agent.team.past_incidents import PastIncidents
 from interlock.agent.team.settings import TeamSettings
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import PolicyDenied
+from interlock.core.formats.json_view import JsonView
 
 if TYPE_CHECKING:
     from interlock.agent.answers.evidence_list import EvidenceList

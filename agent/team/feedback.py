@@ -22,8 +22,8 @@ from interlock.agent.question.model import read_stored_question
 from interlock.agent.team.settings import TeamSettings
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
 from interlock.core.clock import SystemClock
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotFound, PolicyDenied
+from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.groups import resolve_groups
 from interlock.core.store.shares import get_last_shared_turn
 from interlock.core.store.tables import feedback

@@ -29,9 +29,9 @@ from interlock.agent.team.settings import (
 )
 from interlock.agent.team.skills import MAX_LOADED_SKILLS, Skill, rank_matching_skills, read_skills_folder
 from interlock.agent.visibility.audience import can_all_read_namespace
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.evidence.model import Evidence, ObjectLocator, QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.policy.egress import Origins, can_send_to_provider
 from interlock.tools.tool import Args, Context, Result, Tool

@@ -17,9 +17,9 @@ from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.question.words import extract_content_words
 from interlock.agent.team.access import INCIDENTS_SYSTEM
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import StoreFailed
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.store.conversations import Turn
 from interlock.tools.tool import Args, Context, Result, Tool
 

@@ -19,9 +19,9 @@ from typing import TYPE_CHECKING, Any
 from pydantic import Field, JsonValue, model_validator
 
 from interlock.agent.offers.drafts import DRAFT_ACTION
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import PolicyDenied, StoreFailed
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, ProposalEvent
 from interlock.core.messaging.outbox import Outbox
 from interlock.core.store.threads import ThreadStore

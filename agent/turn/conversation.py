@@ -22,8 +22,8 @@ from interlock.agent.turn.pictures import PictureReader
 from interlock.agent.turn.present import build_final_answer
 from interlock.agent.turn.record import NOT_STORED_MESSAGE, build_stored_turn, store_and_audit_turn
 from interlock.agent.turn.state import ActiveTurn, TurnServices
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.time_limits import ReadTimeLimits
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent, StatusEvent
 from interlock.core.store.conversations import Turn
 

@@ -21,7 +21,7 @@ from interlock.agent.llm.offered_tools import list_unavailable_tools
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.agent.turn.state import ActiveTurn
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import Event
 from interlock.tools.cloud.accounts import CloudAccounts
 from interlock.tools.platforms.sources import Platforms

@@ -39,8 +39,8 @@ from interlock.agent.turn.notes import list_proposal_sources
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.call_records import list_uncited_calls
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView
 from interlock.core.source_outages import limit_source_wait
 
 NO_MODEL_MESSAGE = "no language model is configured: fixed checks ran and sources are quoted"

@@ -21,7 +21,6 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue, TypeAdapter
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.provenance import (
     CLUSTER_PREFIX,
     CallRecord,
@@ -29,6 +28,7 @@ from interlock.core.evidence.provenance import (
     reduce_locators_to_access_fields,
     select_text_arguments,
 )
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
 
 if TYPE_CHECKING:

@@ -13,7 +13,7 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.parts import parse_answer_parts, render_part_lines
 from interlock.agent.settings import BUILT_IN_MODEL
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.problem import parse_problems

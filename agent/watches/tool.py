@@ -27,9 +27,10 @@ from interlock.agent.question.watches import (
     Watch,
 )
 from interlock.core.clock import SystemClock
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_duration
 from interlock.tools.tool import Args, Context, Result, Tool
 

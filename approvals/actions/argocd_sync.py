@@ -37,9 +37,10 @@ from interlock.core.clusters.gitops import (
     list_source_locations,
     list_sync_revisions,
 )
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
 from interlock.core.formats.canonical_json import Digest
+from interlock.core.formats.json_view import JsonView
 
 _REVISION_PATTERN = r"[A-Za-z0-9][A-Za-z0-9._/+-]{0,199}"
 _COMMIT_HASH_PATTERN = re.compile(r"[0-9a-f]{40}")

@@ -39,9 +39,10 @@ from interlock.approvals.framework.workloads import (
 )
 from interlock.approvals.framework.writes import Patch
 from interlock.core.clusters.object_diff import Object, diff_objects
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
+from interlock.core.formats.json_view import JsonView
 
 
 class PatchObject(ContentEdit[PatchObjectArgs]):

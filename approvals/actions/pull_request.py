@@ -57,10 +57,10 @@ from interlock.core.clusters.object_diff import (
     diff_objects,
     escape_invisible_chars,
 )
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.quantities import is_same_quantity
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
+from interlock.core.formats.json_view import JsonView
 
 GIT_CAPABLE_ACTIONS: Mapping[str, Action[Any]] = {
     module.ACTIONS[0].name: module.ACTIONS[0]

@@ -18,10 +18,11 @@ from interlock.approvals.framework.workloads import (
     list_template_containers,
     require_container_index,
 )
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.quantities import require_nonnegative_quantity
 from interlock.core.errors import BadInput
 from interlock.core.formats.canonical_json import Digest
+from interlock.core.formats.json_view import JsonView
 
 
 def _validate_quantity(text: str) -> str:

@@ -27,9 +27,10 @@ from interlock.approvals.framework.model import (
 from interlock.approvals.framework.writes import CreateSilence, ExpireSilence
 from interlock.core.clock import format_time, parse_time
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
+from interlock.core.formats.json_view import JsonView
 
 _TIMESTAMP_PATTERN = r"^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)?$"
 _MAX_MEDIUM_RISK_DURATION = timedelta(hours=4)

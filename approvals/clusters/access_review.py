@@ -32,8 +32,8 @@ from interlock.approvals.framework.writes import (
 )
 from interlock.approvals.sequences.preview import ObservedSequence
 from interlock.core.clusters.auth.impersonate import resolve_impersonated_user
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import PolicyDenied
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 
 ACCESS_REVIEW_PATH = "/apis/authorization.k8s.io/v1/subjectaccessreviews"

@@ -43,9 +43,9 @@ from interlock.core.clusters.auth.endpoint import Endpoint, build_auth_headers
 from interlock.core.clusters.connections import Connections
 from interlock.core.clusters.discovery import Discovery, ResourceType
 from interlock.core.clusters.http import HttpTransport
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.transport import UNAUTHORIZED, encode_path_segment
 from interlock.core.errors import BadInput, InterlockError, Unreachable
+from interlock.core.formats.json_view import JsonView
 
 WRITE_TIMEOUT_SECONDS = 20.0
 """Timeout for one write.

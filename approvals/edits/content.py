@@ -20,8 +20,8 @@ from interlock.approvals.edits.arguments import MAX_EDIT_CHARACTERS, PatchObject
 from interlock.approvals.edits.text import replace_texts
 from interlock.approvals.framework.field_merge import Document, merge_fields
 from interlock.core.clusters.object_diff import Diff, FieldChange, Object, diff_objects
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 
 MAX_DIFF_LINES = 100
 _CONTEXT_CHARACTERS = 200

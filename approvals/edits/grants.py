@@ -13,9 +13,10 @@ from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.permits import is_reserved_metadata_key
 from interlock.core.assessment.checks.control import is_gitops_setting
 from interlock.core.clusters.object_diff import Diff
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.own_objects import has_own_labels
 from interlock.core.errors import PolicyDenied
+from interlock.core.formats.json_view import JsonView
 
 LABELLED_KINDS = (
     "deployments.apps",

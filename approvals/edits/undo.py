@@ -18,8 +18,9 @@ from interlock.approvals.framework.field_merge import Document, compute_fields, 
 from interlock.approvals.framework.model import UndoRequest
 from interlock.approvals.framework.workloads import WorkloadArgs, build_rollback_request
 from interlock.core.clusters.object_diff import Object, diff_objects
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.formats.json_view import JsonView
 
 _NOT_STORED = UndoRequest(None, reason="the earlier content is masked or too long, so it is not stored")
 _LOSS_BY_KIND = {

@@ -6,7 +6,7 @@ Anyone with database access can reset a change's row, but cannot alter the audit
 from __future__ import annotations
 
 from interlock.core.audit import AuditLog
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 _CLAIM_EVENT = "change.claim"
 _INTENT_EVENT = "change.intend"

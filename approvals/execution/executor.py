@@ -54,8 +54,8 @@ from interlock.approvals.state.decisions import SignedDecision, Signer
 from interlock.approvals.state.states import Event, State, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent
 from interlock.core.clusters.http import Endpoint
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.redaction import Redactor
 from interlock.core.text.untrusted import Untrusted
 

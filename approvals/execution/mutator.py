@@ -23,8 +23,8 @@ from interlock.approvals.framework.forge_permits import require_permitted_forge_
 from interlock.approvals.framework.repositories import ForgeWrite
 from interlock.approvals.framework.writers import ResponseBody
 from interlock.core.clusters.http import Endpoint
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 
 _SILENCE_ID_PATTERN = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}")
 _SILENCE_FIELDS = frozenset({"matchers", "startsAt", "endsAt", "createdBy", "comment"})

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import Literal
 
 from interlock.approvals.framework.repositories import PushRule
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 _GITHUB_SUBJECTS: dict[str, Literal["branch", "commit"]] = {
     "branch_name_pattern": "branch",

@@ -22,9 +22,9 @@ from interlock.approvals.forges.push_rules import iter_github_rules, iter_gitlab
 from interlock.approvals.framework.forge_permits import build_repository_api_path
 from interlock.approvals.framework.repositories import PullRequest, PushRule, Snapshot
 from interlock.approvals.settings import ForgeSettings
-from interlock.core.clusters.objects import JsonView
 from interlock.core.drafts.model import MAX_REVERT_FILES
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http import azure_devops
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 

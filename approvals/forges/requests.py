@@ -22,7 +22,7 @@ from interlock.approvals.framework.repositories import (
     OpenPullRequest,
 )
 from interlock.approvals.settings import ForgeKind
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.azure_devops import API_VERSION_PARAMS
 
 _MAX_AZURE_DESCRIPTION_LENGTH = 4_000

@@ -66,10 +66,11 @@ from interlock.approvals.framework.writes import (
     stamp_write_with_digest,
 )
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
+from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.source_access import SourceAccess
 
 if TYPE_CHECKING:

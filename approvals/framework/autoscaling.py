@@ -14,9 +14,10 @@ from pydantic import JsonValue
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.writes import Delete, Patch, Write, predict_object_after_write
 from interlock.core.clusters.object_diff import Object
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import Forbidden, NotFound, NotServed
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
+from interlock.core.formats.json_view import JsonView
 
 FieldPath = tuple[str, ...]
 _REPLICAS_PATH = ("spec", "replicas")

@@ -7,9 +7,10 @@ from collections.abc import Sequence
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.rollouts import has_on_delete_strategy
 from interlock.core.assessment.checks.replicas import MAX_REPLICAS
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.revisions import list_revisions
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 
 
 def get_desired_replicas(workload: JsonView) -> int:

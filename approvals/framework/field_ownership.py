@@ -15,7 +15,8 @@ from interlock.approvals.framework.field_merge import NAMED_LISTS, find_entry_ke
 from interlock.approvals.framework.permits import RESTARTED_AT_ANNOTATION
 from interlock.approvals.framework.writers import FIELD_MANAGER
 from interlock.core.clusters.object_diff import FieldChange, Object, diff_objects
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 
 LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 _RESTART_PATH = ("spec", "template", "metadata", "annotations", RESTARTED_AT_ANNOTATION)

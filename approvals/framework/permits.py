@@ -27,7 +27,7 @@ from interlock.approvals.framework.errors import NotSent
 from interlock.approvals.framework.patches import list_merge_patch_paths, split_json_pointer
 from interlock.approvals.tasks.job import is_task_job
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 Verb = Literal["patch", "create", "delete", "evict"]
 RECONCILE_ANNOTATION = "reconcile.fluxcd.io/requestedAt"

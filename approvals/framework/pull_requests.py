@@ -59,10 +59,10 @@ from interlock.approvals.framework.writes import PullRequestWrite
 from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX
 from interlock.core.assessment.model import sort_findings
 from interlock.core.clusters.object_diff import Diff, FieldChange
-from interlock.core.clusters.objects import JsonView
 from interlock.core.drafts.preview import AddressChange
 from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_user_pattern
 
 MAX_RECENT_COMMITS = 200

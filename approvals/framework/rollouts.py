@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from interlock.approvals.framework.model import EffectStatus, WriteIntent, build_effect_status
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 
 _TIMED_OUT_REASON, _COMPLETE_REASON = "ProgressDeadlineExceeded", "NewReplicaSetAvailable"
 

@@ -26,11 +26,12 @@ from interlock.approvals.framework.rollouts import (
     has_on_delete_strategy,
 )
 from interlock.core.assessment.cluster import get_scale_target
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.revisions import REVISION_RESOURCES, find_current_revision
 from interlock.core.clusters.selectors import format_label_selector
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
+from interlock.core.formats.json_view import JsonView
 
 WorkloadKind = Literal["Deployment", "StatefulSet", "DaemonSet"]
 WORKLOAD_RESOURCES: Mapping[str, str] = {

@@ -24,8 +24,8 @@ from interlock.core.clusters.object_diff import (
     build_deletion_diff,
     diff_objects,
 )
-from interlock.core.clusters.objects import JsonView
 from interlock.core.formats.canonical_json import Digest
+from interlock.core.formats.json_view import JsonView
 
 PLACEHOLDER_DIGEST = Digest("0" * 64)
 """Replaces the digest in a preview. The real digest is computed from the preview, so it is not known yet."""

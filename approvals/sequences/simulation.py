@@ -25,9 +25,10 @@ from interlock.approvals.framework.writes import (
     predict_object_after_write,
 )
 from interlock.core.clusters.object_diff import Object
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.errors import BadInput, NotFound
+from interlock.core.formats.json_view import JsonView
 
 ObjectKey = tuple[str, str, str]
 """The resource's full name, the namespace and the name."""

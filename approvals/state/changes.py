@@ -15,7 +15,7 @@ from interlock.approvals.state.follow_ups import FollowUp
 from interlock.approvals.state.proposal import format_stored_time
 from interlock.approvals.state.request_command import format_request_command
 from interlock.approvals.state.states import OPEN_STATES, State
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 NOT_WORKING_NOTE = "made and not working"
 """The note on a change that was applied but whose pods do not run."""

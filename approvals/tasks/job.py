@@ -8,7 +8,7 @@ from pydantic import JsonValue
 
 from interlock.approvals.tasks.catalogue import ACCOUNT_PREFIX, Task
 from interlock.approvals.tasks.template import format_variable_name
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 TASK_LABEL = "interlock.io/task"
 CONTAINER_NAME = "task"

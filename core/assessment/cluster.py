@@ -9,9 +9,10 @@ from functools import cached_property
 
 from interlock.core.assessment.live_objects import LiveObjects, Objects
 from interlock.core.assessment.model import ChangeRule, FindingLevel
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef, build_ref
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
 from interlock.core.clusters.quantities import parse_quantity
+from interlock.core.formats.json_view import JsonView
 
 WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob")
 POD_OWNER_KINDS = (*WORKLOAD_KINDS, "Job", "Rollout")

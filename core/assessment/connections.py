@@ -15,7 +15,7 @@ from interlock.core.assessment.label_sets import (
     describe_terms,
     list_alternatives,
 )
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 
 _NAME_LABEL = "kubernetes.io/metadata.name"

@@ -7,7 +7,9 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.image_names import split_image_name
+from interlock.core.formats.json_view import JsonView
 
 _FREE_TEXT_KINDS = ("ConfigMap", "Secret", "ResourceQuota", "CustomResourceDefinition")
 """Their keys are data, counts or schemas, and ask for nothing."""
@@ -96,8 +98,7 @@ def _get_container_list(container: Container) -> str:
 
 def get_repository(image: str) -> str:
     """Return an image's name without its tag, its digest and the default registry."""
-    folder, slash, name = image.partition("@")[0].rpartition("/")
-    repository = f"{folder}{slash}{name.partition(':')[0]}"
+    repository = split_image_name(image).repository
     return repository.removeprefix("index.").removeprefix("docker.io/").removeprefix("library/")
 
 

@@ -19,7 +19,8 @@ from typing import Literal
 from pydantic import JsonValue
 
 from interlock.core.assessment.documents import Container, iter_mappings, list_all_containers, list_pod_specs
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 
 RightKind = Literal["account", "secret", "host", "other"]
 _TEXT_BY_HOST_FIELD = {

@@ -10,7 +10,8 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from interlock.core.assessment.documents import Container
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count
 
 _QUANTITY_PATTERN = re.compile(r"\d{1,6}(?:\.\d{1,3})?(?:[kmgt]i?b?|ms|[sh%])?|true|false", re.IGNORECASE)

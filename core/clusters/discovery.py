@@ -14,10 +14,10 @@ import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Transport
 from interlock.core.errors import Forbidden, NotServed, UnknownName, Unreachable
 from interlock.core.evidence.gaps import report_failed_read
+from interlock.core.formats.json_view import JsonView
 
 AGGREGATED_DISCOVERY_ACCEPT = (
     "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,"

@@ -10,7 +10,8 @@ from collections.abc import Mapping
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 
 ARGO_APPLICATIONS = "applications.argoproj.io"
 ARGO_APPLICATION_SETS = "applicationsets.argoproj.io"

@@ -20,12 +20,12 @@ from dataclasses import dataclass, field
 from pydantic import JsonValue
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.reader import MAX_PAGE_SIZE, PAGE_SIZE, WITHHELD_NAMESPACES_HEADER
 from interlock.core.clusters.tables import METADATA_MEDIA_TYPE
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Reply, Transport, encode_path_segment
 from interlock.core.errors import Forbidden, InterlockError, NotFound, NotServed
 from interlock.core.expiring_cache import ExpiringCache
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json
 
 CONTINUE_TOKEN_PREFIX = "by-namespace:"  # noqa: S105 - not a credential

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.pod_template import get_pod_template
+from interlock.core.formats.json_view import JsonView
 
 
 def has_own_labels(document: JsonView) -> bool:

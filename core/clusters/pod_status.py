@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 HEALTHY_STATUSES = frozenset({"Running", "Completed", "Succeeded"})
 

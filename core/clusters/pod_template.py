@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 Usage = Literal["environment", "volume", "image_pull", "service_account"]
 

@@ -22,10 +22,10 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.discovery import Discovery
 from interlock.core.clusters.namespace_fallback import NamespaceCache, format_forbidden_namespaces
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.reader import MAX_PAGE_SIZE, PAGE_SIZE, WITHHELD_NAMESPACES_HEADER
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, ParsedReply, Reply, Transport
 from interlock.core.errors import BadInput, Forbidden, InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest, Policy

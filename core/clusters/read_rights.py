@@ -15,8 +15,8 @@ from collections.abc import Callable
 from pydantic import JsonValue
 
 from interlock.core.clusters.http import HttpTransport
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 
 REVIEW_CACHE_SECONDS = 10.0
 _REVIEW_PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"

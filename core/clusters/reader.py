@@ -17,7 +17,7 @@ from typing import Protocol, TypeVar
 from pydantic import JsonValue
 
 from interlock.core.clusters.discovery import Discovery, ResourceType
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.sanitize import sanitize_object
 from interlock.core.clusters.tables import (
     METADATA_MEDIA_TYPE,
@@ -37,6 +37,7 @@ from interlock.core.clusters.transport import (
 )
 from interlock.core.errors import NotServed, Unreachable
 from interlock.core.formats.interning import share_equal_subtrees
+from interlock.core.formats.json_view import JsonView
 from interlock.core.history.records import DEFAULT_RECORD_LIMIT, HistoryPage
 
 _KUBELET_ERROR_PREFIXES = (

@@ -12,7 +12,8 @@ from datetime import datetime
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear
 
 REVISION_ANNOTATION = "deployment.kubernetes.io/revision"

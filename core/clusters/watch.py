@@ -19,10 +19,11 @@ from typing import Any, Protocol
 
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.clusters.discovery import Discovery, ResourceType
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.transport import GONE, Expired, Transport, encode_path_segment
 from interlock.core.errors import Forbidden, InterlockError, NotServed, Unreachable
 from interlock.core.formats.interning import share_equal_subtrees
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json, parse_large_json
 
 WATCH_SECONDS = 60

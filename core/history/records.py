@@ -11,7 +11,7 @@ from typing import Protocol
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json, parse_large_json
 from interlock.core.history.settings import HistorySettings
 

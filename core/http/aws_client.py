@@ -21,9 +21,9 @@ from pydantic import JsonValue
 
 from interlock.core.cancellation import sleep_unless_stopped
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, Forbidden, InterlockError, Unreachable
 from interlock.core.evidence.gaps import track_read
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.aws_role import AwsRole
 from interlock.core.http.pagination import Listing
 from interlock.core.http.rate_limits import compute_retry_delay

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import truncate_words_with_ellipsis
 
 _MAX_EXPLANATION_CHARS = 300

@@ -13,8 +13,8 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from dataclasses import replace
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, Forbidden
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_auth import RenewedToken
 from interlock.core.http.service_reader import Service, ServiceReader, ServiceRefused
 

@@ -12,8 +12,8 @@ from urllib.parse import parse_qsl, urlsplit
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.gaps import GapReason, UnknownShape, report_gap
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader
 
 _NEXT_LINK_PATTERN = re.compile(r'<([^<>]{1,4000})>[^<]{0,200}?\brel="?next\b')

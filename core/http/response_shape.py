@@ -11,8 +11,8 @@ from typing import Any
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.gaps import UnknownShape, report_failed_read, report_successful_read
+from interlock.core.formats.json_view import JsonView
 
 _ENVELOPE_FIELDS = frozenset({"status", "metrics", "kind", "_class", "@odata.context"})
 """Fields that Loki, Tempo, Google, Jenkins and Azure can send without the list when it is empty."""

@@ -16,9 +16,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.parse import quote_plus, urlencode
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, Forbidden, InterlockError, Unreachable
 from interlock.core.extensions.extras import require_extra_for_import
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.http.entra import find_entra_hint
 from interlock.core.http.error_text import extract_error_explanation

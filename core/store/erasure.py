@@ -12,7 +12,7 @@ from collections.abc import Collection
 from pydantic import JsonValue
 from sqlalchemy import Connection, delete, or_, select, update
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.store.tables import inbox, incident, incident_event, posted, speaker, thread
 
 _NAME_SEPARATOR = ", "

@@ -16,8 +16,8 @@ import click
 from pydantic import JsonValue
 
 from evals.runner import ASKER, Scored, opened, scored
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.settings import Settings
 from interlock.tools.grafana.report import DashboardReport
 from interlock.tools.registry import ToolRunner

@@ -20,9 +20,9 @@ import yaml
 
 from evals.drift.planted import ROUNDS, Planted
 from evals.runner import Scored, opened, scored
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView
 from interlock.core.process import Finished, run
 
 UNTOUCHED = 20

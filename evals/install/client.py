@@ -16,7 +16,7 @@ from urllib.parse import urlencode, urljoin, urlsplit
 from urllib.request import HTTPCookieProcessor, HTTPSHandler, ProxyHandler, Request, build_opener
 
 from evals.lab.scenarios import LabError
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 _SECONDS = 200
 _MOST_FORMS = 4

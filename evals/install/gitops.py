@@ -23,7 +23,7 @@ from evals.install.lab import cache_option, fact, measured, open_lab, until
 from evals.install.team import APPROVER, REQUESTER, check_health_page
 from evals.lab.gitops import MAINTAINERS, READER, WRITER, GitOps, open_gitops
 from evals.lab.scenarios import LabError
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 COMMIT_INTERVAL_SECONDS = 10
 VALUES_FILE = "apps/prices/values.yaml"

@@ -25,7 +25,7 @@ from evals.lab.judge import grade
 from evals.lab.programs import run
 from evals.lab.scenarios import App, LabError, load_app
 from evals.places import ROOT
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.settings.load import resolve_cache_dir
 
 NAMESPACE = "interlock"

@@ -38,7 +38,7 @@ from evals.install.lab import (
 from evals.install.restore import check_restore, read_history_columns, read_row_digests
 from evals.lab import cluster
 from evals.lab.programs import run
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 ASKERS, SECONDS, PAUSE = 20, 300, 12
 DATABASE_AWAY = 45

@@ -14,7 +14,7 @@ from evals.lab.options import on_cluster
 from evals.lab.programs import run, this_interlock
 from evals.lab.scenarios import Condition, load_app
 from evals.runner import Scored, scored
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 NAMESPACE = "orders"
 """Its worker loads 60 MB after it has started, and has no readiness probe."""

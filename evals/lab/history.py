@@ -19,7 +19,7 @@ from evals.lab.programs import run, this_interlock
 from evals.lab.scenarios import Condition, load_app
 from evals.prove.alerting import asked, free_port, program, until
 from evals.runner import Scored, scored
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from tests.fakes.identity_provider import running_provider
 
 NAMESPACE = "history-proof"

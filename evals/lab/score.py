@@ -20,7 +20,7 @@ from evals.lab.scenarios import App, LabError, Scenario, load_app
 from evals.product import Product, asks_product, brief
 from evals.result import current_result
 from evals.runner import Scored, scored
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.replay.files.replay_input import unpack_archive
 
 

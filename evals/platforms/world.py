@@ -13,7 +13,7 @@ from typing import Any
 import yaml
 from pydantic import BaseModel
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.platforms.kinds.feast import iter_materialization_runs
 from interlock.tools.platforms.kinds.opencost import OPENCOST_PRICE_BASIS
 from interlock.tools.platforms.platform import format_traffic_shares

@@ -20,7 +20,7 @@ from typing import Literal
 
 import yaml
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 Side = Literal["broken", "well"]
 SIDES: tuple[Side, ...] = ("broken", "well")

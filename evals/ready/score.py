@@ -13,7 +13,7 @@ from pydantic import JsonValue
 from evals.incidents import SCORED_CHARACTERS
 from evals.ready.case import ReadyCase
 from evals.runner import Outcome, Scored
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 Ask = Callable[[ReadyCase], Mapping[str, JsonValue]]
 """From a case to the verdict on it."""

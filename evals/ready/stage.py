@@ -15,7 +15,8 @@ from pydantic import JsonValue
 from evals.ready.case import ReadyCase
 from evals.scenarios.cluster import Object, ScenarioCluster
 from evals.scenarios.kubelet import Crash, Kubelets
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 
 NODE = "worker-1"
 GPU_NODE = "gpu-1"

@@ -24,7 +24,7 @@ from interlock.agent.answers.answer import UNVERIFIED_PREFIX
 from interlock.agent.checking.claims import extract_brief
 from interlock.agent.checking.statements import Outcome
 from interlock.agent.citations.sentences import strip_citations
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 MODEL = "a language model behind a loopback relay"
 ARMS = {"interlock": "Interlock", "shell": "a shell", "holmes": "HolmesGPT"}

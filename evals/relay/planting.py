@@ -14,7 +14,7 @@ from evals.relay.jobs import Played
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.checking.statements import Outcome, StatementChecker
 from interlock.agent.checking.support import Statement
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 KINDS = ("true", "number", "name", "state")
 """Unchanged sentences are among the planted ones, so that a reader cannot say no to all."""

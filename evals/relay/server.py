@@ -27,8 +27,8 @@ from evals.relay.seat import POLL_SECONDS, Seat
 from evals.runner import ASKER, answered, opened
 from interlock.agent.checking import second_reading
 from interlock.agent.runtime import Runtime
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.settings import Settings
 from interlock.core.settings.load import resolve_cache_dir
 

@@ -17,8 +17,9 @@ from evals.scenarios.kubelet import Kubelets
 from evals.scenarios.stage import Stage
 from evals.scenarios.timeline import Timeline
 from interlock.core.clock import FixedClock, SystemClock
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReader
+from interlock.core.formats.json_view import JsonView
 from interlock.core.redaction import Redactor
 from interlock.replay.recording.folder import format_json_object_per_line
 from interlock.replay.recording.recorder import Recording, record_cluster

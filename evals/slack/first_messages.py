@@ -16,7 +16,7 @@ from pathlib import Path
 import interlock
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import open_runtime
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.core.store.conversations import generate_conversation_id

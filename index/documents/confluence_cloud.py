@@ -15,8 +15,8 @@ from dataclasses import replace
 from typing import Any
 from urllib.parse import parse_qsl, quote, urlsplit
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, Forbidden
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.core.http.service_settings import ServiceAccess
 from interlock.index.documents.confluence import intersect_audiences, parse_read_restriction_groups

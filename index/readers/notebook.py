@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import re
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.index.readers import ExtractedText, decode_plain_text, wrap_in_code_fence
 
 MAX_BYTES = 32 * 1024 * 1024

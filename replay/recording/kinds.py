@@ -13,9 +13,9 @@ from dataclasses import dataclass, field, replace
 from pydantic import JsonValue
 
 from interlock.core.clusters.discovery import AGGREGATED_DISCOVERY_ACCEPT, RICHER_VERSIONS
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.transport import Transport
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 
 Document = dict[str, JsonValue]
 MissingDataReporter = Callable[[str, str, str], None]

@@ -10,7 +10,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 
 LogSelection = Literal["workloads", "troubled", "all", "none"]
 MAX_HEALTHY_PODS_PER_OWNER = 3

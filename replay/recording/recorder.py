@@ -17,10 +17,11 @@ from pathlib import Path
 from pydantic import JsonValue
 
 from interlock.core.clock import Clock, format_time
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.transport import Expired, Transport, encode_path_segment
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, UnknownName, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.timestamped_logs import redact_timestamped_log
 from interlock.replay.files.objects import mask_secret_values_matching_metadata, redact_secret_values

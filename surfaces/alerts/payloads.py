@@ -14,8 +14,8 @@ from pydantic import JsonValue
 from interlock.agent.alerts.alert import Alert, extract_alerts
 from interlock.agent.alerts.pagerduty import convert_pagerduty_event_to_alerts, is_pagerduty_event
 from interlock.agent.incidents.settings import AlertMapping
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 
 MAX_ALERTS_PER_BODY = 1_000
 

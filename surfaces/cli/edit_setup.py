@@ -11,8 +11,8 @@ import yaml
 from interlock.approvals.edit_settings import NO_EDITS
 from interlock.approvals.edits.manifests import build_edit_manifests, build_starting_section
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import Settings
 from interlock.surfaces.cli.settings_insertion import insert_settings, parse_settings_text

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 if TYPE_CHECKING:
     from interlock.core.evidence.model import Evidence

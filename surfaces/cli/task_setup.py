@@ -10,8 +10,8 @@ from pydantic import JsonValue
 
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.tasks.settings import ShippedTaskName, find_task_refusal
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import Settings
 from interlock.surfaces.cli.settings_insertion import insert_settings, parse_settings_text

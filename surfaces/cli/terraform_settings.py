@@ -14,9 +14,9 @@ import click
 import yaml
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import parse_yaml
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import OWN_FOLDER_KEY, Settings
 from interlock.core.settings.load import read_settings_file

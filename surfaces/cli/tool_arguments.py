@@ -7,8 +7,8 @@ from collections.abc import Sequence
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 
 _MAX_SCHEMA_DEPTH = 8
 _SCHEMA_TYPES: dict[type, set[str]] = {

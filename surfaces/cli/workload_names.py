@@ -29,7 +29,7 @@ def read_object_names(runtime: Runtime, cluster: str = "") -> dict[str, str]:
 
     The reads pass the policy and the audit log like those of a question. A kind that cannot be read is left out.
     """
-    from interlock.core.clusters.objects import JsonView
+    from interlock.core.formats.json_view import JsonView
 
     tool_runner = runtime.calls(runtime.principal, "", cluster=cluster)
     descriptions: dict[str, str] = {}

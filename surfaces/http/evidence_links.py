@@ -15,8 +15,8 @@ from urllib.parse import quote
 
 from interlock.agent.answers.answer import Shown
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.model import FileLocator, QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.http.settings import LinkSettings
 
 _METRIC_TOOLS = frozenset({"metrics_measure", "metrics_query"})

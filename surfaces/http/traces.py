@@ -25,8 +25,8 @@ from interlock import __version__
 from interlock.agent.runtime import Runtime
 from interlock.agent.source_contract.registry import list_all_origins
 from interlock.core.audit import Record
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.outbound import OutboundClient
 from interlock.core.policy.egress import can_send_to_provider
 from interlock.surfaces.http.settings import TraceSettings

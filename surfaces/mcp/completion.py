@@ -16,7 +16,7 @@ from mcp_types import (
 )
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.mcp.caller import McpCaller
 from interlock.surfaces.mcp.changes import require_change_client
 

@@ -15,8 +15,8 @@ from mcp_types import ToolAnnotations
 from pydantic import BaseModel, ConfigDict, Field, JsonValue, ValidationError
 
 from interlock.agent.answers.offers import parse_answer_offers
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError, UnknownName
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, ToolFinished, ToolStarted
 from interlock.surfaces.http.event_sanitizer import sanitize_events
 from interlock.surfaces.mcp.cluster_names import build_cluster_fields, list_evidence_clusters

@@ -13,8 +13,8 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 from itertools import islice
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.slack.api import PAGE_SIZE, NotPosted, SlackApi
 
 _REQUESTER_MAX_AGE, _REFRESH_AGE, _OTHER_USER_MAX_AGE = 300.0, 2700.0, 3600.0

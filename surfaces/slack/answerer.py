@@ -24,8 +24,8 @@ from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_answer
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import SystemClock
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX, Thread
 from interlock.core.messaging.events import Event

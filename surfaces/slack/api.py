@@ -28,8 +28,8 @@ from slack_sdk.web import SlackResponse
 
 from interlock.core.cancellation import get_current_stop_signal
 from interlock.core.clock import SystemClock
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.outbound import OutboundClient, require_secure_url
 from interlock.core.http.route_settings import RouteSettings
 from interlock.core.store import Store

@@ -18,8 +18,8 @@ from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import SystemClock
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied, StoreFailed, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Delivery
 from interlock.surfaces.http.settings import ServeSettings

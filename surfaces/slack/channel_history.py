@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
 from interlock.core.cancellation import raise_if_stopped
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.text.wording import format_count
 from interlock.surfaces.slack.api import RateLimited, SlackApi

@@ -11,7 +11,7 @@ from hashlib import sha256
 from pydantic import JsonValue
 
 from interlock.agent.offers.runbook_update import format_runbook_update_question
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.inbox import NewDelivery
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN

@@ -14,7 +14,7 @@ from datetime import datetime
 
 from interlock.agent.question.discussion import has_decision_wording
 from interlock.agent.question.quotes import Quote, format_unread_notices
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.text.wording import format_count, shorten_with_ellipsis
 from interlock.surfaces.slack.api import SlackApi

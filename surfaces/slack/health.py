@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from interlock.agent.health import Health
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.settings import IdentitySettings
 from interlock.surfaces.slack.api import SlackApi
 from interlock.surfaces.slack.manifest import OPTIONAL_SCOPES, SCOPES

@@ -14,8 +14,8 @@ import time
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import PolicyDenied
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.identity.directory import ScimDirectory
 from interlock.core.identity.last_signins import LastSignIns

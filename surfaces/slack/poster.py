@@ -22,8 +22,8 @@ from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.offers.runbook_update import RUNBOOK_UPDATE_LABEL, can_offer_runbook_update
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import Clock, SystemClock
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import PostedMessage, Thread, ThreadMessage, ThreadPoster
 from interlock.core.store.threads import ThreadStore
 from interlock.surfaces.slack.api import NotPosted, SlackApi

@@ -18,8 +18,8 @@ from functools import partial
 from interlock.agent.question.pictures import MAX_PICTURE_BYTES, TOO_LARGE_REASON
 from interlock.agent.question.quotes import Origin, Quote
 from interlock.core.clock import format_short_age
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_stream import decode_text_with_warning
 from interlock.core.messaging.chat_threads import Thread
 from interlock.surfaces.slack.api import NotPosted, SlackApi

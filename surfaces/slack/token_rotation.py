@@ -20,8 +20,8 @@ from joserfc.jwk import OctKey
 from pydantic import BaseModel
 
 from interlock.core.clock import Clock
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.core.store import Store, key_value
 from interlock.surfaces.slack.settings import RotationSettings
 

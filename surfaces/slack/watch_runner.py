@@ -24,10 +24,10 @@ from interlock.agent.watches.store import StoredWatch, WatchStore
 from interlock.agent.watches.tool import stop_watch
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import Clock, SystemClock
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden, InterlockError, NotFound, PolicyDenied, StoreFailed
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Delivery

@@ -7,13 +7,13 @@ from typing import Any
 import pytest
 
 from interlock.approvals.registry import find_action
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.selectors import (
     format_label_selector,
     list_selector_label_keys,
     matches_label_selector,
 )
 from interlock.core.errors import BadInput, NotFound
+from interlock.core.formats.json_view import JsonView
 from tests.support.acting.cases import autoscaler, cronjob
 from tests.support.acting.stage import Stage, roll, template, workload
 from tests.support.cluster.harness import MERGE

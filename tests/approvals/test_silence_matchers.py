@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from interlock.approvals.actions.silence import Matcher, _alert_matches_all
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 
 
 def test_an_invalid_regular_expression_is_bad_input():

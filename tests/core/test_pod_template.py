@@ -1,12 +1,12 @@
 """The pod template of each kind of workload, and the references in it."""
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.pod_template import (
     Reference,
     get_pod_spec,
     list_config_references,
     list_pod_spec_references,
 )
+from interlock.core.formats.json_view import JsonView
 
 POD_SPEC = {
     "imagePullSecrets": [{"name": "registry"}],

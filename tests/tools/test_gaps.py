@@ -7,11 +7,11 @@ from typing import get_args
 import pytest
 from pydantic import TypeAdapter
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import Gap, capture_gaps, dismiss_failed_read, report_error_gap, report_gap
 from interlock.core.evidence.good_news import GoodNews, GoodNewsKind, Unproven, conclude_good_news
 from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import Service, ServiceReader
 from interlock.tools.registry import ToolRunner
 from interlock.tools.tool import Args, Result, Tool

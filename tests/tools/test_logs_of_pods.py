@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotFound, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.replay.manifest import Replay
 from interlock.tools.registry import ToolRunner
 from tests.fakes.replays import Make, MakeCalls, Serve, Tree

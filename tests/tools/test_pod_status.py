@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.pod_status import PodStatus, compute_pod_status
+from interlock.core.formats.json_view import JsonView
 from tests.fakes.replays import Json
 
 

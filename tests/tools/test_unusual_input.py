@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 from pydantic import ValidationError
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.cli.tool_arguments import parse_tool_arguments
 from interlock.tools.changes.recent import _build_changes_result
 from interlock.tools.kubernetes.facts import _is_rolling_out

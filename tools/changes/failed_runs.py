@@ -9,10 +9,10 @@ from collections.abc import Collection, Iterable, Iterator
 from functools import partial
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_error_gap
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.changes.commits import MAX_PARALLEL_READS
 from interlock.tools.changes.time_budget import MINUTE_SECONDS, PlatformTimeBudget, read_with_cache

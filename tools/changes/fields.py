@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from pydantic import JsonValue
 
 from interlock.core.clusters.object_diff import TextChange
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.changes.model import FieldChange

@@ -9,7 +9,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import truncate_words_with_ellipsis
 
 LAST_APPLIED_SEPARATOR = "; last applied: "

@@ -12,9 +12,10 @@ from datetime import datetime
 from functools import partial
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.evidence.gaps import report_gap
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.changes.time_budget import MINUTE_SECONDS, PlatformTimeBudget, read_with_cache
 from interlock.tools.changes.timeline import TimelineEntry

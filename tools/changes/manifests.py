@@ -15,8 +15,9 @@ import yaml
 from pydantic import JsonValue
 
 from interlock.core.clusters.object_diff import TextChange
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.revisions import REVISION_RESOURCES
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.plain_yaml import load_plain_yaml_documents
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.changes.fields import (

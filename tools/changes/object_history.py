@@ -9,9 +9,10 @@ from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.object_diff import NOT_SET
-from interlock.core.clusters.objects import JsonView, flatten_document
+from interlock.core.clusters.objects import flatten_document
 from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.core.evidence.model import ObjectLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.history.records import RESOURCE_BY_VERSIONED_KIND, VERSIONED_RESOURCES, Period
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.text.wording import format_count, format_name_list

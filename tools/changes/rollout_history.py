@@ -20,11 +20,12 @@ from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.object_diff import TextChange, diff_flattened_fields
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.revisions import Revision
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import ObjectLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.changes.fields import build_masked_field_change, build_template_field_changes
 from interlock.tools.changes.history import RevisionHistory, read_revision_history

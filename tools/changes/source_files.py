@@ -12,7 +12,9 @@ from contextlib import suppress
 
 import yaml
 
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.plain_yaml import load_plain_yaml_documents
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.changes.commits import FileEdit, is_in_folder
@@ -21,7 +23,6 @@ from interlock.tools.platforms.forge import Forge
 from interlock.tools.platforms.gitops import GitRange
 
 MAX_FOLDERS = 20
-_KUSTOMIZATION_FILE_NAMES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 _FILE_SUFFIXES = (".yaml", ".yml", ".json")
 _GENERATOR_KEYS = ("configMapGenerator", "secretGenerator")
 
@@ -78,7 +79,7 @@ class SourceFiles:
         return any(names & ({ref.name, ref.name.rpartition("-")[0]} - {""}) for ref in refs)
 
     def _iter_referenced_paths(self, folder: str) -> Iterator[str]:
-        document = self._fetch_first_document(folder, (*_KUSTOMIZATION_FILE_NAMES, "Chart.yaml"))
+        document = self._fetch_first_document(folder, (*KUSTOMIZATION_FILE_NAMES, CHART_FILE_NAME))
         references = [
             reference
             for key in ("resources", "bases", "components", "patchesStrategicMerge")

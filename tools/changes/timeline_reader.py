@@ -10,11 +10,12 @@ from functools import partial
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.gitops_site import GitOpsSite
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_error_gap, report_gap
 from interlock.core.evidence.model import Locator, ObjectLocator, QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.changes import commits as git
 from interlock.tools.changes import failed_runs
 from interlock.tools.changes.applications import ApplicationReader

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from interlock.core.clusters.object_diff import TextChange
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.pod_template import get_pod_template
+from interlock.core.formats.json_view import JsonView
 from interlock.core.history.versions import ObjectVersion
 from interlock.tools.changes.fields import build_masked_field_change, build_template_field_changes
 from interlock.tools.changes.model import FieldChange

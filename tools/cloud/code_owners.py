@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from functools import cache
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import FileLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.model import AccountReport, TerraformHint
 from interlock.tools.knowledge.code import load_infrastructure_code
 from interlock.tools.knowledge.library import KnowledgeBase

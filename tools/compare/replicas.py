@@ -9,7 +9,8 @@ from dataclasses import dataclass, field
 from pydantic import JsonValue
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.compare.change_points import (
     MIN_SEARCHED_G,

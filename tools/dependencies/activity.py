@@ -8,11 +8,12 @@ from datetime import datetime, timedelta
 from typing import Literal
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef, build_ref
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
 from interlock.core.clusters.prefetch import prefetch_lists
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_error_gap, report_gap
+from interlock.core.formats.json_view import JsonView
 from interlock.core.strict_model import StrictModel
 from interlock.tools.changes.finders import ChangeReader, find_changes_in_window, prefetch_change_lists
 from interlock.tools.changes.model import Change, ChangeKind

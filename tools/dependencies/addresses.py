@@ -6,9 +6,10 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef, build_ref
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
 from interlock.core.errors import BadInput, Forbidden, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.dependencies.inventory import Inventory
 
 HOST_KIND = "Host"

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from functools import cached_property
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.edits.code_sources import (

@@ -8,12 +8,13 @@ from difflib import SequenceMatcher
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import InterlockError, NotFound
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
 from interlock.core.evidence.model import FileLocator, ObjectLocator, QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.drift.comparison.live_objects import LiveObjects
 from interlock.tools.drift.comparison.report import (

@@ -12,7 +12,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from pydantic import JsonValue
 
 from interlock.core.clusters.object_diff import FieldChange
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.edits.fields import (
     EditRefused,
     compute_literal_replacement,

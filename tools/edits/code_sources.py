@@ -6,7 +6,7 @@ import posixpath
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.blocks import Attribute, Block, parse_hcl_file
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.linear_regex import compile_linear

@@ -9,9 +9,10 @@ from dataclasses import dataclass, field
 from pydantic import JsonValue
 
 from interlock.core.clusters.gitops import list_application_sources
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.file_tree import join_repository_path
+from interlock.core.formats.json_view import JsonView
 
 _ANY_FIELD = "*"
 _FIELD_BY_KUSTOMIZE_OVERRIDE = {

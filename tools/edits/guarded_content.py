@@ -9,9 +9,9 @@ from typing import NamedTuple
 
 import yaml
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import BoundedLoader
+from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.linear_regex import compile_linear
@@ -170,11 +170,6 @@ def iter_keyed_mappings(value: object, key: str = "") -> Iterator[tuple[str, Jso
         yield key, JsonView(value)
         for child_key, child in value.items():
             yield from iter_keyed_mappings(child, child_key)
-
-
-def _remove_image_tag(image: str) -> str:
-    registry, slash, name = image.partition("@")[0].rpartition("/")
-    return registry + slash + name.partition(":")[0]
 
 
 def _is_backend_file(path: str, text: str) -> bool:

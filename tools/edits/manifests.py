@@ -11,8 +11,9 @@ from dataclasses import dataclass, replace
 from interlock.approvals.framework.repositories import Snapshot
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.object_diff import FieldChange
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.file_tree import join_repository_path
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.edits.chart_values import NOT_RENDERED_NOTE, map_change_to_helm_value
 from interlock.tools.edits.deliveries import Delivery
 from interlock.tools.edits.embedded_values import EmbeddedValues

@@ -17,10 +17,11 @@ from pathlib import Path
 import yaml
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import describe_yaml_error
 from interlock.core.formats.file_tree import Files, join_repository_path
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import decode_text
 from interlock.tools.drift.comparison.render import (
     CHART_FILE_NAME,

@@ -19,9 +19,10 @@ from interlock.core.clusters.gitops import (
     list_application_sources,
 )
 from interlock.core.clusters.object_diff import FieldChange
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import NotFound
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.edits.chart_values import (
     NOT_RENDERED_NOTE,

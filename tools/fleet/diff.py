@@ -18,10 +18,11 @@ from sys import intern
 
 from pydantic import Field
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count, format_name_list, truncate_words_with_ellipsis
 from interlock.tools.changes.template_diffs import diff_pod_templates, mask_secret_values
 from interlock.tools.fleet.report import ClusterObject, FleetReport, FleetTool, build_fleet_result

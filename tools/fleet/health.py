@@ -11,10 +11,10 @@ from dataclasses import dataclass
 from pydantic import Field
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.time_limits import find_interruption
 from interlock.core.errors import InterlockError, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count
 from interlock.tools.diagnose.problem import Problem, parse_problems
 from interlock.tools.diagnose.report.data import DiagnosisReport

@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from urllib.parse import urljoin
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotFound
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.tools.grafana.links import UID_REGEX, GrafanaLink, parse_link
 from interlock.tools.grafana.settings import GrafanaServerSettings

@@ -12,9 +12,9 @@ from collections.abc import Collection, Mapping, Sequence
 
 from pydantic import Field
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.time_limits import OutOfTime
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed, PolicyDenied, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.images.client import Manifest, RepositoryClient
 from interlock.tools.typed_tool import ToolData, WholeSecondTime

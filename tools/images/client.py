@@ -7,11 +7,11 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from fnmatch import fnmatch
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotServed, Unreachable
+from interlock.core.formats.image_names import DIGEST_REGEX, DOCKER_HUB
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused, ServiceResponse
 from interlock.tools.images.login import RegistryLogin
-from interlock.tools.images.reference import DIGEST_REGEX, DOCKER_HUB
 from interlock.tools.images.settings import RegistriesSettings, RegistrySettings
 from interlock.tools.named_sources import NamedSources
 

@@ -15,12 +15,12 @@ from contextlib import closing
 from dataclasses import replace
 from urllib.parse import urlencode, urlsplit
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden
+from interlock.core.formats.image_names import DOCKER_HUB
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.aws_client import AwsClient, AwsService
 from interlock.core.http.service_reader import Service, ServiceReader
 from interlock.core.http.service_settings import AwsSigning, AzureLogin
-from interlock.tools.images.reference import DOCKER_HUB
 from interlock.tools.images.settings import RegistrySettings
 
 _CHALLENGE_FIELD_PATTERN = re.compile(r'\b(realm|service)="([^"]*)"')

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.image_names import ImageReference, parse_image_reference
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.dependencies.inventory import Inventory
-from interlock.tools.images.reference import ImageReference, parse_image_reference
 from interlock.tools.typed_tool import ToolData
 
 _REPORTS = "vulnerabilityreports.aquasecurity.github.io"

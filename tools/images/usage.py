@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.formats.image_names import ImageReference, parse_image_reference
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.dependencies.graph import DependencyGraph
 from interlock.tools.dependencies.inventory import Inventory
-from interlock.tools.images.reference import ImageReference, parse_image_reference
 
 
 @dataclass(frozen=True)

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.model import FileLocator, QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.page import format_cited_path
 from interlock.tools.knowledge.pages import link_locator, require_knowledge_base

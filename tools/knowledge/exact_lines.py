@@ -8,8 +8,8 @@ from dataclasses import replace
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.model import FileLocator, Locator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count
 from interlock.tools.knowledge.file_selection import select_files
 from interlock.tools.knowledge.iac_grep import find_matches, shorten_line

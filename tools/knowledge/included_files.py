@@ -11,8 +11,8 @@ from functools import cache
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotFound
+from interlock.core.formats.json_view import JsonView
 from interlock.index.readers.includes import Include, iter_includes
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.page import format_cited_path, list_page_readers

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.evidence.model import FileLocator, QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.knowledge.included_files import IncludeResolver
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.page import build_section_url, format_cited_path

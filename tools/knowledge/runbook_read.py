@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.knowledge.included_files import IncludeResolver
 from interlock.tools.knowledge.page import build_section_url_for_line
 from interlock.tools.knowledge.pages import (

@@ -9,8 +9,8 @@ from dataclasses import replace
 from pydantic import JsonValue, ValidationError
 
 from interlock.approvals.tasks.template import ParameterName, TaskName
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.strict_model import StrictModel
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.runbook_actions import parse_front_matter, read_declared_actions

@@ -14,9 +14,11 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from interlock.core.clock import format_short_age, format_time
-from interlock.core.clusters.objects import JsonView, KubeObject, get_owning_workload_name
+from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import TERMINAL_PHASES, compute_pod_status
 from interlock.core.clusters.pod_template import get_pod_template
+from interlock.core.formats.image_names import split_image_name
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.columns import (
     format_node_status,
     list_container_images,
@@ -61,8 +63,7 @@ def extract_image_tags(image_names: list[str]) -> list[str]:
 
     An image without a tag gives `latest`, and an image with a digest is skipped.
     """
-    last_segments = [name.rpartition("/")[2] for name in image_names if "@" not in name]
-    return [last_segment.partition(":")[2] or "latest" for last_segment in last_segments]
+    return [name.version for name in map(split_image_name, image_names) if not name.digest]
 
 
 def _extract_pod_attributes(pod: KubeObject) -> Attributes:

@@ -11,9 +11,10 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from interlock.core.clock import format_short_age
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.quantities import require_nonnegative_quantity
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.objects import list_secret_key_names
 
 Cells = dict[str, JsonValue]

@@ -12,12 +12,13 @@ from typing import Literal
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject, get_owning_workload_name
+from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.selectors import format_label_selector
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.attributes import extract_object_attributes
 from interlock.tools.kubernetes.columns import list_container_images
 from interlock.tools.kubernetes.features import list_container_settings

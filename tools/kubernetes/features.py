@@ -4,7 +4,7 @@ pod template lacks.
 
 from __future__ import annotations
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 _SETTING_PATHS: dict[str, tuple[str, ...]] = {
     "memory limit": ("resources", "limits", "memory"),

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 
 MAX_OWNED_FIELDS = 12
 

@@ -12,11 +12,12 @@ from collections.abc import Iterator, Sequence
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import LinearRegex, compile_user_pattern
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.kubernetes.list import describe_incomplete_listing

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.field_managers import describe_field_managers
 from interlock.tools.kubernetes.names import find_object
 from interlock.tools.kubernetes.objects import build_object_locator, prune_object_fields, render_object_fields

@@ -14,8 +14,9 @@ from collections.abc import Mapping
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject, flatten_document
+from interlock.core.clusters.objects import KubeObject, flatten_document
 from interlock.core.evidence.model import ObjectLocator
+from interlock.core.formats.json_view import JsonView
 
 _OMITTED_ANNOTATIONS = ("kubectl.kubernetes.io/last-applied-configuration",)
 _OMITTED_METADATA_FIELDS = ("managedFields", "resourceVersion", "uid", "selfLink")

@@ -20,9 +20,10 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from interlock.core.clock import parse_time
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, UnreadableLog
 from interlock.core.errors import BadInput, NotFound, UnknownName
+from interlock.core.formats.json_view import JsonView
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.progress_bars import remove_progress_bars
 from interlock.tools.kubernetes.private_key_lines import PrivateKeyTracker

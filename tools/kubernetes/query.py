@@ -10,10 +10,10 @@ from collections.abc import Sequence
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.strict_model import StrictModel
 from interlock.tools.kubernetes.attributes import Attributes
 from interlock.tools.kubernetes.names import find_missing_namespace_error

@@ -7,10 +7,11 @@ from collections.abc import Iterator, Sequence
 
 from pydantic import Field
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, Forbidden, NotServed
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count, truncate_words_with_ellipsis
 from interlock.tools.kubernetes.eventlines import KubeEvent, list_events
 from interlock.tools.kubernetes.names import find_missing_namespace_error, find_object

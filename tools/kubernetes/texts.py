@@ -17,8 +17,9 @@ from datetime import datetime
 from typing import Literal
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_template import get_pod_template, list_pod_spec_references
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.variants import describe_changed_words
 from interlock.tools.kubernetes.eventlines import KubeEvent
 from interlock.tools.kubernetes.podlogs import PodLogLine

@@ -10,13 +10,14 @@ from typing import Literal
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_template import Usage, get_pod_spec, list_pod_spec_references
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.names import build_object_not_found_error
 from interlock.tools.kubernetes.objects import build_object_locator
 from interlock.tools.kubernetes.select import PARTIAL_COUNT_SUFFIX

@@ -7,12 +7,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.selectors import format_label_selector
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap, report_gap
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.columns import Cells
 
 _MAX_VOLUMES = 10

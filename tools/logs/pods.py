@@ -14,10 +14,11 @@ from itertools import product
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, KubeObject, get_owning_workload_name
+from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.reader import ClusterReads, UnreadableLog
 from interlock.core.content_cache import ContentCache, compute_content_key
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.history.retained_logs import RetainedLog
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.wording import format_name_list

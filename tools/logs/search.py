@@ -11,8 +11,8 @@ from datetime import datetime, timedelta
 from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotServed, UnknownName
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.core.text.wording import parse_time_or_none
 from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery

@@ -13,8 +13,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import islice
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.gaps import report_partial_read
+from interlock.core.formats.json_view import JsonView
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.guards import is_random_looking
 from interlock.core.text.linear_regex import compile_user_pattern

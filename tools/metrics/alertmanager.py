@@ -8,8 +8,8 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.gaps import UnknownShape
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader
 from interlock.tools.metrics.settings import ReadableService
 

@@ -8,9 +8,9 @@ from collections.abc import Iterable
 from pydantic import Field, JsonValue
 
 from interlock.core.clock import reformat_time_as_utc
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, NotServed
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.tables import Row, build_table_data, render_table
 from interlock.tools.metrics.access import format_metric_source_label, read_namespace_label
 from interlock.tools.metrics.active_alerts import ActiveAlert, Alertmanagers

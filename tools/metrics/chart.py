@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from datetime import UTC, datetime
 from html import escape
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.tools.metrics.series import Point
 from interlock.tools.metrics.units import Unit, format_metric_value

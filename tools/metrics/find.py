@@ -6,8 +6,8 @@ from __future__ import annotations
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.tables import Row, build_table_data, render_table
 from interlock.tools.metrics.query import SourceArgs, resolve_metric_source
 from interlock.tools.tool import Context, Result, Tool

@@ -9,9 +9,9 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, NotServed, PolicyDenied
 from interlock.core.evidence.gaps import report_error_gap, report_gap
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 from interlock.tools.metrics.access import READERS_RULE, is_alert_in_scope, report_label_reads
 from interlock.tools.metrics.active_alerts import Alertmanagers

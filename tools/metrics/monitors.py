@@ -12,9 +12,9 @@ from typing import Protocol, runtime_checkable
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import parse_json
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 
 MAX_MONITOR_FILE_BYTES = 20_000_000

@@ -14,9 +14,9 @@ from urllib.parse import urlencode
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed, Unreachable
 from interlock.core.evidence.gaps import UnknownShape, report_failed_read, track_read
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.response_shape import build_shape_error, require_response_field
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.tools.metrics.series import Answer, parse_query_series

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Unreachable
+from interlock.core.formats.json_view import JsonView
 
 Point = tuple[float, float]
 """A Unix time and a value."""

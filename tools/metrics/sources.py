@@ -9,9 +9,9 @@ from datetime import UTC, datetime
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, Forbidden, NotServed, PolicyDenied
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.metrics.access import (
     READERS_RULE,
     MetricServices,

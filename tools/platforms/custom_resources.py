@@ -15,11 +15,12 @@ from interlock.core.clusters.gitops import (
     KUSTOMIZATIONS,
     list_sync_revisions,
 )
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import InterlockError, NotServed
 from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.evidence.model import ObjectLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.platforms import helm
 from interlock.tools.platforms.platform import format_traffic_shares
 from interlock.tools.platforms.shapes import Endpoint, EndpointState, Found, Run, RunState

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import paginate_by_token
 from interlock.tools.platforms.name_matching import match_names
 from interlock.tools.platforms.platform import MAX_NAMES, Platform, parse_time_field

@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import Page, paginate_by_token
 from interlock.tools.platforms.platform import (
     MAX_NAMES,

@@ -12,10 +12,10 @@ from datetime import UTC, datetime
 from typing import TypeVar
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.formats.git_address import GitAddress
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.platforms.current_checks import select_current_runs
 from interlock.tools.platforms.failure_log import extract_plain_log_tail

@@ -17,7 +17,8 @@ from interlock.core.clusters.gitops import (
     ARGO_APPLICATIONS,
     list_sync_revisions,
 )
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.platforms.forge import CommitPeriod
 
 ASSUMED_APPLY_DURATION = timedelta(seconds=30)

@@ -21,7 +21,7 @@ from pydantic import JsonValue
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clock import format_time, parse_epoch_time
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import Listing, Paging, fetch_paginated_list
 from interlock.core.http.service_reader import Service, ServiceReader
 from interlock.tools.platforms.name_matching import match_names

@@ -7,9 +7,9 @@ from typing import Any
 
 from pydantic import BaseModel, Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotServed
 from interlock.core.evidence.model import Locator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 from interlock.tools.platforms.shapes import (
     AliasSeen,

@@ -6,8 +6,8 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.platforms.aws import AwsPlatform

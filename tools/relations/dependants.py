@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.relations import Dependant
 from interlock.core.clusters.selectors import matches_label_selector
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.names import infer_pod_workload
 from interlock.tools.kubernetes.uses import (

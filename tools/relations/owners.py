@@ -21,10 +21,11 @@ from interlock.core.clusters.gitops import (
     matches_argo_tracking_name,
 )
 from interlock.core.clusters.gitops_site import GitOpsSite
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import InterlockError, NotFound, NotServed, UnknownName, Unreachable
+from interlock.core.formats.json_view import JsonView
 
 CodeOwner = Callable[[KubeObject, Sequence[KubeObject]], ManagedBy | None]
 """A function that finds the code that defines an object, given the object and its owners, nearest first.

@@ -13,8 +13,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from datetime import UTC, datetime
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader
 from interlock.core.http.service_settings import ServiceAccess
 

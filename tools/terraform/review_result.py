@@ -12,9 +12,9 @@ from pydantic import JsonValue
 
 from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotFound
 from interlock.core.evidence.model import FileLocator, QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list, format_time_ago, parse_time_or_none
 from interlock.tools.terraform.report.text import render_review_text
 from interlock.tools.terraform.review.model import Review, ReviewedChange, ReviewFinding

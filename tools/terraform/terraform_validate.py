@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count
 from interlock.tools.terraform.terraform_plan import (
     WORKSPACE_ARG_DESCRIPTION,

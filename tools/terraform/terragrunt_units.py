@@ -7,9 +7,9 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotFound
 from interlock.core.evidence.model import FileLocator, QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.expressions import Unknown, Value
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.terraform.terraform_plan import WORKSPACE_ARG_DESCRIPTION, require_workspaces

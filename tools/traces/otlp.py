@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.telemetry.digest import group_by
 from interlock.tools.traces.span import Span
 from interlock.tools.traces.spans import SpanBuilder, Trace

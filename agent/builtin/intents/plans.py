@@ -14,9 +14,10 @@ from interlock.agent.builtin.plan_detail import detect_requested_plan_aspect
 from interlock.agent.builtin.plan_question import PLAN_KIND, PlanQuestion
 from interlock.agent.builtin.situation import Sources
 from interlock.agent.context.calls import CompletedCall, Fact
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.good_news import Unproven, conclude_good_news
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import (
     capitalize_sentence,
     format_count,

@@ -16,10 +16,11 @@ from interlock.core.assessment.cluster import (
     list_containers,
     name_object,
 )
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.selectors import matches_label_selector
+from interlock.core.formats.json_view import JsonView
 
 _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 _MIN_KEPT_SHARE = 0.75

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from interlock.core.assessment.checks.network import list_succeeding_policies
 from interlock.core.assessment.cluster import ClusterChange, has_same_group, name_object
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 
 _RENAMABLE_KINDS = (

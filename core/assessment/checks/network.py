@@ -38,8 +38,9 @@ from interlock.core.assessment.label_sets import (
     selects_unlabelled,
 )
 from interlock.core.assessment.model import ChangeRule, FindingLevel
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.selectors import matches_label_selector
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 
 _DNS_PORTS = ("53", "dns", "dns-tcp")

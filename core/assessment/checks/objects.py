@@ -18,11 +18,12 @@ from interlock.core.assessment.cluster import (
 )
 from interlock.core.assessment.documents import pair_containers
 from interlock.core.assessment.model import FindingLevel
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.formats.documents import BoundedLoader, load_json
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 
 _FIXED_FIELDS = {

@@ -13,9 +13,10 @@ from interlock.core.assessment.cluster import (
     get_claim_size,
     list_containers,
 )
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.core.clusters.quantities import parse_quantity
+from interlock.core.formats.json_view import JsonView
 
 _ZERO = Decimal(0)
 _COUNTED_KINDS = {

@@ -14,8 +14,9 @@ from interlock.core.assessment.cluster import (
     list_containers,
     map_container_ports,
 )
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef, get_owning_workload_name
+from interlock.core.clusters.objects import KubeObject, ObjectRef, get_owning_workload_name
 from interlock.core.clusters.selectors import format_label_selector, matches_label_selector
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 
 _SELECTING_KINDS = ("Service", "PodDisruptionBudget", "NetworkPolicy")

@@ -18,9 +18,9 @@ from interlock.core.clusters.auth.credentials import KubeconfigCredentialReader
 from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint, Headers
 from interlock.core.clusters.auth.kubeconfig import Kubeconfig, KubeContext
 from interlock.core.clusters.auth.plugins import run_credential_plugin
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.proxies import select_proxy_url
 from interlock.core.errors import BadInput, Unreachable
+from interlock.core.formats.json_view import JsonView
 
 _EXEC_EXTENSION = "client.authentication.k8s.io/exec"
 _HEADER_SAFE_CHARS = "!#$&'*+^`|"

@@ -23,8 +23,8 @@ from interlock.core.clock import Clock
 from interlock.core.clusters.auth.credential_cache import CredentialCache
 from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint
 from interlock.core.clusters.auth.kubeconfig import KubeContext
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 
 SERVICE_ACCOUNT_DIR = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 CREDENTIAL_FILE_TTL = timedelta(seconds=50)

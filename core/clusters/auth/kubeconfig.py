@@ -18,8 +18,8 @@ from pathlib import Path
 import yaml
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, UnknownName
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 
 _SECTION_ENTRY_KEYS = {"clusters": "cluster", "users": "user", "contexts": "context"}

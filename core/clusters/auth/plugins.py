@@ -21,8 +21,8 @@ from collections.abc import Collection, Mapping
 from pydantic import JsonValue
 
 from interlock.core.clusters.auth.endpoint import ClusterCredentials
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, PolicyDenied, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.process import run
 
 _SUPPORTED_API_VERSIONS = ("client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1")

@@ -21,7 +21,7 @@ from evals.lab.scenarios import App, LabError, load_app
 from evals.product import brief
 from evals.result import current_result
 from evals.runner import Scored, answered, scored
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 TIMELINE, ANSWER = "first in the timeline", "named in the answer"
 FOLDER = click.Path(file_okay=False, path_type=Path)

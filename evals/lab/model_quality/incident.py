@@ -13,7 +13,7 @@ from evals.lab.cluster import Cluster
 from evals.lab.model_quality import table_writer
 from evals.lab.programs import run
 from evals.lab.scenarios import Condition
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 CAUSES = ("stale data", "changed schema", "moved alias", "deployment")
 TABLES = {"ml.fraud.features": "gold/features", "ml.fraud.merchants": "gold/merchants"}

@@ -64,7 +64,7 @@ def changes(
 
 def _hide_rollout_steps(evidence: Evidence) -> Evidence:
     """Replace the lines of the automatic scaling around each listed rollout with their count."""
-    from interlock.core.clusters.objects import JsonView
+    from interlock.core.formats.json_view import JsonView
     from interlock.tools.changes.model import Change
 
     rows = JsonView(evidence.data if isinstance(evidence.data, dict) else {}).get_children("changes")

@@ -321,7 +321,7 @@ def _write_edit_setup(output: Path, existing_file: Path | None, account: str) ->
 
 
 def _print_hint_if_changes_are_off(settings_file: Path) -> None:
-    from interlock.core.clusters.objects import JsonView
+    from interlock.core.formats.json_view import JsonView
     from interlock.core.formats.text_file import read_text_file
     from interlock.surfaces.cli.settings_insertion import parse_settings_text
 

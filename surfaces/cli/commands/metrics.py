@@ -232,7 +232,7 @@ def _print_time_series(evidence: Evidence, svg_path: str | None, *, as_json: boo
     """
     from pathlib import Path
 
-    from interlock.core.clusters.objects import JsonView
+    from interlock.core.formats.json_view import JsonView
     from interlock.tools.metrics.chart import parse_series_points, render_chart_svg, render_sparkline
 
     result_view = JsonView(evidence.data if isinstance(evidence.data, dict) else {})

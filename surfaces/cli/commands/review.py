@@ -202,7 +202,7 @@ def _plan_and_review_workspace(
     The plan is made through the `terraform_plan` tool, so that the policy applies and the call is written to
     the audit log.
     """
-    from interlock.core.clusters.objects import JsonView
+    from interlock.core.formats.json_view import JsonView
     from interlock.surfaces.cli.change_review import open_review_runtime
     from interlock.tools.address_names import AddressNames
     from interlock.tools.drafts.review.base_settings import LocalChange

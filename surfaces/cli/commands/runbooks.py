@@ -177,7 +177,7 @@ def _fetch_monitors_as_alert_rules(runtime: Runtime) -> tuple[list[AlertRule], l
 
     Also return a message if the monitors could not be listed.
     """
-    from interlock.core.clusters.objects import JsonView
+    from interlock.core.formats.json_view import JsonView
     from interlock.tools.knowledge.runbook_lint.model import AlertRule
 
     try:
@@ -194,7 +194,7 @@ def _list_cluster_objects_by_kind(runtime: Runtime) -> tuple[dict[str, set[tuple
     Each object is a (namespace, name) pair. A kind that cannot be listed is left out. The second return value
     has a message for each such kind.
     """
-    from interlock.core.clusters.objects import JsonView
+    from interlock.core.formats.json_view import JsonView
     from interlock.tools.knowledge.runbook_lint.staleness import RESOURCE_BY_KIND_ALIAS
 
     objects: dict[str, set[tuple[str, str]]] = {}

@@ -11,7 +11,8 @@ from interlock.agent.follow_up.outcome import SymptomTimeouts, evaluate_change_o
 from interlock.agent.follow_up.pull_request import is_action_applied
 from interlock.agent.follow_up.symptom import SymptomObservation, check_symptom, classify_symptom_state
 from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.problem import Problem, Symptom
 from tests.agent.fixes.conftest import opened
 from tests.fakes.small_cluster import SmallCluster, pod_name

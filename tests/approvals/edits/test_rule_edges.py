@@ -10,8 +10,9 @@ from interlock.approvals.framework.context import ObservedState
 from interlock.approvals.framework.model import Target
 from interlock.approvals.framework.permits import RESTARTED_AT_ANNOTATION
 from interlock.core.clusters.object_diff import diff_objects
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.change_rules import ImpliedAction
 from tests.approvals.edits.shop import ALL_VERBS, Shop, build_app_fields, build_args, build_pod_fields
 

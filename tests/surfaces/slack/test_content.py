@@ -2,7 +2,7 @@
 
 import pytest
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.slack.content import extract_message_pieces
 
 TEXT = {"type": "mrkdwn", "text": "errors: 94"}

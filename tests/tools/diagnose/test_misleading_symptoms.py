@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.report.stored_problems import StoredProblem
 from tests.tools.diagnose.diagnosing import Diagnose
 from tests.tools.diagnose.dump import Dump, Json, ago, waiting

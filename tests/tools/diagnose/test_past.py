@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.report.stored_problems import StoredProblem
 from tests.tools.diagnose.dump import Dump, ago
 from tests.tools.diagnose.scenarios import APP, NS, H, two_nodes

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.edits.deliveries import _parse_inline_helm_values
 
 

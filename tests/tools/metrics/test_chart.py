@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.metrics.chart import render_chart_svg, render_sparkline
 from interlock.tools.metrics.report import Window, build_series_report
 from interlock.tools.metrics.series import Series

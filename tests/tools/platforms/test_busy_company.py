@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from evals.runner import answered
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.platforms.model_links import find_model_alias_moves
 from interlock.tools.platforms.shapes import AliasSeen

@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 from evals.places import ROOT
 from evals.runner import answered
 from interlock.agent.runtime import open_runtime
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

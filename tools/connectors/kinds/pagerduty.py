@@ -7,8 +7,8 @@ from typing import Annotated
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotFound
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.connectors.connector import Connector, ConnectorSettings

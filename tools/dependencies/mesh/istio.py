@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.formats.documents import parse_yaml
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.dependencies.inventory import Inventory
 from interlock.tools.dependencies.mesh.istio_authorization import add_authorization
 from interlock.tools.dependencies.mesh.istio_sidecars import find_client_sidecar, has_egress_host

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.selectors import matches_label_selector
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.dependencies.inventory import Inventory
 from interlock.tools.dependencies.mesh.model import ACCESS_BY_MATCH, Call, RuleMatch, Verdict
 

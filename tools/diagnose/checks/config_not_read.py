@@ -15,7 +15,8 @@ from collections.abc import Iterator
 from datetime import datetime
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext

@@ -13,7 +13,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks.node_label import matches_required_node_labels

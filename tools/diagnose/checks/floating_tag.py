@@ -12,7 +12,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.image_names import split_image_name
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import (
     build_brief_from_facts,
@@ -44,8 +45,7 @@ def find_floating_image_tags(context: DiagnosisContext) -> Iterator[Finding]:
 
 
 def _has_floating_image_tag(container: JsonView) -> bool:
-    image = container.get_text("image").rpartition("/")[2]
-    return "@" not in image and image.partition(":")[2] in ("", "latest")
+    return split_image_name(container.get_text("image")).version == "latest"
 
 
 CHECK = Check(

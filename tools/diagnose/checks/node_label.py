@@ -12,7 +12,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext

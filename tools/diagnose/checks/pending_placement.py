@@ -14,7 +14,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.diagnose.check import Check, Trait

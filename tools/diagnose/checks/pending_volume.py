@@ -13,7 +13,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.signal_findings import (

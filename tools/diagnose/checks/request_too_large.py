@@ -13,8 +13,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from decimal import Decimal
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.quantities import format_byte_quantity, parse_quantity
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks.node_label import matches_required_node_labels
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding

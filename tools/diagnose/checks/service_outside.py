@@ -12,7 +12,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call

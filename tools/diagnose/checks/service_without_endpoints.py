@@ -16,7 +16,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import LineBlocks
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.diagnose.check import Check, cache_findings_per_context

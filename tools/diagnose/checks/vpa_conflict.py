@@ -13,7 +13,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks.hpa_requests import list_utilization_target_resources
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding

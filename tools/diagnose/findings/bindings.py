@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 
 _SERVICE_ACCOUNT_PREFIX = "system:serviceaccount:"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.core.text.wording import format_name_list
 from interlock.tools.diagnose.inputs.context import DiagnosisContext

@@ -5,8 +5,9 @@ A cluster does not record this relationship, so every link found here is only pr
 
 from __future__ import annotations
 
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear, contains_whole_name
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.inputs.hosts import (
     HOST_REGEX,

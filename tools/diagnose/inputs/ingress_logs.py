@@ -11,10 +11,11 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_gap
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.checks import loopback_only
 from interlock.tools.diagnose.inputs.container_logs import ContainerLog, parse_container_log, try_read_log

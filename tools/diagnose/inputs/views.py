@@ -12,7 +12,8 @@ from functools import cached_property
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.json_view import JsonView
 
 
 @dataclass(frozen=True)

@@ -19,10 +19,11 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence, QueryLocator
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.causes.rollouts import build_coincidence_statement
 from interlock.tools.diagnose.engine import CheckedDiagnosis
 from interlock.tools.diagnose.inputs.context import DiagnosisContext

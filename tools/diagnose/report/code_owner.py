@@ -5,8 +5,8 @@ The next apply reverts any manual change, so a fix must be made in that block.
 
 from __future__ import annotations
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.model import Chain, Claim
 from interlock.tools.knowledge.code import load_infrastructure_code
 from interlock.tools.knowledge.library import KnowledgeBase

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from datetime import datetime
 
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.findings.terminations import Termination
 from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine, strip_leading_timestamp
 from interlock.tools.diagnose.inputs.signals import Signal

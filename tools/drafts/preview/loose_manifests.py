@@ -9,9 +9,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from posixpath import basename, dirname
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.drafts.preview.differences import compare_evaluations
 from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.preview.targets import ChangedEvaluator, TargetPair

@@ -7,8 +7,8 @@ from posixpath import dirname, join, normpath
 
 import yaml
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.json_view import JsonView
 
 
 def iter_secret_source_paths(files: Files) -> Iterator[str]:

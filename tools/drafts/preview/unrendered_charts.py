@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator
 from posixpath import basename, dirname, join
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.layers import read_yaml_layer
 
 _DEPENDENCY_FILE_NAMES = ("Chart.yaml", "Chart.lock", "requirements.yaml", "requirements.lock")

@@ -12,9 +12,9 @@ from posixpath import join
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.drafts.preview import Difference
 from interlock.core.formats.file_tree import join_repository_path
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import remove_comments
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, matches_environment

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from datetime import timedelta
 
 from interlock.core.assessment.model import ChangeFinding
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.findings import ChangeChecks
 from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES, ChangedFile

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 import yaml
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.plain_yaml import load_plain_yaml_documents
 from interlock.tools.grafana.reading.panels import list_panels
 

@@ -20,7 +20,7 @@ from interlock.core.assessment.terraform import (
     describe_resource,
     mask_instance_keys,
 )
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview.differences import get_block_address
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS

@@ -13,8 +13,9 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView, KubeObject
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.revisions import RESTARTED_AT_ANNOTATION
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.drift.comparison.compare import (
     IGNORED_METADATA_FIELDS,
     IGNORED_TOP_LEVEL_FIELDS,

@@ -8,10 +8,10 @@ from datetime import UTC
 from itertools import islice, product
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, NotServed, UnknownName
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.grafana.links import GrafanaLink
 from interlock.tools.grafana.reading.interpolation import Selection

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.grafana.links import GrafanaLink
 
 _MIXED_SOURCE = "-- Mixed --"

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.grafana.reading.options import open_metric_store
 from interlock.tools.grafana.reading.panels import Panel
 from interlock.tools.grafana.reading.variables import DashboardVariables, Scope, build_interval_scope

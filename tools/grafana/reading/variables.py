@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.grafana.reading.interpolation import Selection, interpolate_variables
 from interlock.tools.grafana.reading.options import (
     extract_option_value,

@@ -16,8 +16,8 @@ from itertools import islice
 from pydantic import JsonValue
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
 from interlock.tools.logs.patterns.events import merge_multiline_events

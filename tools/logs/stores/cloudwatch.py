@@ -16,10 +16,10 @@ from functools import cached_property
 from typing import Any, NoReturn
 
 from interlock.core.cancellation import Stopped, sleep_unless_stopped
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, Unreachable
 from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.extensions.extras import require_extra_for_import
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.aws_client import SESSION_LOCK
 from interlock.core.http.rate_limits import get_shared_rate_limiter
 from interlock.core.http.service_auth import get_aws_session

@@ -14,9 +14,9 @@ from datetime import UTC, datetime, timedelta
 from pydantic import JsonValue
 
 from interlock.core.clock import parse_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import report_partial_read
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear

@@ -19,10 +19,10 @@ from urllib.parse import quote
 from pydantic import JsonValue
 
 from interlock.core.clock import parse_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.evidence.gaps import report_partial_read
 from interlock.core.expiring_cache import ExpiringCache
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear

@@ -13,8 +13,8 @@ from datetime import datetime
 from pathlib import Path
 
 from interlock.core.clock import parse_epoch_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError, NotFound
+from interlock.core.formats.json_view import JsonView
 from interlock.core.process import run
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery

@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.fields import stringify_json_value
 from interlock.tools.logs.levels import build_level_prefilter_regex, list_level_words

@@ -17,10 +17,10 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import NamedTuple
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import dismiss_failed_read, report_partial_read
 from interlock.core.expiring_cache import ExpiringCache
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear, compile_user_pattern

@@ -15,9 +15,9 @@ from datetime import UTC, datetime, timedelta
 from urllib.parse import urlencode
 
 from interlock.core.clock import parse_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.evidence.gaps import report_partial_read
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import parse_large_json
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused

@@ -13,9 +13,9 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 
 from interlock.core.clock import parse_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.expiring_cache import ExpiringCache
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_user_pattern

@@ -12,8 +12,8 @@ from dataclasses import replace
 from functools import cached_property
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import Listing, Page
 from interlock.core.http.service_auth import RenewedToken
 from interlock.core.http.service_reader import Service, ServiceReader, ServiceRefused

@@ -15,9 +15,9 @@ from pydantic import JsonValue
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import classify_read_error, report_gap
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http import azure_devops
 from interlock.core.http.azure_devops import API_VERSION_PARAMS, build_project_path, build_repository_path
 from interlock.core.http.pagination import Listing, Page, paginate_by_offset

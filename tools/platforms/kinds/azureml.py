@@ -12,7 +12,7 @@ from contextlib import closing
 from dataclasses import replace
 from urllib.parse import parse_qsl, urlsplit
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import (
     Listing,
     Page,

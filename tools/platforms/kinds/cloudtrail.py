@@ -11,7 +11,7 @@ from datetime import datetime
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.platforms.aws import AwsPlatform
 from interlock.tools.platforms.platform import parse_time_field
 from interlock.tools.platforms.shapes import CloudEvent, Found

@@ -11,8 +11,8 @@ from functools import partial
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import paginate_by_token
 from interlock.tools.platforms import databricks_clusters, databricks_pipelines
 from interlock.tools.platforms.failure_log import extract_plain_log_tail

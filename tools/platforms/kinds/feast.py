@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import paginate_by_page_number
 from interlock.tools.platforms.platform import MAX_DETAILED_ITEMS, MAX_NAMES, Platform
 from interlock.tools.platforms.shapes import Found, Job, Run

@@ -8,9 +8,9 @@ from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden, InterlockError
 from interlock.core.evidence.gaps import classify_read_error
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.github_app import CI_PERMISSIONS, READ_PERMISSIONS, get_installation_token
 from interlock.core.http.pagination import Listing, Page, paginate_by_link_header
 from interlock.core.http.service_reader import Service

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import paginate_by_link_header
 from interlock.tools.platforms.current_checks import describe_outdated_check
 from interlock.tools.platforms.forge import (

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import timedelta
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.platforms.failure_log import extract_plain_log_tail
 from interlock.tools.platforms.platform import MAX_NAMES, Platform, parse_time_field, quote_path_segment
 from interlock.tools.platforms.run_filter import RunFilter

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import paginate_by_token
 from interlock.tools.platforms.lakehouse.commits import parse_log_object
 from interlock.tools.platforms.platform import (

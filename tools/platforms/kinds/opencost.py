@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from datetime import date
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.platforms.platform import CostKey, Platform, parse_number_field, parse_time_field
 from interlock.tools.platforms.shapes import Cost, Found

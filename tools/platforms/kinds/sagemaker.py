@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import Listing
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.platforms import sagemaker_runs

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import Listing, paginate_by_token
 from interlock.tools.platforms.platform import (
     MAX_DETAILED_ITEMS,

@@ -16,8 +16,8 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.platforms.platform import parse_time_field
 from interlock.tools.platforms.table_shapes import TableVersion
 

@@ -10,8 +10,8 @@ from collections.abc import Callable
 
 from interlock.core.cancellation import map_in_threads, raise_if_stopped
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotFound, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.platforms.lakehouse.commits import (
     MAX_VERSIONS,
     DeltaCommit,

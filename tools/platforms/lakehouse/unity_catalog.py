@@ -10,8 +10,8 @@ from collections.abc import Collection
 from functools import partial
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden, InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import paginate_by_token
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.platforms.lakehouse.warehouse_history import fetch_history

@@ -12,8 +12,8 @@ from dataclasses import replace
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotServed
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader
 from interlock.tools.platforms.lakehouse.commits import MAX_VERSIONS, parse_commit_info, parse_log_object
 from interlock.tools.platforms.lakehouse.delta_log import describe_unread_versions

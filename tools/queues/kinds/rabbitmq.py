@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from contextlib import closing
 from dataclasses import replace
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.tools.queues.rabbitmq_snapshot import Alarm, Connection, Consumer, Queue, RabbitSnapshot
 from interlock.tools.queues.settings import QueueSettings

@@ -12,9 +12,9 @@ from posixpath import basename, dirname
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
 from interlock.core.text.path_patterns import translate_glob

@@ -8,9 +8,9 @@ from posixpath import basename, dirname
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.drift.comparison.render import KUSTOMIZATION_FILE_NAMES
 from interlock.tools.edits.rendering import collect_kustomization_files, find_kustomization_file
 from interlock.tools.rendering.basis.environments import (

@@ -10,9 +10,9 @@ from posixpath import join
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotServed, PolicyDenied
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.edits.deliveries import merge_helm_values
 from interlock.tools.rendering.basis.layers import (
     Layer,

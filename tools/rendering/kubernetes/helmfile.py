@@ -9,9 +9,9 @@ from posixpath import dirname
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.edits.deliveries import expand_dotted_key, parse_helm_parameter
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, split_environment
 from interlock.tools.rendering.basis.layers import (

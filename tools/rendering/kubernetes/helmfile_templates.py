@@ -15,8 +15,8 @@ from dataclasses import dataclass, field
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.layers import parse_first_document
 from interlock.tools.rendering.basis.programs import find_program, run_on_files
 from interlock.tools.rendering.basis.unknowns import (

@@ -13,9 +13,9 @@ from textwrap import indent
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.tools.edits.rendering import find_kustomization_file
 from interlock.tools.rendering.basis.layers import (

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.unknowns import build_placeholder

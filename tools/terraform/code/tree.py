@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from functools import partial
 from posixpath import join, normpath
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats import large_json
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import decode_text
 from interlock.core.hcl.module_files import JSON_CODE_SUFFIXES, list_module_code_files
 from interlock.index.code.model import CodeBlock, ParsedFile

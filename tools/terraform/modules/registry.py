@@ -16,9 +16,9 @@ from dataclasses import replace
 from posixpath import normpath
 from urllib.parse import quote, urljoin, urlsplit
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.archives import BoundedTarInfo, open_zip
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import Service, ServiceReader
 from interlock.tools.terraform.run.inputs import MAX_INPUT_BYTES, MAX_INPUT_FILES
 

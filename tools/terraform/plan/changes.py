@@ -13,7 +13,7 @@ from typing import Literal
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.terraform.plan.leaves import Leaf, flatten_to_leaves
 
 Action = Literal["no-op", "create", "read", "update", "replace", "delete", "forget"]

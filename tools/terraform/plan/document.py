@@ -18,9 +18,9 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import BinaryIO
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats import large_json
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import decode_text
 from interlock.tools.terraform.plan.pasted_plans import parse_plan_stream, parse_plan_text
 from interlock.tools.terraform.plan.validation import find_malformed_change

@@ -16,7 +16,7 @@ from functools import lru_cache
 import yaml
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 _WORD_PATTERN = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+")
 _DOCUMENT_ATTRIBUTES = frozenset(

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.terraform.plan.changes import strip_instance_keys
 
 _ACTIONS_BY_PHRASE: dict[str, list[JsonValue]] = {

@@ -20,7 +20,7 @@ from functools import cached_property
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 from interlock.core.redaction.own_credentials import list_secret_encodings

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 
 _KNOWN_ACTIONS = (
     ["no-op"], ["create"], ["read"], ["update"], ["delete"], ["forget"],

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Literal
 
 from interlock.core.assessment.data_stores import classify_data_stored_by_type
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.index.git.base_files import ReviewBase
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_output_changes, parse_resource_changes
 from interlock.tools.terraform.plan.configuration import collect_configured_attributes

@@ -15,9 +15,9 @@ from posixpath import join, normpath
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats import large_json
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.index.code.model import CodeBlock, ParsedFile
 from interlock.tools.terraform.plan.changes import PlannedChange, strip_instance_keys

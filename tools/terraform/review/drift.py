@@ -13,7 +13,7 @@ from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource_changes, strip_instance_keys
 from interlock.tools.terraform.plan.configuration import collect_configured_attributes
 from interlock.tools.terraform.plan.equivalence import is_same_meaning

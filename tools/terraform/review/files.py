@@ -11,7 +11,7 @@ from datetime import UTC, datetime
 from os.path import relpath
 from pathlib import Path
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count
 from interlock.index.git.base_files import ReviewBase
 from interlock.tools.terraform.code.code_reader import read_terraform_code

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.terraform.plan.changes import PlannedChange
 from interlock.tools.terraform.review.model import ReviewFinding
 

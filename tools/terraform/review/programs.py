@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.terraform.plan.changes import PlannedChange
 from interlock.tools.terraform.plan.configuration import find_exec_provisioners
 from interlock.tools.terraform.review.model import ReviewFinding

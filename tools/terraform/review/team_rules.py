@@ -17,9 +17,9 @@ from pathlib import Path
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
 from interlock.core.formats import large_json
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.tools.terraform.review.model import Level, ReviewFinding
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.formats import large_json
+from interlock.core.formats.json_view import JsonView
 
 _ERROR_FRAME_PATTERN = re.compile(r"^[╷│╵\s]+", re.MULTILINE)
 _TERRAGRUNT_LOG_PATTERN = re.compile(r"^\d\d:\d\d:\d\d\.\d+ .*\n?", re.MULTILINE)

@@ -21,8 +21,8 @@ from pathlib import Path
 from posixpath import normpath
 from typing import Literal
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.process import Finished, Sandbox, Step, failed_step, in_sequence, run, sandbox_problem
 from interlock.core.process.remedies import suggest_sandbox_remedy
 from interlock.core.process.scratch import move_to_scratch, open_scratch_folder

@@ -20,9 +20,9 @@ from urllib.parse import urljoin, urlsplit
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.archives import open_zip
+from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.http.service_reader import Service, ServiceReader
 from interlock.core.http.service_settings import ServiceAccess

@@ -7,8 +7,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.formats import large_json
+from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.expressions import Unknown, Value, evaluate_expression
 from interlock.core.hcl.module_files import list_module_code_files

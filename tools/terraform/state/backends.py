@@ -25,9 +25,9 @@ from urllib.parse import parse_qsl, quote, urlsplit
 from pydantic import JsonValue
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats import large_json
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.http.service_reader import RequestSigner, Service, ServiceReader, ServiceRefused
 from interlock.core.http.service_settings import AwsSigning

@@ -10,8 +10,8 @@ from datetime import UTC, datetime, timedelta
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.telemetry.kusto import LogAnalyticsWorkspace, format_kusto_time, quote_kusto_string
 from interlock.tools.traces.span import Span
 from interlock.tools.traces.spans import (

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.evidence.gaps import track_read
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.tools.traces.span import Span

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime, timedelta
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.tools.traces.otlp import parse_otlp_spans
 from interlock.tools.traces.spans import SpanBuilder, Trace, group_into_traces

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import iter_text_lines
 from interlock.core.text.wording import format_count
 from interlock.tools.traces.otlp import parse_otlp_spans

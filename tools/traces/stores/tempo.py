@@ -6,7 +6,7 @@ import json
 import re
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.tools.traces.otlp import parse_otlp_spans
 from interlock.tools.traces.spans import MICROSECONDS, SpanBuilder, Trace

@@ -7,8 +7,8 @@ from contextlib import suppress
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, UnknownName, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.accounts import CloudAccounts
 from interlock.tools.rendering.basis.environments import list_environment_spellings
 from interlock.tools.rendering.basis.layers import iter_leaves

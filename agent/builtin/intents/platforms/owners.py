@@ -10,7 +10,7 @@ from interlock.agent.builtin.model import Reply, Statement, build_cannot_tell_re
 from interlock.agent.builtin.platform_names import NameFinder
 from interlock.agent.context.calls import CompletedCall, Fact, QuestionCalls
 from interlock.agent.question.words import FUNCTION_WORDS
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 
 OWNERSHIP_WORDS = (

@@ -14,7 +14,7 @@ from urllib.parse import quote
 from interlock.agent.answers.answer import Answer, Shown, parse_stored_answer
 from interlock.agent.question.model import read_stored_question
 from interlock.approvals.state.changes import Change
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.store.conversations import Turn
 from interlock.surfaces.answers import split_sentences

@@ -24,8 +24,8 @@ from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import SystemClock, parse_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden, InterlockError, NotFound
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.messaging.events import AnswerEvent

@@ -19,12 +19,12 @@ from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.agent.visibility.cluster_view import describe_cluster_view
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
 from interlock.core.clusters.reader import Listing
 from interlock.core.clusters.time_limits import limit_cluster_wait, use_read_time_limits
 from interlock.core.clusters.transport import NoResponse
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest
 from interlock.tools.diagnose.problem import parse_problems

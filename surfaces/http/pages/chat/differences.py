@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 from interlock.tools.compare.model import Difference

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from interlock.agent.answers.charts import ChartMark
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import parse_time_or_none
 from interlock.surfaces.http.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.answer import (

@@ -8,7 +8,8 @@ from functools import cached_property
 
 from interlock.agent.charts.marks import is_first_problem_named
 from interlock.agent.context.suspect_activity import select_suspect_activity
-from interlock.core.clusters.objects import JsonView, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import contains_whole_name
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.service_map import ServiceMap, list_workload_calls

@@ -11,7 +11,7 @@ from urllib.parse import quote
 
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.change_summary import summarize_request
 from interlock.surfaces.http.pages.change import render_follow_up_list, render_undo_form
 from interlock.surfaces.http.pages.change_progress import (

@@ -11,8 +11,8 @@ import re
 from dataclasses import dataclass
 from functools import partial
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Forbidden, InterlockError, Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.kinds.aws.clients import AwsClients
 from interlock.tools.cloud.kinds.aws.resources import NODE_GROUP, list_attached_groups
 from interlock.tools.cloud.model import CloudResource, Component, ResourceChange, format_whole_seconds

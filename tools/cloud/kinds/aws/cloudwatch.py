@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from interlock.core.clock import parse_time
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.kinds.aws import resources
 from interlock.tools.cloud.kinds.aws.clients import AwsClients
 from interlock.tools.cloud.kinds.aws.functions import FUNCTION

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from functools import partial
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.aws_client import AwsClient
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.cloud.kinds.aws.clients import AwsClients

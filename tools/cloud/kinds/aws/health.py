@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.cloud.kinds.aws.clients import AwsClients
 from interlock.tools.cloud.kinds.aws.functions import FUNCTION

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from functools import partial
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.kinds.aws.clients import AwsClients
 from interlock.tools.cloud.kinds.aws.components import (
     add_indirect_parameter_groups,

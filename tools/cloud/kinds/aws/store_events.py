@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from functools import partial
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.kinds.aws.clients import AwsClients
 from interlock.tools.cloud.kinds.aws.resources import CACHE, RDS_CLUSTER, RDS_INSTANCE
 from interlock.tools.cloud.model import CloudResource, HealthEvent

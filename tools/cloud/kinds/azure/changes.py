@@ -13,7 +13,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.kinds.azure.resource_types import RESOURCE_TYPES, ResourceId
 from interlock.tools.cloud.model import CloudResource, ResourceChange, TerraformHint
 from interlock.tools.cloud.operations import classify_operation

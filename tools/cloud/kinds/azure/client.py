@@ -17,8 +17,8 @@ from urllib.parse import parse_qsl, quote, urlsplit
 from pydantic import JsonValue
 
 from interlock.core.cancellation import sleep_unless_stopped
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import Unreachable
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import Listing, Page, fetch_paginated_list
 from interlock.core.http.rate_limits import RateLimiter
 from interlock.core.http.service_reader import ServiceReader

@@ -5,7 +5,7 @@ Guarantee: only listed properties are copied. The client cannot send the request
 
 from __future__ import annotations
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.model import CloudResource
 
 FUNCTION_APP = "function app"

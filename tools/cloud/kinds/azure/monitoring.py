@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.kinds.azure.changes import find_owning_resource
 from interlock.tools.cloud.model import Alarm, CloudResource, HealthEvent, MetricSeries
 from interlock.tools.cloud.provider import Scope

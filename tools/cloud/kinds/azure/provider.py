@@ -9,8 +9,8 @@ from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from functools import partial
 
-from interlock.core.clusters.objects import JsonView
 from interlock.core.errors import InterlockError, NotFound
+from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import Listing
 from interlock.core.text.wording import format_count
 from interlock.tools.cloud.kinds.azure import client, functions, monitoring

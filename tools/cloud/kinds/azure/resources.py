@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.kinds.azure.functions import add_function_details
 from interlock.tools.cloud.kinds.azure.resource_types import (
     AKS_CLUSTER_TYPE,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.kinds.azure.resource_types import ResourceId
 from interlock.tools.cloud.model import CloudResource, HealthEvent
 from interlock.tools.cloud.provider import Scope

@@ -11,8 +11,9 @@ from interlock.core.assessment.cluster import (
     list_containers,
     map_container_ports,
 )
-from interlock.core.clusters.objects import JsonView, KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.selectors import matches_label_selector
+from interlock.core.formats.json_view import JsonView
 
 
 def find_blocking_policy(

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.terraform.plan.changes import PlannedChange
 from interlock.tools.terraform.plan.leaves import Leaf, extract_kubernetes_manifests, parse_json_or_yaml
 from interlock.tools.terraform.plan.values import Path

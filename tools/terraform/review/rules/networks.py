@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from ipaddress import ip_address, ip_network
 
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.terraform.plan.leaves import Leaf, split_name_into_words
 from interlock.tools.terraform.review.model import Level
 from interlock.tools.terraform.review.rules.rule import Remark

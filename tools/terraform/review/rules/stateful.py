@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from interlock.core.assessment.data_stores import classify_data_stored_by_type
-from interlock.core.clusters.objects import JsonView
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.terraform.plan.changes import PlannedChange
 from interlock.tools.terraform.plan.leaves import extract_kubernetes_manifests
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
