@@ -6,6 +6,8 @@ from __future__ import annotations
 
 import re
 
+from interlock.core.formats.image_names import split_image_name
+
 _SOFTWARE_NAME_GROUPS = (
     "postgres|postgresql|pg|psql|timescaledb",
     "mysql|mariadb",
@@ -51,7 +53,7 @@ They run next to the software but are not the software itself.
 def is_image_of_software(word: str, image: str) -> bool:
     """Return whether an image runs the software that `word` names. The registry and the tag are ignored."""
     pattern = _IMAGE_PATTERN_BY_SOFTWARE.get(word)
-    name = image.partition("@")[0].rpartition("/")[2].partition(":")[0]
+    name = split_image_name(image).base_name
     return (
         pattern is not None and pattern.search(name) is not None and not _COMPANION_IMAGE_PATTERN.search(name)
     )

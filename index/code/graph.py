@@ -13,6 +13,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from posixpath import basename, join, normpath
 
+from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
+from interlock.core.formats.image_names import split_image_name
 from interlock.index.code import modules
 from interlock.index.code.codebase import Codebase
 from interlock.index.code.model import CodeAttribute, CodeBlock, LineRange, ParsedFile
@@ -281,7 +283,7 @@ def _iter_image_and_object_edges(
         if attribute.key == "image" and attribute.text:
             yield Edge(
                 "image",
-                parse_bare_image_name(attribute.text),
+                split_image_name(attribute.text).base_name,
                 "",
                 format_block_title(block),
                 f"image {attribute.text}",
@@ -316,11 +318,6 @@ def _get_object_namespace(block: CodeBlock) -> str:
     return block.get_attribute_text("metadata.namespace")
 
 
-def parse_bare_image_name(image: str) -> str:
-    """Return an image's name without its registry, folders, tag and digest."""
-    return image.partition("@")[0].rpartition("/")[2].partition(":")[0]
-
-
 def _iter_kustomization_resource_edges(
     definitions: _DefinitionIndex, parsed_file: ParsedFile, block: CodeBlock
 ) -> Iterator[Edge]:
@@ -330,7 +327,7 @@ def _iter_kustomization_resource_edges(
             target_path = next(
                 (
                     candidate_path
-                    for file_name in ("kustomization.yaml", "kustomization.yml")
+                    for file_name in KUSTOMIZATION_FILE_NAMES
                     if (candidate_path := f"{path}/{file_name}") in definitions.files
                 ),
                 path,

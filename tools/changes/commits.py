@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import BadInput
+from interlock.core.formats.image_names import split_image_name
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.changes.manifests import ObjectEdit, diff_manifest_objects, reverse_apply_patch
@@ -25,7 +26,7 @@ MAX_COMMITS = 30
 MAX_PARALLEL_READS = 8
 _MAX_FILES, _MAX_LINES, _MAX_LINE_LENGTH, _MAX_FILE_LENGTH = 12, 400, 300, 500_000
 _MANIFEST_SUFFIXES = (".yaml", ".yml", ".json")
-_COMMIT_IN_TAG_PATTERN = compile_linear(r":(?:[\w.-]*[-_.]g?)?([0-9a-f]{7,40})(?:@sha256:\w+)?$")
+_COMMIT_IN_TAG_PATTERN = compile_linear(r"^(?:[\w.-]*[-_.]g?)?([0-9a-f]{7,40})$")
 
 
 @dataclass(frozen=True)
@@ -141,7 +142,7 @@ def parse_commit_from_image_tag(image: str) -> str:
 
     A suffix of only digits is treated as a date or a build number.
     """
-    match = _COMMIT_IN_TAG_PATTERN.search(image.partition("@")[0])
+    match = _COMMIT_IN_TAG_PATTERN.search(split_image_name(image).tag)
     return match[1] if match and not match[1].isdecimal() else ""
 
 

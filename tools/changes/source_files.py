@@ -53,7 +53,7 @@ class SourceFiles:
 
     def declares_any_object(self, file: FileEdit, refs: Collection[ObjectRef]) -> bool:
         """Return whether a changed file holds one of the objects, or Kustomize makes or patches one with it."""
-        if file.objects and posixpath.basename(file.path) not in _KUSTOMIZATION_FILE_NAMES:
+        if file.objects and posixpath.basename(file.path) not in KUSTOMIZATION_FILE_NAMES:
             return any(
                 (edit.ref.kind, edit.ref.name) == (ref.kind, ref.name)
                 and edit.ref.namespace in ("", ref.namespace)
@@ -61,8 +61,8 @@ class SourceFiles:
                 for ref in refs
             )
         folder, file_name = posixpath.split(file.path)
-        kustomization = self._fetch_first_document(folder, _KUSTOMIZATION_FILE_NAMES)
-        is_kustomization = file_name in _KUSTOMIZATION_FILE_NAMES
+        kustomization = self._fetch_first_document(folder, KUSTOMIZATION_FILE_NAMES)
+        is_kustomization = file_name in KUSTOMIZATION_FILE_NAMES
         names = {
             generator.get_text("name")
             for key in _GENERATOR_KEYS

@@ -11,6 +11,7 @@ import yaml
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import BoundedLoader
+from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.parser import read_node_text
@@ -132,7 +133,11 @@ def describe_hook_program(document: JsonView) -> str:
     if not phases:
         return ""
     programs = [
-        (_remove_image_tag(part.get_text("image")), part.get_value("command"), part.get_value("args"))
+        (
+            split_image_name(part.get_text("image")).repository,
+            part.get_value("command"),
+            part.get_value("args"),
+        )
         for _, part in iter_keyed_mappings(document.raw)
         if {"image", "command", "args"} & part.raw.keys()
     ]

@@ -12,6 +12,7 @@ from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.clusters.revisions import get_container_images
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, NotServed
+from interlock.core.formats.image_names import split_image_name
 
 WORKLOAD_RESOURCES = ("deployments.apps", "statefulsets.apps", "daemonsets.apps", "cronjobs.batch")
 _MAX_CONCURRENT_READS = 8
@@ -80,5 +81,5 @@ def format_workload_version(workload: KubeObject) -> str:
     """Return the image tag of the container that is named like the workload, or else of the first container."""
     images = get_container_images(get_pod_template(workload))
     image = images.get(workload.name) or next(iter(images.values()), "")
-    tagged_name, _, digest = image.rpartition("/")[2].partition("@")
-    return tagged_name.partition(":")[2] or digest[:_SHORT_DIGEST_LENGTH] or ("latest" if image else "")
+    name = split_image_name(image)
+    return name.tag or name.digest[:_SHORT_DIGEST_LENGTH] or ("latest" if image else "")

@@ -18,9 +18,9 @@ from urllib.parse import urlencode, urlsplit
 from interlock.core.errors import Forbidden
 from interlock.core.formats.image_names import DOCKER_HUB
 from interlock.core.formats.json_view import JsonView
-from interlock.core.http.aws_client import AwsClient, AwsService
 from interlock.core.http.service_reader import Service, ServiceReader
-from interlock.core.http.service_settings import AwsSigning, AzureLogin
+from interlock.core.services.aws_client import AwsClient, AwsService
+from interlock.core.services.settings import AwsSigning, AzureLogin
 from interlock.tools.images.settings import RegistrySettings
 
 _CHALLENGE_FIELD_PATTERN = re.compile(r'\b(realm|service)="([^"]*)"')

@@ -7,9 +7,9 @@ from urllib.parse import urlsplit
 
 from pydantic import Field, model_validator
 
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.formats.image_names import normalize_host
+from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
-from interlock.tools.images.reference import normalize_host
 from interlock.tools.telemetry.settings import EntryName
 
 

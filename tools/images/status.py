@@ -11,6 +11,7 @@ from pydantic import Field
 from interlock.core.errors import BadInput, NotServed, find_similar_names
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
+from interlock.core.formats.image_names import MAX_REFERENCE_LENGTH, ImageReference, parse_image_reference
 from interlock.core.text.wording import format_count
 from interlock.tools.dependencies.graph import resolve_subject_namespace
 from interlock.tools.dependencies.inventory import Inventory
@@ -21,7 +22,6 @@ from interlock.tools.images.builds import (
     read_stored_image,
 )
 from interlock.tools.images.client import Registries, RepositoryClient
-from interlock.tools.images.reference import MAX_REFERENCE_LENGTH, ImageReference, parse_image_reference
 from interlock.tools.images.report import ImageReport, ImageState, PulledImage, render_image_report
 from interlock.tools.images.scans import find_scans
 from interlock.tools.images.usage import ImageUse, find_image_uses, find_node_platforms, find_workload_images

@@ -19,6 +19,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap, report_gap
+from interlock.core.formats.image_names import shorten_image_name, split_image_name
 from interlock.tools.kubernetes.attributes import Attributes, extract_object_attributes
 from interlock.tools.kubernetes.endpoints import count_ready_service_addresses
 from interlock.tools.kubernetes.list import describe_incomplete_listing
@@ -106,13 +107,8 @@ def _contains_attribute_value(actual: JsonValue, expected: str | int | bool) -> 
 
 
 def _build_image_name_variants(image: str) -> set[str]:
-    last_segment = image.rpartition("/")[2]
-    return {
-        image,
-        last_segment,
-        last_segment.partition(":")[0],
-        image[: len(image) - len(last_segment)] + last_segment.partition(":")[0],
-    }
+    name = split_image_name(image)
+    return {image, shorten_image_name(image), name.base_name, name.repository}
 
 
 _OPERATORS: Mapping[str, Callable[[JsonValue, str | int | bool], bool]] = {

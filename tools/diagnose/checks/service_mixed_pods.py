@@ -15,6 +15,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.formats.image_names import split_image_name
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
@@ -87,7 +88,7 @@ def _find_mixed_image_versions(service_ref: ObjectRef, pods: Sequence[Pod]) -> I
         _INTENTIONAL_SPLIT_PATTERN.search(f"{workload.name} {service_ref.name}")
         for workload in image_by_workload
     )
-    repositories = {image.rpartition(":")[0] for image in image_by_workload.values()}
+    repositories = {split_image_name(image).repository for image in image_by_workload.values()}
     if is_intentional or len(repositories) != 1 or len(set(image_by_workload.values())) < 2:
         return
     main_workload = min(
@@ -98,10 +99,8 @@ def _find_mixed_image_versions(service_ref: ObjectRef, pods: Sequence[Pod]) -> I
         for workload in sorted(image_by_workload)
         if image_by_workload[workload] != image_by_workload[main_workload]
     )
-    other_version, main_version = (
-        image_by_workload[other_workload].rpartition(":")[2],
-        image_by_workload[main_workload].rpartition(":")[2],
-    )
+    other_version = split_image_name(image_by_workload[other_workload]).version
+    main_version = split_image_name(image_by_workload[main_workload]).version
     problem = f"sends a part of the requests to {other_workload.name}, which runs {other_version} and not {main_version}"
     next_step = f"add a label to the selector that only the pods of {main_workload.name} have, or delete {other_workload.name}"
     yield build_object_finding(

@@ -16,6 +16,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.image_names import shorten_image_name
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready, list_not_ready_node_names
@@ -49,7 +50,7 @@ def _build_moved_tag_finding(
     has_impact = not has_all_pods_ready(context, workload) or any(
         line.bad for line in context.lines_by_workload.get(workload, ())
     )
-    tag = image.rpartition("/")[2]
+    tag = shorten_image_name(image)
     short_digests = " and ".join(
         digest[: len("sha256:") + _DIGEST_DISPLAY_LENGTH] for digest in sorted(pods_by_digest)[:2]
     )

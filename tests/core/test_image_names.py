@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from interlock.tools.images.reference import parse_image_reference
+from interlock.core.formats.image_names import ImageName, parse_image_reference, split_image_name
 
 DIGEST = "sha256:" + "c" * 64
 
@@ -33,3 +33,24 @@ def test_an_accepted_reference_is_stable_and_safe_in_a_path():
         assert parse_image_reference(str(reference)) == reference
         assert not set(str(reference)) & set("?#%\né")
         assert not {".", ".."} & {reference.tag, *reference.repository.split("/")}
+
+
+@pytest.mark.parametrize(
+    ("image", "parts", "base_name", "version"),
+    [
+        ("busybox", ImageName("busybox", "", ""), "busybox", "latest"),
+        ("busybox:1.32.0", ImageName("busybox", "1.32.0", ""), "busybox", "1.32.0"),
+        ("registry.test:10443/pause", ImageName("registry.test:10443/pause", "", ""), "pause", "latest"),
+        ("registry.test:443/a/pause:3.5", ImageName("registry.test:443/a/pause", "3.5", ""), "pause", "3.5"),
+        ("k8s.io/pause@sha256:1f", ImageName("k8s.io/pause", "", "sha256:1f"), "pause", "sha256:1f"),
+        ("k8s.io/pause:3.5@sha256:1f", ImageName("k8s.io/pause", "3.5", "sha256:1f"), "pause", "sha256:1f"),
+        ("${REGISTRY}/web:${TAG}", ImageName("${REGISTRY}/web", "${TAG}", ""), "web", "${TAG}"),
+    ],
+)
+def test_an_image_name_is_split_as_written(
+    image: str, parts: ImageName, base_name: str, version: str
+) -> None:
+    name = split_image_name(image)
+    assert name == parts
+    assert name.base_name == base_name
+    assert name.version == version

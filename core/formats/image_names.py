@@ -1,4 +1,8 @@
-"""Parses image references as container runtimes do. The parts are safe to use in a URL path."""
+"""Takes the names of container images apart.
+
+`split_image_name` accepts any text and keeps the parts as written. `parse_image_reference` validates as
+container runtimes do and fills in their defaults; only its parts are safe to use in a URL path.
+"""
 
 from __future__ import annotations
 
@@ -15,6 +19,36 @@ _NAME_PATTERN = re.compile(
     rf"(?::(?P<tag>\w[\w.-]{{0,127}}))?(?:@(?P<digest>{DIGEST_REGEX}))?",
     re.ASCII,
 )
+
+
+@dataclass(frozen=True)
+class ImageName:
+    """The parts of `repository:tag@digest` as written. The repository includes the registry and its port."""
+
+    repository: str
+    tag: str
+    digest: str
+
+    @property
+    def base_name(self) -> str:
+        return shorten_image_name(self.repository)
+
+    @property
+    def version(self) -> str:
+        """The digest or, without one, the tag that a runtime pulls."""
+        return self.digest or self.tag or "latest"
+
+
+def split_image_name(image: str) -> ImageName:
+    tagged_name, _, digest = image.partition("@")
+    folder, slash, last_segment = tagged_name.rpartition("/")
+    base_name, _, tag = last_segment.partition(":")
+    return ImageName(repository=f"{folder}{slash}{base_name}", tag=tag, digest=digest)
+
+
+def shorten_image_name(image: str) -> str:
+    """Remove the registry and the folders. The tag and the digest stay."""
+    return image.rpartition("/")[2]
 
 
 @dataclass(frozen=True, order=True)
