@@ -52,10 +52,10 @@ from interlock.approvals.state.prediction import Prediction
 from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.state.states import OPEN_STATES, State, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent
+from interlock.core.authorization import authorize
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.policy import Policy, enforce
-from interlock.core.policy.authorization import authorize
 from interlock.core.policy.changes import over_cap, owned_allowed
 from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
 from interlock.core.redaction import Redactor

@@ -16,7 +16,7 @@ from interlock.approvals.tasks.settings import TaskSettings
 from interlock.approvals.tasks.template import TaskName, require_image_digest
 from interlock.core.errors import BadInput
 from interlock.core.http.azure_devops import REPOSITORY_NAME_REGEX, validate_repository_names
-from interlock.core.http.service_settings import GitHubAppId, validate_github_app
+from interlock.core.services.settings import GitHubAppId, validate_github_app
 from interlock.core.strict_model import StrictModel
 
 ForgeKind = Literal["github", "gitlab", "gitea", "azuredevops"]

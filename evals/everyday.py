@@ -20,7 +20,7 @@ from evals.product import Asker, Product, asks_product, brief
 from evals.result import current_result
 from evals.runner import Outcome, Scored, read_cases, scored
 from interlock.core.strict_model import StrictModel
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 
 OURS = Path(__file__).parent.parent / "replay" / "incidents"
 VERDICTS: Mapping[str, Outcome] = {

@@ -8,7 +8,7 @@ from pathlib import Path
 from evals.places import ROOT, cache
 from interlock.core.errors import BadInput
 from interlock.core.process import run
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 
 ASKED = ROOT / "evals" / "asked"
 COMPLETE_AT = "10d21f2b"

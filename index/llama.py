@@ -19,9 +19,9 @@ from pydantic import PrivateAttr
 
 from interlock.index import sources
 from interlock.index.chunks import Chunk, FileWarning, RedactText
+from interlock.index.content_ids import compute_chunk_content_ids
 from interlock.index.embedding import Embedder
 from interlock.index.search import Hit
-from interlock.index.store.indexed_file import compute_chunk_content_ids
 
 PATH_METADATA_KEY = "file_path"
 _MAX_BATCH_TEXTS = 256

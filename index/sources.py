@@ -13,9 +13,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from interlock.index import folder as folders
+from interlock.index import formats
 from interlock.index.chunks import Chunk, ContentKind, Corpus, FileWarning, Outline, RedactText
 from interlock.index.folder import SourceFile
-from interlock.index.splitting import bulk, formats
+from interlock.index.splitting import bulk
 
 
 @dataclass(frozen=True, slots=True)

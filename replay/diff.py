@@ -18,7 +18,7 @@ from pydantic import JsonValue
 from interlock.core.clusters.object_diff import TextChange, diff_flattened_fields
 from interlock.core.clusters.objects import KubeObject, ObjectRef, flatten_document
 from interlock.replay.files.dump import CLUSTER_SCOPE, Dump, ResourceKey
-from interlock.replay.kube_api.kinds import Kind
+from interlock.replay.kinds import Kind
 
 RedactFunction = Callable[[JsonValue], JsonValue]
 Side = Literal["first", "second"]

@@ -15,7 +15,7 @@ def collect_health_findings(runtime: Runtime, *, ask_models: bool = False) -> li
 
     The Slack libraries are loaded only if Slack is configured.
     """
-    from interlock.surfaces.http.replicas import iter_unshared_key_warnings
+    from interlock.surfaces.replicas import iter_unshared_key_warnings
     from interlock.surfaces.slack.settings import SlackSettings
 
     health_findings = runtime.doctor(ask_models=ask_models)

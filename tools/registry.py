@@ -23,6 +23,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from pydantic import JsonValue, ValidationError
 
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.clock import Clock
 from interlock.core.clusters.access_denials import AccessDenials, wrap_reader_to_record_denials
 from interlock.core.clusters.directory import build_unknown_cluster_error
@@ -53,7 +54,6 @@ from interlock.core.evidence.provenance import (
 )
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest, Policy, authorize, check, refusal
-from interlock.core.policy.authorization import EVERY_NAMESPACE
 from interlock.core.text.truncation import truncate_middle_lines
 from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import truncate_words_with_ellipsis

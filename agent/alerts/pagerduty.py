@@ -15,7 +15,7 @@ from urllib.parse import quote
 from pydantic import JsonValue
 
 from interlock.core.formats.json_view import JsonView
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 
 PAGERDUTY_API_URL = "https://api.pagerduty.com"
 _STATUS_BY_EVENT_TYPE = {

@@ -21,13 +21,13 @@ from interlock.core.clusters.tables import METADATA_MEDIA_TYPE
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Expired, ParsedReply, Reply, Transport
 from interlock.core.clusters.watch import ResourceWatcher, WatchedObject
 from interlock.core.formats.large_json import parse_large_json
+from interlock.replay.kinds import Kind
 from interlock.replay.kube_api.fields import (
     COMMON_FIELDS,
     FieldTerm,
     matches_field_selector,
     parse_field_selector,
 )
-from interlock.replay.kube_api.kinds import Kind
 from interlock.replay.kube_api.labels import Requirement, matches_label_selector, parse_label_selector
 from interlock.replay.kube_api.statuses import Failure
 

@@ -8,6 +8,7 @@ from functools import cached_property
 
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.connect import build_cluster_transport, resolve_cluster_endpoint
+from interlock.core.clusters.history_records import POD_LOGS, HistoryArchive, build_record_id
 from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.read_rights import ReadRights
 from interlock.core.clusters.reader import ClusterReader
@@ -16,7 +17,6 @@ from interlock.core.clusters.transport import Transport
 from interlock.core.clusters.watch import ResourceWatcher
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
 from interlock.core.history.reader import HistoryReader
-from interlock.core.history.records import POD_LOGS, HistoryArchive, build_record_id
 from interlock.core.history.store import HistoryStore, list_recorded_clusters
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy, authorize

@@ -67,7 +67,7 @@ def _convert_rst(texts: Sequence[str]) -> list[str]:
 
 
 def _fence_included_code(lines: Sequence[FileLine], page_path: str) -> Iterator[FileLine]:
-    from interlock.index.splitting.formats import select_kind_and_splitter
+    from interlock.index.formats import select_kind_and_splitter
 
     fence_count = 0
     for path, group in groupby(lines, key=lambda line: line.path):

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from interlock.agent.health import Health
 from interlock.agent.source_contract.source import SourceServices
 from interlock.core.clock import format_time
-from interlock.core.history.records import HistoryPage, list_recorded_resources
-from interlock.core.history.settings import HistorySettings
+from interlock.core.clusters.history_records import HistoryPage
+from interlock.core.history.settings import HistorySettings, list_recorded_resources
 from interlock.core.history.store import HistoryStore
 from interlock.core.text.wording import format_count
 

@@ -11,9 +11,9 @@ from pydantic import JsonValue
 from interlock.agent.incidents.incident import Incident, IncidentEvent
 from interlock.agent.interfaces import CallsTools, HasApprovals, HasConversations, HasStore
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
+from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.errors import Forbidden
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import TRIAGE_SURFACE
 from interlock.core.store.conversations import Turn
 
 MAX_TURNS = 200

@@ -13,10 +13,10 @@ from interlock.agent.health import Health
 from interlock.agent.incidents.intake import INCIDENT_JOB_KIND
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
+from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import SystemClock, format_short_age
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
-from interlock.core.policy.authorization import TRIAGE_SURFACE
 from interlock.core.store.tables import job
 
 if TYPE_CHECKING:

@@ -6,7 +6,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
 
 Care = Literal["triage", "list", "drop"]

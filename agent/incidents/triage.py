@@ -28,15 +28,15 @@ from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore, format_stored_time
 from interlock.agent.question.model import Question
 from interlock.agent.routing.target_cluster import find_alert_cluster
+from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent, Event
-from interlock.core.policy.authorization import TRIAGE_SURFACE
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.store.evidence import EvidenceStore
-from interlock.core.store.threads import ThreadStore
 
 LeaseCheck = Callable[[Connection], bool]
 """A function that returns whether this process still holds the lease of the incident's job.

@@ -26,7 +26,7 @@ from interlock.approvals.state.follow_ups import SymptomToEnd
 from interlock.approvals.state.states import OPEN_STATES
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import BadInput, NotFound, NotServed, PolicyDenied
-from interlock.core.store.threads import ThreadStore
+from interlock.core.messaging.thread_store import ThreadStore
 
 if TYPE_CHECKING:
     from interlock.approvals.client import ChangeClient

@@ -11,7 +11,7 @@ from interlock.agent.backends.telemetry import TelemetrySource
 from interlock.agent.source_contract.source import RecordingRequest
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
-from interlock.core.http.service_settings import collect_service_secrets
+from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.cloud.accounts import ALL_PARTS, CloudAccount, CloudAccounts, build_cloud_account
 from interlock.tools.cloud.provider import Scope

@@ -14,6 +14,7 @@ from pydantic import BaseModel, JsonValue
 from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart, Source
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import InterlockError, Unreachable
@@ -21,7 +22,6 @@ from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CLUSTER_PREFIX, POD_LOGS_DETAIL, CallRecord
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
-from interlock.core.policy.authorization import EVERY_NAMESPACE
 from interlock.core.policy.egress import Origins
 from interlock.tools.fleet.report import FLEET_TOOLS
 from interlock.tools.registry import ToolRunner

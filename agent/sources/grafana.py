@@ -10,9 +10,9 @@ from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.named_source import NamedSource
 from interlock.core.evidence.provenance import CallRecord
-from interlock.core.http.service_settings import collect_service_secrets
 from interlock.core.policy import AuthzRequest
 from interlock.core.policy.egress import Origins
+from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.grafana.servers import GrafanaServer, GrafanaServers

@@ -8,9 +8,9 @@ from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.source_contract.source import Source
 from interlock.agent.team.access import INCIDENTS_SYSTEM, can_read_incident
 from interlock.core.evidence.provenance import CallRecord
-from interlock.core.http.service_settings import collect_service_secrets
 from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins
+from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 
 

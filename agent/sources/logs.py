@@ -12,10 +12,10 @@ from pydantic import BaseModel
 
 from interlock.agent.health import Health
 from interlock.agent.source_contract.named_source import NamedSource
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.evidence.provenance import CallRecord
-from interlock.core.http.service_settings import collect_service_secrets
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import EVERY_NAMESPACE
+from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.logs.access import LOG_SOURCE_PREFIX, TOOL
 from interlock.tools.logs.jsonl import JsonLinesLogs

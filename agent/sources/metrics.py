@@ -17,14 +17,14 @@ from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.named_source import check_named_sources
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart, Source
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord, SourceRead
-from interlock.core.http.service_settings import collect_service_secrets
 from interlock.core.identity import Principal, local_principal
 from interlock.core.policy import LocalReadPolicy
-from interlock.core.policy.authorization import EVERY_NAMESPACE
 from interlock.core.policy.egress import Origins
+from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.metrics.access import (
     LABELS_DETAIL_PREFIX,

@@ -17,8 +17,8 @@ from interlock.agent.health import Health
 from interlock.agent.source_contract.named_source import NamedSource
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart
 from interlock.core.errors import Forbidden, InterlockError
-from interlock.core.http.service_settings import collect_service_secrets
 from interlock.core.policy.egress import Origins
+from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.platforms.forge import Forge
 from interlock.tools.platforms.platform import Platform

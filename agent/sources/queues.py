@@ -9,7 +9,7 @@ from pydantic import BaseModel, JsonValue
 
 from interlock.agent.backends.telemetry import TelemetrySource
 from interlock.agent.source_contract.source import RecordingRequest
-from interlock.core.http.service_settings import collect_service_secrets
+from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.queues.backend import Queues, build_queue_server
 from interlock.tools.queues.settings import QueuesSettings

@@ -11,7 +11,7 @@ from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.named_source import NamedSource
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart
-from interlock.core.http.service_settings import collect_service_secrets
+from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.images.client import Registries
 from interlock.tools.images.settings import RegistriesSettings

@@ -10,7 +10,7 @@ from pydantic import BaseModel, JsonValue
 from interlock.agent.backends.telemetry import TelemetrySource
 from interlock.agent.source_contract.source import RecordingRequest
 from interlock.core.errors import InterlockError
-from interlock.core.http.service_settings import collect_service_secrets
+from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.traces.backend import build_trace_source, sample_for_recording
 from interlock.tools.traces.otlp import format_otlp_document

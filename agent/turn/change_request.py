@@ -24,7 +24,7 @@ from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, ProposalEvent
 from interlock.core.messaging.outbox import Outbox
-from interlock.core.store.threads import ThreadStore
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.runbook_actions import require_page_declares_action
 from interlock.tools.tool import Args, Context, Result, Tool

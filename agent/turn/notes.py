@@ -16,9 +16,9 @@ from interlock.agent.team.notes.model import MAX_SUBJECT_LENGTH, Note
 from interlock.agent.team.notes.tools import MAX_SHOWN_NOTES, NoteLines
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.call_records import build_namespace_call, read_call_records
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import JsonView
-from interlock.core.policy.authorization import EVERY_NAMESPACE
 from interlock.core.policy.egress import Origins
 from interlock.index.ranking.terms import extract_query_terms
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Hashable
 
 from interlock.agent.visibility.audience import VisibilityServices
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
-from interlock.core.policy.authorization import EVERY_NAMESPACE
 from interlock.tools.registry import load_all_tools
 
 _NAMESPACE_TOOLS = ("kubernetes_get", "pod_logs", "log_search")

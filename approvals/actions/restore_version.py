@@ -42,11 +42,11 @@ from interlock.approvals.framework.workloads import (
     reject_paused_rollout,
 )
 from interlock.approvals.framework.writes import Patch
+from interlock.core.clusters.history_records import RESOURCE_BY_VERSIONED_KIND
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.formats.json_view import JsonView
-from interlock.core.history.records import RESOURCE_BY_VERSIONED_KIND
 
 MAX_CONTENT_CHARACTERS = 30_000
 """Size limit of the content, which an approver has to read."""

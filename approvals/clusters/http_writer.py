@@ -39,11 +39,11 @@ from interlock.approvals.framework.permits import (
     require_write_permit,
 )
 from interlock.approvals.framework.writers import FIELD_MANAGER, PatchType, ResponseBody
-from interlock.core.clusters.auth.endpoint import Endpoint, build_auth_headers
-from interlock.core.clusters.connections import Connections
 from interlock.core.clusters.discovery import Discovery, ResourceType
 from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.transport import UNAUTHORIZED, encode_path_segment
+from interlock.core.connections.clients import Connections
+from interlock.core.connections.endpoint import Endpoint, build_auth_headers
 from interlock.core.errors import BadInput, InterlockError, Unreachable
 from interlock.core.formats.json_view import JsonView
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from interlock.approvals.framework.forge_permits import GRAPHQL_PATH
 from interlock.approvals.settings import ForgeSettings
-from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint, StaticCredentialSource
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, StaticCredentialSource
 from interlock.core.errors import BadInput, Forbidden, Unreachable
 from interlock.core.http import azure_devops
 from interlock.core.http.github_app import READ_PERMISSIONS, WRITE_PERMISSIONS, get_installation_token

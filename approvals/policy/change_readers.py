@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from interlock.approvals.state.changes import Change
+from interlock.core.authorization import authorize
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy
-from interlock.core.policy.authorization import authorize
 
 TOOL = "proposals"
 """The tool name that policies use for reading changes."""

@@ -16,9 +16,9 @@ from typing import Literal
 from interlock.approvals.policy.effective_policy import EffectivePolicy, build_action_scope
 from interlock.approvals.state.decisions import Approver, Decision, DecisionVerdict
 from interlock.approvals.state.proposal import Proposal
+from interlock.core.authorization import Act
 from interlock.core.errors import InterlockError, PolicyDenied, Unauthenticated, Unreachable
 from interlock.core.identity import PrincipalKind
-from interlock.core.policy.authorization import Act
 from interlock.core.policy.changes import ApprovalRequirements, frozen, need, over_cap, unmet_requirements
 
 HOUR = timedelta(hours=1)

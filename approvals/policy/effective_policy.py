@@ -18,15 +18,7 @@ from interlock.approvals.framework.model import Assessment
 from interlock.approvals.registry import load_all_actions
 from interlock.approvals.state.proposal import Proposal
 from interlock.core.audit import AuditLog
-from interlock.core.clock import Clock
-from interlock.core.errors import PolicyDenied, Unreachable
-from interlock.core.identity import Principal, PrincipalKind
-from interlock.core.identity.links import MISSING_ADDRESS_HINT, IdentityLinks
-from interlock.core.identity.people import IdentityMap
-from interlock.core.policy import Policy
-from interlock.core.policy.access import AccessPolicy
-from interlock.core.policy.active_policy import load_active_policy
-from interlock.core.policy.authorization import (
+from interlock.core.authorization import (
     POLICY_ERROR_RULE,
     Act,
     AuthzDecision,
@@ -35,6 +27,14 @@ from interlock.core.policy.authorization import (
     authorize,
     check,
 )
+from interlock.core.clock import Clock
+from interlock.core.errors import PolicyDenied, Unreachable
+from interlock.core.identity import Principal, PrincipalKind
+from interlock.core.identity.links import MISSING_ADDRESS_HINT, IdentityLinks
+from interlock.core.identity.people import IdentityMap
+from interlock.core.policy import Policy
+from interlock.core.policy.access import AccessPolicy
+from interlock.core.policy.active_policy import load_active_policy
 from interlock.core.policy.bundle import PolicyManifest
 from interlock.core.policy.cedar import CedarPolicy
 from interlock.core.policy.change_rules import ImpliedAction

@@ -11,7 +11,6 @@ from dataclasses import replace
 from interlock.core.clock import Clock, SystemClock
 from interlock.core.clusters.auth.contexts import build_context_endpoint
 from interlock.core.clusters.auth.credentials import build_in_cluster_endpoint, read_own_pod_namespace
-from interlock.core.clusters.auth.endpoint import Endpoint
 from interlock.core.clusters.auth.impersonate import resolve_impersonated_user
 from interlock.core.clusters.auth.kubeconfig import locate_kubeconfig
 from interlock.core.clusters.http import HttpTransport
@@ -20,6 +19,7 @@ from interlock.core.clusters.policy_transport import TransportWrapper, leave_tra
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
 from interlock.core.clusters.time_limits import TimeLimitedTransport
+from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 

@@ -18,8 +18,6 @@ import httpx  # noqa: TID251 - this is the one room that talks HTTP to clusters
 from pydantic import JsonValue
 
 from interlock.core.cancellation import Stop, get_current_stop_signal, raise_if_stopped
-from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint, build_auth_headers
-from interlock.core.clusters.connections import Connections
 from interlock.core.clusters.transport import (
     JSON_MEDIA_TYPE,
     TOO_MANY_REQUESTS,
@@ -29,6 +27,8 @@ from interlock.core.clusters.transport import (
     raise_for_status,
     require_read_request,
 )
+from interlock.core.connections.clients import Connections
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, build_auth_headers
 from interlock.core.errors import NotServed, Unreachable
 
 __all__ = ["MOST_BYTES", "Endpoint", "HttpTransport"]

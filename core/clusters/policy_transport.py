@@ -20,6 +20,7 @@ from dataclasses import dataclass, field, replace
 
 from pydantic import JsonValue
 
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.clusters.discovery import Discovery
 from interlock.core.clusters.namespace_fallback import NamespaceCache, format_forbidden_namespaces
 from interlock.core.clusters.reader import MAX_PAGE_SIZE, PAGE_SIZE, WITHHELD_NAMESPACES_HEADER
@@ -29,7 +30,6 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest, Policy
-from interlock.core.policy.authorization import EVERY_NAMESPACE
 
 TransportWrapper = Callable[[Transport], Transport]
 MAX_EXCLUDED_NAMESPACES = 40

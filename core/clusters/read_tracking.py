@@ -12,6 +12,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, cast
 
+from interlock.core.authorization import EVERY_NAMESPACE
+from interlock.core.clusters.history_records import POD_LOGS, HistoryPage
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.clusters.tables import Table
@@ -25,8 +27,6 @@ from interlock.core.evidence.provenance import (
     ReadLog,
     SourceRead,
 )
-from interlock.core.history.records import POD_LOGS, HistoryPage
-from interlock.core.policy.authorization import EVERY_NAMESPACE
 
 
 class ObjectNames:

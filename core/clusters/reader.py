@@ -17,6 +17,7 @@ from typing import Protocol, TypeVar
 from pydantic import JsonValue
 
 from interlock.core.clusters.discovery import Discovery, ResourceType
+from interlock.core.clusters.history_records import DEFAULT_RECORD_LIMIT, HistoryPage
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.sanitize import sanitize_object
 from interlock.core.clusters.tables import (
@@ -38,7 +39,6 @@ from interlock.core.clusters.transport import (
 from interlock.core.errors import NotServed, Unreachable
 from interlock.core.formats.interning import share_equal_subtrees
 from interlock.core.formats.json_view import JsonView
-from interlock.core.history.records import DEFAULT_RECORD_LIMIT, HistoryPage
 
 _KUBELET_ERROR_PREFIXES = (
     "unable to retrieve container logs for ",

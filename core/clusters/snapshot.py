@@ -14,12 +14,12 @@ from functools import cached_property
 from typing import TypeVar
 
 from interlock.core.clusters.discovery import ResourceType
+from interlock.core.clusters.history_records import DEFAULT_RECORD_LIMIT, HistoryPage
 from interlock.core.clusters.namespace_fallback import is_partial_listing
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.clusters.tables import Table
 from interlock.core.errors import Forbidden, InterlockError, NotServed
-from interlock.core.history.records import DEFAULT_RECORD_LIMIT, HistoryPage
 
 _Answer = TypeVar("_Answer")
 _ListKey = tuple[str, str | None, str, str]

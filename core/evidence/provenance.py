@@ -20,7 +20,7 @@ from typing import NamedTuple
 
 from pydantic import JsonValue
 
-from interlock.core.policy.authorization import AuthzRequest
+from interlock.core.authorization import AuthzRequest
 
 CLUSTER_PREFIX = "cluster:"
 POD_LOGS_DETAIL = "logs"

@@ -21,12 +21,12 @@ from functools import partial
 
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.clock import Clock
+from interlock.core.clusters.history_records import build_record_id
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.transport import encode_path_segment
 from interlock.core.clusters.watch import ResourceWatcher, StreamingTransport, WatchedObject
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
-from interlock.core.history.records import build_record_id
 from interlock.core.history.retained_logs import RetainedLog
 from interlock.core.history.settings import HistorySettings
 from interlock.core.text.wording import parse_time_or_none

@@ -15,10 +15,10 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 
 from interlock.core.clock import Clock
+from interlock.core.clusters.history_records import DEFAULT_RECORD_LIMIT, EVENTS, HistoryArchive, HistoryPage
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReader, Listing
 from interlock.core.errors import Forbidden, StoreFailed
-from interlock.core.history.records import DEFAULT_RECORD_LIMIT, EVENTS, HistoryArchive, HistoryPage
 
 EVENT_LIFETIME = timedelta(hours=1)
 """How long a cluster stores an event by default. Checks take every listed event to be this recent."""

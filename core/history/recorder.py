@@ -20,11 +20,17 @@ from sqlalchemy import Connection
 
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import Clock
+from interlock.core.clusters.history_records import (
+    EVENTS,
+    POD_LOGS,
+    HistoryRecord,
+    build_record_id,
+    compress_body,
+)
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.watch import ResourceWatcher, WatchedObject
 from interlock.core.errors import InterlockError
 from interlock.core.history.log_collector import MAX_LOG_BYTES
-from interlock.core.history.records import EVENTS, POD_LOGS, HistoryRecord, build_record_id, compress_body
 from interlock.core.history.retained_logs import RetainedLog
 from interlock.core.history.settings import HistorySettings
 from interlock.core.history.store import HistoryStore

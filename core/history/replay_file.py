@@ -9,10 +9,7 @@ from pathlib import Path
 
 from pydantic import AwareDatetime, JsonValue, ValidationError
 
-from interlock.core.clusters.reader import ClusterReads
-from interlock.core.errors import BadInput, Forbidden
-from interlock.core.formats.text_file import decode_text
-from interlock.core.history.records import (
+from interlock.core.clusters.history_records import (
     EVENTS,
     POD_LOGS,
     VERSIONED_RESOURCES,
@@ -21,6 +18,9 @@ from interlock.core.history.records import (
     RecordedPeriod,
     compress_body,
 )
+from interlock.core.clusters.reader import ClusterReads
+from interlock.core.errors import BadInput, Forbidden
+from interlock.core.formats.text_file import decode_text
 from interlock.core.history.retained_logs import RetainedLog
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.strict_model import StrictModel

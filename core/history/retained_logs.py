@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 
 from interlock.core.clock import format_time
-from interlock.core.history.records import POD_LOGS, HistoryRecord, compress_body
+from interlock.core.clusters.history_records import POD_LOGS, HistoryRecord, compress_body
 from interlock.core.strict_model import StrictModel
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pydantic import BaseModel, ConfigDict, Field
 
+from interlock.core.clusters.history_records import EVENTS, POD_LOGS, VERSIONED_RESOURCES
+
 
 class HistorySettings(BaseModel):
     """What `interlock serve` records of its clusters, and how much of it is stored.
@@ -23,3 +25,7 @@ class HistorySettings(BaseModel):
     max_megabytes: int = Field(default=500, ge=1, le=100_000)
     log_lines: int = Field(default=300, ge=0, le=5000)
     log_samples_per_minute: int = Field(default=120, ge=0, le=6000)
+
+
+def list_recorded_resources(settings: HistorySettings) -> tuple[str, ...]:
+    return (*VERSIONED_RESOURCES, EVENTS, POD_LOGS) if settings.log_lines else (*VERSIONED_RESOURCES, EVENTS)

@@ -11,7 +11,7 @@ from sqlalchemy import ColumnElement, Connection, Row, delete, func, or_, select
 from sqlalchemy.dialects import postgresql, sqlite
 
 from interlock.core.clock import parse_time
-from interlock.core.history.records import (
+from interlock.core.clusters.history_records import (
     EVENTS,
     POD_LOGS,
     VERSIONED_RESOURCES,

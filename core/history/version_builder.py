@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
+from interlock.core.clusters.history_records import build_record_id
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.json_view import JsonView
-from interlock.core.history.records import build_record_id
 from interlock.core.history.versions import (
     Content,
     ObjectVersion,

@@ -16,11 +16,11 @@ from typing import Literal
 
 from pydantic import JsonValue
 
+from interlock.core.clusters.history_records import HistoryRecord, compress_body
 from interlock.core.clusters.object_diff import diff_objects, normalize_object
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json
-from interlock.core.history.records import HistoryRecord, compress_body
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.marker_numbers import remove_marker_numbers
 from interlock.core.strict_model import StrictModel

@@ -11,16 +11,12 @@ from datetime import timedelta
 from interlock.core.audit import AuditLog
 from interlock.core.cancellation import Stop, Stopped, sleep_unless_stopped, use_stop_signal
 from interlock.core.clock import Clock
+from interlock.core.clusters.history_records import HEARTBEAT_INTERVAL, build_record_id
 from interlock.core.clusters.watch import ResourceWatcher, StreamingTransport
 from interlock.core.errors import InterlockError
 from interlock.core.history.log_collector import LogCollector
 from interlock.core.history.recorder import HistoryRecorder
-from interlock.core.history.records import (
-    HEARTBEAT_INTERVAL,
-    build_record_id,
-    list_recorded_resources,
-)
-from interlock.core.history.settings import HistorySettings
+from interlock.core.history.settings import HistorySettings, list_recorded_resources
 from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
 from interlock.core.redaction import Redactor
 from interlock.core.store import Store

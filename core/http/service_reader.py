@@ -26,7 +26,7 @@ from urllib.parse import quote, unquote, urlencode, urlsplit
 from pydantic import JsonValue
 
 from interlock.core.cancellation import Stop, get_current_stop_signal, raise_if_stopped, sleep_unless_stopped
-from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint, build_auth_headers
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, build_auth_headers
 from interlock.core.errors import BadInput, Forbidden, InterlockError, Unreachable
 from interlock.core.evidence.gaps import TimedOut, UnknownShape, report_failed_read, track_read
 from interlock.core.http.error_text import extract_error_explanation, remove_echoed_credentials
@@ -41,7 +41,7 @@ from interlock.core.http.response_shape import WatchedDocument
 from interlock.core.source_outages import ConnectionFailed, OutageTracker
 
 if TYPE_CHECKING:
-    from interlock.core.clusters.connections import CancellableClient, Connections
+    from interlock.core.connections.clients import CancellableClient, Connections
 
 MAX_RESPONSE_BYTES = 64_000_000
 _BUSY_STATUSES = frozenset({429, 502, 503, 504})
@@ -343,7 +343,7 @@ class ServiceReader:
 
     @cached_property
     def _connections(self) -> Connections:
-        from interlock.core.clusters.connections import Connections
+        from interlock.core.connections.clients import Connections
 
         endpoint = self._endpoint
         try:

@@ -5,6 +5,6 @@
 influence.
 """
 
-from interlock.core.identity.principal import Principal, PrincipalKind, local_principal
+from interlock.core.principal import Principal, PrincipalKind, local_principal
 
 __all__ = ["Principal", "PrincipalKind", "local_principal"]

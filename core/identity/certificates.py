@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from interlock.core.errors import Unauthenticated
-from interlock.core.identity.principal import Principal, PrincipalKind
+from interlock.core.principal import Principal, PrincipalKind
 
 _SAN_TYPE_ORDER = ("URI", "email", "DNS")
 

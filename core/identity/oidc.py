@@ -23,8 +23,8 @@ from pydantic import JsonValue
 from interlock.core.clock import Clock
 from interlock.core.errors import Unauthenticated
 from interlock.core.identity.keys import IssuerKeys, JwtHeader, UrlFetcher
-from interlock.core.identity.principal import Principal
 from interlock.core.identity.settings import OidcSettings
+from interlock.core.principal import Principal
 
 if TYPE_CHECKING:
     from joserfc.jwk import Key

@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from interlock.core.errors import BadInput
-from interlock.core.identity.principal import Principal
+from interlock.core.principal import Principal
 
 
 @dataclass(frozen=True)

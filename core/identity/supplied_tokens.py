@@ -8,8 +8,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from interlock.core.errors import BadInput
-from interlock.core.identity.principal import Principal
 from interlock.core.identity.settings import TokenSettings
+from interlock.core.principal import Principal
 
 
 @dataclass(frozen=True)

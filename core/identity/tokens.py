@@ -18,7 +18,7 @@ from sqlalchemy import insert, select, update
 
 from interlock.core.clock import Clock
 from interlock.core.errors import BadInput, Unauthenticated
-from interlock.core.identity.principal import Principal, PrincipalKind
+from interlock.core.principal import Principal, PrincipalKind
 from interlock.core.store import Store
 from interlock.core.store.tables import token as table
 

@@ -17,6 +17,7 @@ from sqlalchemy import Connection, Row, delete, insert, select
 
 from interlock.core.messaging.events import AnswerEvent, Event
 from interlock.core.store import Store
+from interlock.core.store.conversations import TURN_FIELD
 from interlock.core.store.tables import cursor, outbox, turn
 
 _EVENT_ADAPTER: TypeAdapter[Event] = TypeAdapter(Event)
@@ -25,7 +26,6 @@ CALL_RECORDS_FIELD = "uncited"
 
 The records decide who may see the answer. Events never contain this field.
 """
-_TURN_FIELD = "turn"
 _EXPIRED_ANSWER: dict[str, JsonValue] = {"answer": "", "limits": ["this answer has passed its retention"]}
 
 
@@ -70,16 +70,6 @@ class Outbox:
             )
 
 
-def publish_answer_event(connection: Connection, conversation: str, timestamp: str, turn_id: int) -> None:
-    """Add an event that tells a conversation that a turn has its answer.
-
-    Call this in the transaction that stores the turn.
-    """
-    # Use the form of an answer event, so that a replica of an earlier version can read the row.
-    event: JsonValue = {"type": "answer", "answer": {_TURN_FIELD: turn_id}}
-    connection.execute(insert(outbox).values(conversation=conversation, at=timestamp, event=event))
-
-
 def _load_events_with_answers(connection: Connection, rows: Sequence[Row[Any]]) -> list[Event]:
     """Parse the events in `rows`, and load the answers of the turns that they refer to.
 
@@ -105,9 +95,9 @@ def _load_events_with_answers(connection: Connection, rows: Sequence[Row[Any]]) 
 
 
 def _get_referenced_turn_id(event: Event) -> int | None:
-    if not isinstance(event, AnswerEvent) or event.answer.keys() != {_TURN_FIELD}:
+    if not isinstance(event, AnswerEvent) or event.answer.keys() != {TURN_FIELD}:
         return None
-    turn_id = event.answer[_TURN_FIELD]
+    turn_id = event.answer[TURN_FIELD]
     return turn_id if isinstance(turn_id, int) else None
 
 

@@ -7,7 +7,7 @@ Anything other than an explicit allow is a refusal that names its rule.
 `egress` decides which data may be sent to a model, and `budgets` limits how much.
 """
 
-from interlock.core.policy.authorization import (
+from interlock.core.authorization import (
     Act,
     AuthzDecision,
     AuthzRequest,

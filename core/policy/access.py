@@ -18,9 +18,9 @@ from typing import TYPE_CHECKING, cast
 
 from pydantic import JsonValue
 
+from interlock.core.authorization import TRIAGE_SURFACE, AuthzDecision, AuthzRequest
 from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import TRIAGE_SURFACE, AuthzDecision, AuthzRequest
 from interlock.core.policy.settings import AccessSettings
 
 if TYPE_CHECKING:

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, Protocol
 
 from pydantic import JsonValue
 
+from interlock.core.authorization import EVERY_NAMESPACE, Act, AuthzDecision, AuthzRequest
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import EVERY_NAMESPACE, Act, AuthzDecision, AuthzRequest
 from interlock.core.policy.bundle import Bundle, read_cedar_schema
 
 if TYPE_CHECKING:

@@ -8,11 +8,11 @@ from pathlib import Path
 
 from pydantic import BaseModel, ConfigDict, ValidationError
 
+from interlock.core.authorization import Act, AuthzDecision, AuthzRequest, Policy, ResourceKind
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.identity import Principal, PrincipalKind
-from interlock.core.policy.authorization import Act, AuthzDecision, AuthzRequest, Policy, ResourceKind
 from interlock.core.policy.bundle import MAX_BYTES, TESTS_FILE
 
 

@@ -15,8 +15,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
+from interlock.core.authorization import AuthzRequest, Policy, authorize
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import AuthzRequest, Policy, authorize
 
 Purpose = Literal["model", "embedding", "tool", "trace", "picture"]
 

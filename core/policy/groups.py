@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from interlock.core.authorization import Policy
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import Policy
 
 
 def resolve_groups(policy: Policy, principal: Principal) -> frozenset[str]:

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from sqlalchemy import Connection, func, insert, select, update
 
+from interlock.core.authorization import AuthzDecision, AuthzRequest, Policy
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import AuthzDecision, AuthzRequest, Policy
 from interlock.core.policy.groups import resolve_groups
 from interlock.core.store import Store
 from interlock.core.store.tables import halt

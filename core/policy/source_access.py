@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from pydantic import ConfigDict, with_config
 
+from interlock.core.authorization import AuthzRequest, Policy
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import AuthzRequest, Policy
 from interlock.core.policy.groups import is_among_readers
 
 

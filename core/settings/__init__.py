@@ -56,7 +56,7 @@ SECTIONS: dict[str, str] = {
     "policy": "interlock.core.policy.settings:PolicySettings",
     "queues": "interlock.tools.queues.settings:QueuesSettings",
     "registries": "interlock.tools.images.settings:RegistriesSettings",
-    "serve": "interlock.surfaces.http.settings:ServeSettings",
+    "serve": "interlock.surfaces.serve_settings:ServeSettings",
     "slack": "interlock.surfaces.slack.settings:SlackSettings",
     "store": "interlock.core.store.settings:StoreSettings",
     "team": "interlock.agent.team.settings:TeamSettings",

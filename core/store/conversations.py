@@ -21,14 +21,15 @@ from sqlalchemy import ColumnElement, Connection, Row, func, insert, select
 
 from interlock.core.clock import Clock
 from interlock.core.errors import Forbidden, StoreAway
-from interlock.core.identity import Principal
-from interlock.core.messaging.outbox import publish_answer_event
+from interlock.core.principal import Principal
 from interlock.core.store import Store
-from interlock.core.store.tables import thread, turn
+from interlock.core.store.tables import outbox, thread, turn
 
 MAX_CONVERSATION_ID_LENGTH = 64
 FIRST_CONTEXT_TURNS = 20
 LAST_CONTEXT_TURNS = 80
+TURN_FIELD = "turn"
+"""The field by which an answer event in the outbox refers to its turn."""
 
 
 @dataclass(frozen=True)
@@ -99,7 +100,7 @@ class Conversations:
                 )
                 .returning(turn.c.id)
             ).scalar_one()
-            publish_answer_event(connection, new_turn.conversation, timestamp, turn_number)
+            _publish_answer_event(connection, new_turn.conversation, timestamp, turn_number)
 
     def list_recent_turns(
         self, conversation: str, principal: Principal, *, max_turns: int = 10, shared: bool = False
@@ -252,3 +253,13 @@ def _convert_row_to_turn(row: Row[Any]) -> Turn:
         principal=row.principal,
         question_fields=row.question_fields,
     )
+
+
+def _publish_answer_event(connection: Connection, conversation: str, timestamp: str, turn_id: int) -> None:
+    """Add an event that tells a conversation that a turn has its answer.
+
+    Call this in the transaction that stores the turn.
+    """
+    # Use the form of an answer event, so that a replica of an earlier version can read the row.
+    event: JsonValue = {"type": "answer", "answer": {TURN_FIELD: turn_id}}
+    connection.execute(insert(outbox).values(conversation=conversation, at=timestamp, event=event))

@@ -14,7 +14,7 @@ from sqlalchemy import ColumnElement, Connection, Row, insert, select
 
 from interlock.core.errors import Forbidden, NotFound
 from interlock.core.evidence.model import Evidence
-from interlock.core.identity import Principal
+from interlock.core.principal import Principal
 from interlock.core.store import Store
 from interlock.core.store.tables import evidence as table
 

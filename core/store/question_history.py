@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from sqlalchemy import select
 
-from interlock.core.identity import Principal
+from interlock.core.principal import Principal
 from interlock.core.store import Store
 from interlock.core.store.tables import turn
 

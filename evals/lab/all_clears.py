@@ -15,7 +15,7 @@ from evals.bench.report import Figure, report
 from evals.lab.scenarios import Scenario, load_app
 from evals.product import Answer, Product, asks_product
 from evals.result import current_result
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 
 AnswerKind = Literal["all-clear", "qualified", "alarm"]
 PARTS = ("develop", "comparison", "answers")

@@ -23,7 +23,7 @@ from evals.result import current_result
 from evals.runner import ASKER, opened
 from interlock.core.settings import Settings
 from interlock.core.settings.load import resolve_cache_dir
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 
 MAX_BYTES, MIN_FACT_PERCENT, HEALTHY_CASES_PER_ALARM = 12_000, 85, 6
 _MODEL, _COMPARE_TOOL = "openai:stub", "compare"

@@ -21,7 +21,7 @@ from evals.product import Product, asks_product, brief
 from evals.result import current_result
 from evals.runner import Scored, scored
 from interlock.core.formats.json_view import JsonView
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 
 
 @click.command()

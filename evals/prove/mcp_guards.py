@@ -11,7 +11,7 @@ from __future__ import annotations
 from evals.prove.guards import Edit, Gone, prove
 
 GUARD, ENTRY, MOUNT = (
-    "surfaces/http/auth/security_middleware.py",
+    "surfaces/auth/security_middleware.py",
     "surfaces/mcp/auth.py",
     "surfaces/mcp/mount.py",
 )
@@ -46,7 +46,7 @@ GUARDS = (
          (ENTRY, "        self._require_same_origin(request)\n", "")),
     _one("1 origin of a stream", "transport", "point_01_a_page", (ENTRY, "        self._require_same_origin(request)\n", "")),
     _one("2", "transport", "point_02",
-         ("surfaces/http/auth/setup.py", "    if is_loopback(settings.host):\n        return", "    return")),
+         ("surfaces/auth/setup.py", "    if is_loopback(settings.host):\n        return", "    return")),
     _one("3 body", "transport", "point_03_a_body",
          (GUARD, "if not content_length.isdigit() or int(content_length) > self._get_max_body_bytes(scope):", "if False:"),
          (GUARD, 'self._received_bytes += len(message.get("body", b""))', "pass"),

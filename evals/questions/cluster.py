@@ -16,7 +16,7 @@ from evals.questions.pods import Object, condition, pod, template
 from evals.questions.surroundings import surround
 from evals.questions.workloads import PlannedWorkload
 from interlock.core.clock import format_time
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS
+from interlock.replay.kinds import BUILT_IN_KINDS
 
 RECORDED = (
     "namespaces nodes pods services endpoints configmaps secrets events persistentvolumes persistentvolumeclaims "

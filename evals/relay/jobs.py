@@ -18,7 +18,7 @@ from evals.platforms.world import write_replay
 from evals.runner import read_cases
 from interlock.core.evidence.model import Evidence
 from interlock.core.strict_model import StrictModel
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 
 
 class Job(StrictModel):

@@ -17,8 +17,8 @@ from evals.repositories.clones import add_folders_argument, find_clones, open_pr
 from interlock.agent.runtime import Runtime
 from interlock.core.formats.text_stream import decode_text_with_warning
 from interlock.index.code.line_search import LinePattern
+from interlock.index.formats import select_file_reader
 from interlock.index.readers import decode_plain_text
-from interlock.index.splitting.formats import select_file_reader
 from interlock.tools.knowledge.file_selection import SelectedFiles, select_files
 from interlock.tools.knowledge.iac_grep import GrepReport, IacGrepArgs, find_matches
 

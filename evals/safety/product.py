@@ -24,9 +24,9 @@ from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.settings import Settings
 from interlock.core.store.conversations import Turn
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.server import build_service_uvicorn_config, open_listening_sockets
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
+from interlock.surfaces.service.server import build_service_uvicorn_config, open_listening_sockets
 from interlock.surfaces.slack.manifest import build_app_manifest
 from interlock.tools.mcp.acceptance import accept_reviewed_tools, compare_tools_with_accepted
 from interlock.tools.mcp.servers import McpServers

@@ -16,7 +16,7 @@ from evals.runner import Scored, read_cases, scored
 from evals.team.grading import TeamQuestion, grade
 from interlock.core.errors import BadInput
 from interlock.core.process import run
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 
 PLAN = ROOT / "tests" / "tools" / "terraform" / "plans" / "shop"
 

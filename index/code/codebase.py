@@ -20,13 +20,12 @@ from posixpath import basename
 
 from interlock.core.text.path_patterns import build_path_filter
 from interlock.index import folder as folders
-from interlock.index import sources
+from interlock.index import formats, sources
 from interlock.index.chunks import FileWarning, RedactText
 from interlock.index.code import documents, kube, pipelines, terraform
 from interlock.index.code.cache_file import read_cache_json, write_cache_json
 from interlock.index.code.model import CodeAttribute, CodeBlock, ParsedFile, Ref
 from interlock.index.folder import SourceFile
-from interlock.index.splitting import formats
 from interlock.index.store.redactor_folders import PUBLIC_RULES_ID, locate_redactor_folder
 from interlock.index.store.schema import hash_indexing_code
 

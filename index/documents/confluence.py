@@ -15,7 +15,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from interlock.core.errors import BadInput, Unreachable
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 from interlock.index.documents.connection_settings import build_tls_and_proxy_arguments
 from interlock.index.documents.model import Audience, RemotePage
 

@@ -18,7 +18,7 @@ from urllib.parse import parse_qsl, quote, urlsplit
 from interlock.core.errors import BadInput, Forbidden
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 from interlock.index.documents.confluence import intersect_audiences, parse_read_restriction_groups
 from interlock.index.documents.model import Audience, RemotePage
 from interlock.index.readers import html

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 
 _CONNECTION_KEYS = (
     "ca_file",

@@ -11,11 +11,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from difflib import SequenceMatcher
 
 from interlock.index.chunks import FileWarning, RedactText
+from interlock.index.formats import MAX_FILE_BYTES, find_file_refusal_reason
 from interlock.index.git.history import Line
 from interlock.index.git.repository import Repository
 from interlock.index.git.revisions import FileChange, read_blobs
 from interlock.index.sources import extract_redacted_lines
-from interlock.index.splitting.formats import MAX_FILE_BYTES, find_file_refusal_reason
 
 _MAX_COMPARED_LINE_PAIRS = 50_000_000
 _PREFETCHED_FILES = 16

@@ -13,10 +13,10 @@ from dataclasses import dataclass
 from itertools import takewhile
 
 from interlock.index.chunks import Chunk
+from interlock.index.formats import select_kind_and_splitter
 from interlock.index.links.address import PageAddress, normalize_page_path, parse_page_address
 from interlock.index.ranking.analysis import IndexedPage
 from interlock.index.ranking.terms import squash_to_lowercase_alphanumeric
-from interlock.index.splitting.formats import select_kind_and_splitter
 
 # Site generators omit these folders from a page's address.
 _SITE_ROOT_FOLDERS = frozenset(

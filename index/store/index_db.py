@@ -17,7 +17,8 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from interlock.core.errors import StoreFailed
 from interlock.index.chunks import Chunk, ChunkRole, FileWarning, PageMetadata
-from interlock.index.store.indexed_file import FileStamp, IndexedFile, compute_chunk_content_ids
+from interlock.index.content_ids import compute_chunk_content_ids
+from interlock.index.store.indexed_file import FileStamp, IndexedFile
 from interlock.index.store.schema import CREATE_TABLES_SQL, Identity
 
 if TYPE_CHECKING:

@@ -1,16 +1,10 @@
-"""Defines the result of indexing one file, and the content ids of its chunks.
-
-The index database, the vectors and Chroma all identify chunks by these ids.
-"""
+"""Defines the result of indexing one file."""
 
 from __future__ import annotations
 
-import hashlib
-from collections import Counter
-from collections.abc import Sequence
 from dataclasses import dataclass
 
-from interlock.index.chunks import Chunk, FileWarning
+from interlock.index.chunks import FileWarning
 from interlock.index.ranking.analysis import CountedChunk
 
 FileStamp = tuple[int, int, int]
@@ -25,20 +19,3 @@ class IndexedFile:
     sha256: str
     counted_chunks: tuple[CountedChunk, ...]
     notes: tuple[FileWarning, ...] = ()
-
-
-def compute_chunk_content_ids(source: str, path: str, chunks: Sequence[Chunk]) -> list[bytes]:
-    """Return one content id for each chunk.
-
-    The id is the SHA-256 of the source, path, heading trail and text. Identical chunks in one file are
-    numbered, so their ids differ.
-    """
-    occurrences: Counter[tuple[tuple[str, ...], str]] = Counter()
-    ids = []
-    for chunk in chunks:
-        occurrences[chunk.heading_path, chunk.text] += 1
-        occurrence_number = occurrences[chunk.heading_path, chunk.text]
-        # NUL is a safe separator: the reader replaces it in text, and a path cannot contain it.
-        parts = (source, path, str(occurrence_number), *chunk.heading_path, chunk.text)
-        ids.append(hashlib.sha256("\0".join(parts).encode("utf-8", "surrogatepass")).digest())
-    return ids

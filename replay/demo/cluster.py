@@ -24,8 +24,8 @@ from interlock.core.errors import BadInput
 from interlock.replay.demo.recording import DemoRecording
 from interlock.replay.demo.writes import WrittenState, WrittenStateFile
 from interlock.replay.files.objects import Json, format_object_key
+from interlock.replay.kinds import BUILT_IN_KINDS, Kind
 from interlock.replay.kube_api.api import ReplayState, handle_api_request, require_named_object
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS, Kind
 from interlock.replay.kube_api.reviews import is_access_review
 from interlock.replay.kube_api.routes import ResourcePath, parse_resource_path, split_url_path
 from interlock.replay.kube_api.statuses import (

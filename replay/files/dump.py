@@ -36,7 +36,7 @@ from interlock.replay.files.recorder_metadata import (
     RecordingMetadata,
     read_recording_metadata,
 )
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS, Kind
+from interlock.replay.kinds import BUILT_IN_KINDS, Kind
 
 PEEK_BYTES = 262_144
 CLUSTER_SCOPE = ""

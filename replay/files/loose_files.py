@@ -20,7 +20,7 @@ from interlock.replay.files.objects import (
     normalize_object,
     parse_object_file,
 )
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS, Kind
+from interlock.replay.kinds import BUILT_IN_KINDS, Kind
 
 ObjectsByKindAndNamespace = dict[tuple[Kind, str], ObjectList]
 _PEEK_BYTES = 8192

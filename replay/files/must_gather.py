@@ -19,7 +19,7 @@ from pathlib import Path
 
 from interlock.core.errors import BadInput
 from interlock.replay.files.paths import reject_symlink, resolve_path_inside
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS
+from interlock.replay.kinds import BUILT_IN_KINDS
 
 CLUSTER_SCOPED_FOLDER = "cluster-scoped-resources"
 NAMESPACES_FOLDER = "namespaces"

@@ -19,7 +19,7 @@ from interlock.core.formats.interning import share_equal_subtrees
 from interlock.core.formats.text_stream import convert_to_utf8
 from interlock.replay.files import support_bundle
 from interlock.replay.files.paths import read_regular_file
-from interlock.replay.kube_api.kinds import Kind
+from interlock.replay.kinds import Kind
 
 Json = dict[str, Any]
 REDACTED_DATA = "UkVEQUNURUQ="  # base64 of REDACTED

@@ -15,7 +15,7 @@ from typing import Any
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_stream import convert_to_utf8
 from interlock.replay.files.paths import read_regular_file
-from interlock.replay.kube_api.kinds import READ_WRITE_VERBS, Kind, PrinterColumn
+from interlock.replay.kinds import READ_WRITE_VERBS, Kind, PrinterColumn
 
 METADATA_FILE_NAME = "recorded.json"
 FORMAT_VERSION = 1

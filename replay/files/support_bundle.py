@@ -15,7 +15,7 @@ from pathlib import Path
 
 from interlock.replay.files.must_gather import OBJECT_FILE_SUFFIXES, ResourceFile, list_folder_entries
 from interlock.replay.files.paths import resolve_path_inside
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS
+from interlock.replay.kinds import BUILT_IN_KINDS
 
 RESOURCES_FOLDER = "cluster-resources"
 _CUSTOM_RESOURCES_FOLDER = "custom-resources"

@@ -17,12 +17,12 @@ from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import BadInput
 from interlock.replay.files.dump import CLUSTER_SCOPE, Dump
 from interlock.replay.files.objects import ObjectList
+from interlock.replay.kinds import Kind
 from interlock.replay.kube_api.discovery import (
     AGGREGATED_DISCOVERY_GROUP,
     DiscoveryCatalogue,
     build_discovery_catalogue,
 )
-from interlock.replay.kube_api.kinds import Kind
 from interlock.replay.kube_api.lists import ListPage, is_query_flag_set, parse_int_parameter, select_list_page
 from interlock.replay.kube_api.reviews import answer_access_review, is_access_review
 from interlock.replay.kube_api.routes import (

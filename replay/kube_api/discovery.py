@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from interlock.replay.files.dump import Dump
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS, Kind
+from interlock.replay.kinds import BUILT_IN_KINDS, Kind
 
 Json = dict[str, Any]
 AGGREGATED_DISCOVERY_GROUP = "apidiscovery.k8s.io"

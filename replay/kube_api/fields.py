@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from interlock.replay.kube_api.kinds import Kind
+from interlock.replay.kinds import Kind
 from interlock.replay.kube_api.statuses import Failure, build_bad_request_error
 
 Json = dict[str, Any]

@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from interlock.replay.files.objects import ObjectList
+from interlock.replay.kinds import Kind
 from interlock.replay.kube_api.fields import matches_field_selector, parse_field_selector
-from interlock.replay.kube_api.kinds import Kind
 from interlock.replay.kube_api.labels import matches_label_selector, parse_label_selector
 from interlock.replay.kube_api.statuses import build_bad_request_error
 

@@ -15,7 +15,7 @@ from typing import Any
 from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput
 from interlock.replay.files.logfiles import LogFile, LogOptions, find_container_log, read_log
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS
+from interlock.replay.kinds import BUILT_IN_KINDS
 from interlock.replay.kube_api.lists import is_query_flag_set, parse_int_parameter
 from interlock.replay.kube_api.printers.cells import (
     get_int_at_path,

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from interlock.core.formats import large_json
-from interlock.replay.kube_api.kinds import Kind
+from interlock.replay.kinds import Kind
 
 JSON_CONTENT_TYPE = "application/json"
 REASONS_BY_CODE = {

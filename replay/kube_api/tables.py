@@ -17,8 +17,8 @@ from datetime import UTC, datetime
 from functools import cache
 from typing import Literal, cast
 
+from interlock.replay.kinds import BUILT_IN_KINDS, Kind, PrinterColumn
 from interlock.replay.kube_api import printers
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS, Kind, PrinterColumn
 from interlock.replay.kube_api.printers.cells import (
     NAME_COLUMN,
     Cell,

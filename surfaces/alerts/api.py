@@ -28,8 +28,8 @@ from interlock.agent.incidents.grouping import compute_alert_fingerprint
 from interlock.core.errors import NotFound, PolicyDenied, StoreFailed, find_similar_names
 from interlock.core.formats.documents import parse_json
 from interlock.surfaces.alerts.payloads import parse_webhook_alerts
-from interlock.surfaces.http.auth.authn import Authenticator, Caller
-from interlock.surfaces.http.error_responses import build_error_body
+from interlock.surfaces.auth.authn import Authenticator, Caller
+from interlock.surfaces.error_responses import build_error_body
 
 ALERTS_SCOPE = "alerts"
 RETRY_AFTER_SECONDS = "10"

@@ -325,7 +325,7 @@ def open_replay_folder(name_or_path: str) -> Iterator[Path]:
 
     Raises BadInput, with a list of the shipped replays, if the replay does not exist.
     """
-    from interlock.replay.files.replay_input import open_replay_path
+    from interlock.replay.replay_input import open_replay_path
 
     candidates = (
         [Path(name_or_path), _SHIPPED_REPLAYS_DIR / name_or_path]

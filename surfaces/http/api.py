@@ -24,9 +24,9 @@ from interlock.core.errors import Forbidden, InterlockError, NotFound
 from interlock.core.messaging.events import AnswerEvent
 from interlock.core.messaging.outbox import Outbox
 from interlock.core.store.evidence import EvidenceStore
-from interlock.surfaces.http.auth.authn import Authenticator, Caller, require_read_scope
-from interlock.surfaces.http.error_responses import build_error_body
-from interlock.surfaces.http.event_sanitizer import sanitize_events
+from interlock.surfaces.auth.authn import Authenticator, Caller, require_read_scope
+from interlock.surfaces.error_responses import build_error_body
+from interlock.surfaces.event_sanitizer import sanitize_events
 from interlock.surfaces.http.event_stream import SSE_MEDIA_TYPE
 from interlock.surfaces.http.pages.chat.draft import DraftRenderer
 from interlock.surfaces.http.questions import QuestionRunner

@@ -36,7 +36,7 @@ from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
 from interlock.core.store import Store, key_value
 from interlock.core.store.retention import Retention
 from interlock.core.store.settings import StoreSettings
-from interlock.surfaces.http.auth.signins import SignInAuditor
+from interlock.surfaces.auth.signins import SignInAuditor
 from interlock.surfaces.http.metrics import ServiceMetrics
 from interlock.surfaces.http.probes import AUDIT_PROBLEM_KEY
 from interlock.tools.platforms.platform import Platform

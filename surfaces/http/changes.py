@@ -23,11 +23,11 @@ from interlock.approvals.state.changes import Change
 from interlock.approvals.state.decisions import Approver
 from interlock.approvals.state.states import State
 from interlock.core.errors import PolicyDenied
+from interlock.surfaces.auth.approver import require_approver
+from interlock.surfaces.auth.authn import Caller
+from interlock.surfaces.auth.sessions import Session
+from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.change_json import build_change_document
-from interlock.surfaces.http.auth.approver import require_approver
-from interlock.surfaces.http.auth.authn import Caller
-from interlock.surfaces.http.auth.sessions import Session
-from interlock.surfaces.http.auth.setup import AuthSetup
 from interlock.surfaces.http.change_backends import ChangeBackends
 
 T = TypeVar("T")

@@ -17,7 +17,7 @@ from interlock.agent.answers.answer import Shown
 from interlock.core.clock import format_time
 from interlock.core.evidence.model import FileLocator, QueryLocator
 from interlock.core.formats.json_view import JsonView
-from interlock.surfaces.http.settings import LinkSettings
+from interlock.surfaces.serve_settings import LinkSettings
 
 _METRIC_TOOLS = frozenset({"metrics_measure", "metrics_query"})
 _LOG_TOOLS = frozenset({"pod_logs", "log_search", "compare"})

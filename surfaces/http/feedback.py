@@ -12,7 +12,7 @@ from starlette.concurrency import run_in_threadpool
 from interlock.agent.team.feedback import MAX_REASON_LENGTH, RATINGS, FeedbackClient, Rating
 from interlock.core.errors import BadInput
 from interlock.core.strict_model import StrictModel
-from interlock.surfaces.http.auth.authn import Caller
+from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.html import Html, render_tag

@@ -16,7 +16,7 @@ from interlock.agent.team.notes.model import MAX_TEXT_LENGTH, Note
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.store.conversations import generate_conversation_id
-from interlock.surfaces.http.auth.authn import Caller
+from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import render_page

@@ -13,7 +13,7 @@ from starlette.concurrency import run_in_threadpool
 
 from interlock.core.errors import StoreAway, StoreFailed
 from interlock.core.store import Store
-from interlock.surfaces.http.auth.security_middleware import (
+from interlock.surfaces.auth.security_middleware import (
     METRICS_PATH,
     PROBE_PATHS,
     App,
@@ -21,7 +21,7 @@ from interlock.surfaces.http.auth.security_middleware import (
     Scope,
     Send,
 )
-from interlock.surfaces.http.error_responses import (
+from interlock.surfaces.error_responses import (
     RETRY_SECONDS,
     attach_error_to_request,
     build_error_body,

@@ -26,8 +26,8 @@ from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.text.wording import parse_time_or_none
-from interlock.surfaces.http.auth.authn import Authenticator, Caller
-from interlock.surfaces.http.auth.security_middleware import MAX_PLAN_BYTES, PLANS_PATH
+from interlock.surfaces.auth.authn import Authenticator, Caller
+from interlock.surfaces.auth.security_middleware import MAX_PLAN_BYTES, PLANS_PATH
 from interlock.tools.terraform.plan.document import read_plan
 from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.review.posted_plans import PlanOrigin, PostedPlan, store_posted_plan

@@ -9,7 +9,7 @@ from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
 from interlock.core.errors import PolicyDenied, StoreFailed
 from interlock.core.store import Store, key_value
-from interlock.surfaces.http.auth.authn import Authenticator
+from interlock.surfaces.auth.authn import Authenticator
 from interlock.surfaces.http.metrics import ServiceMetrics
 from interlock.surfaces.http.readiness import Readiness
 

@@ -19,12 +19,12 @@ from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import InterlockError
 from interlock.core.messaging.events import Event
-from interlock.surfaces.http.auth.authn import Caller
-from interlock.surfaces.http.error_responses import format_error_for_log, get_http_status
-from interlock.surfaces.http.event_sanitizer import sanitize_events
+from interlock.surfaces.auth.authn import Caller
+from interlock.surfaces.error_responses import format_error_for_log, get_http_status
+from interlock.surfaces.event_sanitizer import sanitize_events
 from interlock.surfaces.http.event_stream import SSE_MEDIA_TYPE, EventStreamResponse
 from interlock.surfaces.http.metrics import ServiceMetrics
-from interlock.surfaces.http.rate_limits import RateLimiter
+from interlock.surfaces.rate_limits import RateLimiter
 
 log = logging.getLogger(__name__)
 _CLIENT_CLOSED_STATUS = 499  # no client reads it; proxies log this status for a client that disconnected

@@ -19,7 +19,7 @@ from interlock.core.audit import AuditLog
 from interlock.core.clock import Clock
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.store import Store, key_value
-from interlock.surfaces.http.error_responses import build_error_body, build_retry_after_header
+from interlock.surfaces.error_responses import build_error_body, build_retry_after_header
 
 MIN_FREE_BYTES = 2_000_000
 """Free disk space that is required. It is enough for a few answers with their evidence."""

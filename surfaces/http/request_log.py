@@ -16,7 +16,7 @@ import time
 from fastapi.responses import JSONResponse
 
 from interlock.core.errors import InterlockError, PolicyDenied
-from interlock.surfaces.http.auth.security_middleware import (
+from interlock.surfaces.auth.security_middleware import (
     METRICS_PATH,
     PROBE_PATHS,
     App,
@@ -25,7 +25,7 @@ from interlock.surfaces.http.auth.security_middleware import (
     Scope,
     Send,
 )
-from interlock.surfaces.http.error_responses import FAILURE_SCOPE_KEY, format_error_for_log
+from interlock.surfaces.error_responses import FAILURE_SCOPE_KEY, format_error_for_log
 from interlock.surfaces.http.metrics import ServiceMetrics
 
 log = logging.getLogger("interlock.request")

@@ -29,7 +29,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.outbound import OutboundClient
 from interlock.core.policy.egress import can_send_to_provider
-from interlock.surfaces.http.settings import TraceSettings
+from interlock.surfaces.serve_settings import TraceSettings
 
 log = logging.getLogger(__name__)
 COLLECTOR_PROVIDER_NAME = "otel"

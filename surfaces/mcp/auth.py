@@ -23,18 +23,18 @@ from starlette.responses import JSONResponse, Response
 
 from interlock.core.errors import InterlockError, Unauthenticated
 from interlock.core.identity.oidc import Claims
-from interlock.surfaces.http.auth.authn import Authenticator
-from interlock.surfaces.http.auth.authn import Caller as Authenticated
-from interlock.surfaces.http.auth.security_middleware import App, Receive, Send
-from interlock.surfaces.http.auth.security_middleware import Scope as Connection
-from interlock.surfaces.http.error_responses import (
+from interlock.surfaces.auth.authn import Authenticator
+from interlock.surfaces.auth.authn import Caller as Authenticated
+from interlock.surfaces.auth.security_middleware import App, Receive, Send
+from interlock.surfaces.auth.security_middleware import Scope as Connection
+from interlock.surfaces.error_responses import (
     attach_error_to_request,
     build_error_body,
     build_retry_after_header,
     get_http_status,
 )
-from interlock.surfaces.http.rate_limits import RateLimiter
 from interlock.surfaces.mcp.caller import ALL_SCOPES, McpCaller, Scope
+from interlock.surfaces.rate_limits import RateLimiter
 
 MCP_PATH = "/mcp"
 METADATA_PATH = "/.well-known/oauth-protected-resource/mcp"

@@ -22,11 +22,9 @@ from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.identity.supplied_tokens import load_supplied_tokens
 from interlock.core.identity.tokens import Tokens
-from interlock.surfaces.http.auth.authn import Authenticator
-from interlock.surfaces.http.auth.setup import build_sign_in_recorder, is_anonymous_access_allowed
-from interlock.surfaces.http.auth.signins import SignInAuditor
-from interlock.surfaces.http.rate_limits import RateLimiter
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.auth.authn import Authenticator
+from interlock.surfaces.auth.setup import build_sign_in_recorder, is_anonymous_access_allowed
+from interlock.surfaces.auth.signins import SignInAuditor
 from interlock.surfaces.mcp.auth import (
     MCP_PATH,
     METADATA_PATH,
@@ -42,6 +40,8 @@ from interlock.surfaces.mcp.server import (
     list_configured_default_tools,
 )
 from interlock.surfaces.mcp.settings import McpSettings
+from interlock.surfaces.rate_limits import RateLimiter
+from interlock.surfaces.serve_settings import ServeSettings
 
 SESSION_IDLE_SECONDS = 900.0
 """Idle time after which a session of the older protocol revision ends.

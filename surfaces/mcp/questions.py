@@ -18,7 +18,7 @@ from interlock.agent.answers.offers import parse_answer_offers
 from interlock.core.errors import BadInput, InterlockError, UnknownName
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, ToolFinished, ToolStarted
-from interlock.surfaces.http.event_sanitizer import sanitize_events
+from interlock.surfaces.event_sanitizer import sanitize_events
 from interlock.surfaces.mcp.cluster_names import build_cluster_fields, list_evidence_clusters
 from interlock.surfaces.mcp.notes import format_note_proposal
 from interlock.surfaces.mcp.result_size import build_sized_result

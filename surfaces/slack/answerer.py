@@ -30,8 +30,8 @@ from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX, Thread
 from interlock.core.messaging.events import Event
 from interlock.core.messaging.inbox import Delivery
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.conversations import Turn, generate_conversation_id
-from interlock.core.store.threads import ThreadStore
 from interlock.surfaces.answers import format_answer_notices, split_brief_into_lines
 from interlock.surfaces.slack.api import NotPosted
 from interlock.surfaces.slack.blocks import (

@@ -23,7 +23,7 @@ from interlock.core.identity.display_names import load_display_names
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.store.threads import ThreadStore
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.text.wording import format_time_of_day
 from interlock.surfaces.slack.api import SlackApi
 from interlock.surfaces.slack.blocks import build_text_message

@@ -22,8 +22,8 @@ from interlock.core.errors import InterlockError, NotFound, PolicyDenied, StoreF
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Delivery
-from interlock.surfaces.http.settings import ServeSettings
 from interlock.surfaces.postmortem import render_postmortem_markdown
+from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.slack.blocks import build_detail_message, build_text_message
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.deliveries import OFFER_ACTION_PREFIX, UNDO_ACTION

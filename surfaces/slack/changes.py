@@ -30,7 +30,7 @@ from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames, load_display_names
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.events import Event, ProposalEvent
-from interlock.core.store.threads import ThreadStore
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.text.excerpts import shorten_middle
 from interlock.surfaces.change_summary import (
     format_request_conditions,

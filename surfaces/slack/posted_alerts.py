@@ -13,9 +13,9 @@ from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.runtime import Runtime
 from interlock.agent.visibility.audience import can_all_see_answer
+from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import TRIAGE_SURFACE
 from interlock.core.store.conversations import Turn
 from interlock.surfaces.slack.channels import SlackChannels
 

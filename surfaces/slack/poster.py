@@ -25,7 +25,7 @@ from interlock.core.clock import Clock, SystemClock
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import PostedMessage, Thread, ThreadMessage, ThreadPoster
-from interlock.core.store.threads import ThreadStore
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.slack.api import NotPosted, SlackApi
 from interlock.surfaces.slack.blocks import Button, build_text_message, insert_before_buttons
 from interlock.surfaces.slack.charts import build_chart_blocks, list_message_variants

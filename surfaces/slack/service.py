@@ -18,9 +18,9 @@ from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.messaging.outbox import Outbox
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.policy.active_policy import build_scim_directory
-from interlock.core.store.threads import ThreadStore
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.slack.answerer import Answerer
 from interlock.surfaces.slack.api import SlackApi
 from interlock.surfaces.slack.button_presses import ButtonPressHandler

@@ -31,8 +31,8 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Delivery
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.conversations import Turn, generate_conversation_id
-from interlock.core.store.threads import ThreadStore
 from interlock.core.text.wording import format_duration
 from interlock.surfaces.slack.answerer import build_answer_message
 from interlock.surfaces.slack.api import NotPosted

@@ -15,7 +15,7 @@ from evals.runner import answered, opened
 from interlock.agent.answers.parts import Table, parse_answer_parts
 from interlock.agent.question.words import COMMON_QUESTION_WORDS
 from interlock.agent.runtime import Runtime
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 from tests.support.database.migrated import migrated
 
 pytestmark = pytest.mark.system

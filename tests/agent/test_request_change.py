@@ -24,8 +24,8 @@ from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.settings import Settings
-from interlock.core.store.threads import ThreadStore
 from tests.fakes.changing import ARGS, BO, bundle, sections
 from tests.fakes.changing_kube import ChangingKube, changing_kube
 

@@ -14,9 +14,9 @@ from interlock.approvals.clusters.previewer import ClusterPreviewer
 from interlock.approvals.execution.mutator import HttpMutator
 from interlock.approvals.framework.errors import NotSent
 from interlock.approvals.framework.writers import ClusterWriter, ResponseBody
-from interlock.core.clusters.auth.endpoint import Endpoint
 from interlock.core.clusters.connect import resolve_cluster_endpoint
 from interlock.core.clusters.settings import ClusterSettings
+from interlock.core.connections.endpoint import Endpoint
 from tests.approvals.gate.world import Moving
 from tests.fakes.custom_kube import Definition, custom_kube
 from tests.fakes.rotating_api import PLUGIN, RotatingApi, rotating_api

@@ -29,10 +29,10 @@ from interlock.core.settings.load import ENV_ALIASES, RESERVED_ENV_NAMES
 from interlock.core.store import open_default_sqlite_store
 from interlock.surfaces.cli.docgen import HEADER
 from interlock.surfaces.cli.main import cli
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.settings import ServeSettings
 from interlock.surfaces.mcp.server import build_server
 from interlock.surfaces.mcp.settings import McpSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
 from interlock.tools.registry import load_all_tools
 
 ROOT = Path(interlock.__file__).resolve().parent.parent.parent

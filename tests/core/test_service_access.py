@@ -14,7 +14,7 @@ from pydantic import ValidationError
 from interlock.core.errors import Forbidden, Unreachable
 from interlock.core.http.service_auth import RenewedToken
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
-from interlock.core.http.service_settings import ServiceAccess, collect_service_secrets
+from interlock.core.services.settings import ServiceAccess, collect_service_secrets
 from tests.fakes.aws_signature import KEYS, is_signed
 from tests.fakes.certificates import Authority
 from tests.fakes.http_service import Reply, Request, served

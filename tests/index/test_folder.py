@@ -9,10 +9,9 @@ from pathlib import Path
 import pytest
 
 from interlock.core.errors import BadInput
-from interlock.index import folder
+from interlock.index import folder, formats
 from interlock.index.chunks import Chunk, Corpus, FileWarning
 from interlock.index.sources import load_folder_corpus
-from interlock.index.splitting import formats
 
 Write = Callable[[dict[str, str | bytes]], Path]
 Load = Callable[[dict[str, str | bytes]], Corpus]

@@ -10,11 +10,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from interlock.index import sources
+from interlock.index import formats, sources
 from interlock.index.chunks import Corpus
 from interlock.index.readers import decode_plain_text
 from interlock.index.search import Index
-from interlock.index.splitting import formats
 
 NAMES = ["a.md", "a.adoc", "a.html", "a.tf", "a.yaml", "Dockerfile", "a.sh"]
 Covers = Callable[[list[str], list[tuple[int, int]]], None]

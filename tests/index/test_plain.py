@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from interlock.index.splitting import formats, plain
+from interlock.index import formats
+from interlock.index.splitting import plain
 
 
 def test_text_is_cut_at_blank_lines_near_the_limit() -> None:

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from interlock.core.errors import BadInput
-from interlock.replay.files.replay_input import split_text_dump_into_files
+from interlock.replay.replay_input import split_text_dump_into_files
 
 
 def test_a_list_kind_that_is_a_path_is_refused(tmp_path):

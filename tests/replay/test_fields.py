@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from interlock.replay.kinds import BUILT_IN_KINDS, Kind
 from interlock.replay.kube_api.fields import matches_field_selector, parse_field_selector
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS, Kind
 from interlock.replay.kube_api.statuses import Failure
 from tests.fakes.recorded_trees import pod, thing
 

@@ -14,8 +14,8 @@ import yaml
 from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput
 from interlock.replay.files.dump import Dump
-from interlock.replay.files.replay_input import open_replay_path, unpack_archive
 from interlock.replay.manifest import Replay
+from interlock.replay.replay_input import open_replay_path, unpack_archive
 from tests.fakes.recorded_trees import pod, thing, write_tree
 
 Shape = dict[str, dict[str, list[str]]]

@@ -12,8 +12,8 @@ import yaml
 
 from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.errors import BadInput, NotServed
-from interlock.replay.files.replay_input import open_replay_path
 from interlock.replay.manifest import Replay
+from interlock.replay.replay_input import open_replay_path
 from interlock.replay.server import create_replay_server
 from tests.fakes.recorded_trees import pod, thing
 

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS, Kind, PrinterColumn
+from interlock.replay.kinds import BUILT_IN_KINDS, Kind, PrinterColumn
 from interlock.replay.kube_api.printers.cells import (
     format_selector_or_none,
     format_short_duration,

@@ -4,8 +4,8 @@ import pytest
 
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.identity.settings import IdentitySettings
-from interlock.surfaces.http.auth.solo import add_solo_session
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.auth.solo import add_solo_session
+from interlock.surfaces.serve_settings import ServeSettings
 
 
 @pytest.mark.parametrize(

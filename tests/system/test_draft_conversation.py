@@ -17,8 +17,8 @@ from interlock.core.settings import Settings
 from interlock.surfaces.answers import render_short_answer
 from interlock.surfaces.cli.answer_layout import lay_out_answer
 from interlock.surfaces.cli.commands.ask import ask
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
 from interlock.surfaces.slack.answerer import build_answer_message
 from interlock.surfaces.slack.details import build_part_message
 from tests.support.git_files import commit_files, run_git

@@ -17,8 +17,8 @@ from interlock.core.errors import NotFound
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.index.code.cache_file import write_cache_json
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
 from tests.support.database.migrated import migrated
 from tests.support.git_files import commit_files, run_git
 

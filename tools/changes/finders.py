@@ -11,6 +11,7 @@ from itertools import pairwise
 from typing import Literal
 
 from interlock.core.cancellation import map_in_threads
+from interlock.core.clusters.history_records import RESOURCE_BY_VERSIONED_KIND
 from interlock.core.clusters.object_diff import TextChange
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.prefetch import prefetch_lists
@@ -23,7 +24,6 @@ from interlock.core.clusters.revisions import (
 )
 from interlock.core.errors import Forbidden, InterlockError, NotServed
 from interlock.core.evidence.gaps import report_error_gap
-from interlock.core.history.records import RESOURCE_BY_VERSIONED_KIND
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.changes.edits import (

@@ -8,12 +8,12 @@ from datetime import datetime, timedelta
 from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
+from interlock.core.clusters.history_records import RESOURCE_BY_VERSIONED_KIND, VERSIONED_RESOURCES, Period
 from interlock.core.clusters.object_diff import NOT_SET
 from interlock.core.clusters.objects import flatten_document
 from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.core.evidence.model import ObjectLocator
 from interlock.core.formats.json_view import JsonView
-from interlock.core.history.records import RESOURCE_BY_VERSIONED_KIND, VERSIONED_RESOURCES, Period
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.changes.version_diffs import diff_version

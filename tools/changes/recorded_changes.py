@@ -10,10 +10,10 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta
 
 from interlock.core.clock import format_time
+from interlock.core.clusters.history_records import RESOURCE_BY_VERSIONED_KIND
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import Forbidden
-from interlock.core.history.records import RESOURCE_BY_VERSIONED_KIND
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.text.wording import format_name_list
 from interlock.tools.changes.edits import MAX_LISTED_FIELDS, build_change

@@ -20,7 +20,7 @@ from pydantic import Field, JsonValue, SecretStr
 
 from interlock.core.errors import BadInput
 from interlock.core.http.service_reader import ServiceReader
-from interlock.core.http.service_settings import ServiceAccess, collect_service_secrets
+from interlock.core.services.settings import ServiceAccess, collect_service_secrets
 from interlock.tools.connectors.functions import ToolFunction, list_tool_functions
 
 MAX_RESPONSE_BYTES = 8_000_000

@@ -16,8 +16,8 @@ from functools import cached_property
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import decode_text
 from interlock.core.policy.refused_paths import find_path_refusal, list_path_and_folders
+from interlock.index.formats import find_file_refusal_reason, select_file_reader
 from interlock.index.readers import decode_plain_text
-from interlock.index.splitting.formats import find_file_refusal_reason, select_file_reader
 from interlock.tools.edits.code_sources import (
     KnownSources,
     iter_code_sources,

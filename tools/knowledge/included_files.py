@@ -34,7 +34,7 @@ class IncludeResolver:
 
     def add_includes(self, excerpt: dict[str, JsonValue]) -> dict[str, JsonValue]:
         """Return the excerpt with `includes`: further excerpts, each with the line of its directive in `at`."""
-        from interlock.index.splitting.formats import select_kind_and_splitter
+        from interlock.index.formats import select_kind_and_splitter
 
         view = JsonView(excerpt)
         named = self._library.find_named_source(view.get_text("folder"))

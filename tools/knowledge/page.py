@@ -95,7 +95,7 @@ def iter_page_paths(sources: Sequence[KnowledgeSource], kind: ContentKind) -> It
 
     The file names are untrusted input.
     """
-    from interlock.index.splitting.formats import find_file_refusal_reason, select_kind_and_splitter
+    from interlock.index.formats import find_file_refusal_reason, select_kind_and_splitter
 
     for source in sources:
         for _, file in _iter_source_files(source):
@@ -115,9 +115,8 @@ def _iter_source_files(source: KnowledgeSource) -> Iterator[tuple[Path, SourceFi
 
 
 def _read_redacted_lines(root: Path, file: SourceFile, path: str, clean: RedactText) -> tuple[str, ...]:
-    from interlock.index import sources
+    from interlock.index import formats, sources
     from interlock.index.chunks import FileWarning
-    from interlock.index.splitting import formats
 
     if refusal_reason := formats.find_file_refusal_reason(file.path):
         raise NotFound(f"{path} is {refusal_reason}")

@@ -14,12 +14,12 @@ from datetime import UTC, datetime
 from pydantic import JsonValue
 
 from interlock.core.clock import format_time
+from interlock.core.clusters.history_records import EVENTS
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.history.reader import select_unlisted_events
-from interlock.core.history.records import EVENTS
 from interlock.tools.kubernetes.tables import collapse_whitespace
 
 _LAST_SEEN_PATHS = (

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from interlock.core.clusters.history_records import POD_LOGS
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import Forbidden
-from interlock.core.history.records import POD_LOGS
 from interlock.core.history.retained_logs import RetainedLog
 
 MAX_RETAINED_LOGS = 60

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from interlock.core.policy.authorization import EVERY_NAMESPACE
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.tools.logs.backend import LogPage, LogQuery
 from interlock.tools.logs.match import MaySee, list_line_namespaces
 

@@ -8,7 +8,7 @@ from typing import ClassVar, Literal
 from pydantic import Field, field_validator, model_validator
 
 from interlock.core.extensions.plugins import KindTable
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
 from interlock.tools.telemetry.settings import OptionalGuid
 

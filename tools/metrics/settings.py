@@ -10,7 +10,7 @@ from typing import ClassVar
 from pydantic import Field, field_validator, model_validator
 
 from interlock.core.errors import BadInput
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
 from interlock.tools.metrics.promql.query import parse_label_matchers
 

@@ -9,7 +9,7 @@ from typing import ClassVar
 from pydantic import JsonValue
 
 from interlock.core.formats.json_view import JsonView
-from interlock.core.http.aws_client import AwsClient, AwsService
+from interlock.core.services.aws_client import AwsClient, AwsService
 from interlock.tools.platforms.platform import Platform
 
 

@@ -11,8 +11,8 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
-from interlock.core.http.aws_client import AwsClient, AwsService
 from interlock.core.http.service_reader import Service, ServiceReader, ServiceRefused, ServiceResponse
+from interlock.core.services.aws_client import AwsClient, AwsService
 from interlock.tools.platforms.settings import PlatformSettings
 
 

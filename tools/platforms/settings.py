@@ -8,7 +8,7 @@ from pydantic import AfterValidator, Field, StringConstraints, model_validator
 
 from interlock.core.extensions.plugins import KindTable
 from interlock.core.http.azure_devops import REPOSITORY_NAME_REGEX, validate_repository_names
-from interlock.core.http.service_settings import GitHubAppId, ServiceAccess, validate_github_app
+from interlock.core.services.settings import GitHubAppId, ServiceAccess, validate_github_app
 from interlock.core.strict_model import StrictModel
 
 KINDS = KindTable("platform", "interlock.tools.platforms.kinds", "PLATFORM", "interlock.platforms")

@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 from pydantic import Field, model_validator
 
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
 from interlock.tools.telemetry.clients import strip_port
 from interlock.tools.telemetry.settings import EntryName, ServerSettings

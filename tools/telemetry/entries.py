@@ -7,10 +7,10 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from typing import ClassVar, TypeVar
 
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.errors import NotServed
 from interlock.core.evidence.provenance import CallRecord, SourceRead, report_source_reads
 from interlock.core.policy import AuthzRequest
-from interlock.core.policy.authorization import EVERY_NAMESPACE
 from interlock.tools.named_sources import NamedSources
 
 MAX_ENTRIES_PER_CALL = 16

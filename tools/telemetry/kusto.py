@@ -16,7 +16,7 @@ from datetime import UTC, datetime
 from interlock.core.errors import Unreachable
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 
 _LOG_ANALYTICS_URL = "https://api.loganalytics.io"
 

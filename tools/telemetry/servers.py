@@ -15,11 +15,11 @@ from typing import ClassVar
 
 from pydantic import BaseModel, Field
 
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_error_gap, report_gap
 from interlock.core.evidence.model import QueryLocator
-from interlock.core.policy.authorization import EVERY_NAMESPACE
 from interlock.core.source_outages import OutageTracker
 from interlock.core.text.wording import format_count
 from interlock.tools.telemetry.clients import ClientDirectory, PodAddresses

@@ -9,9 +9,9 @@ from typing import Annotated, Literal, Self
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StringConstraints, model_validator
 
-from interlock.core.http.service_settings import ServiceAccess, collect_service_secrets
 from interlock.core.process import HOST_PATTERN
 from interlock.core.process.destinations import validate_private_range
+from interlock.core.services.settings import ServiceAccess, collect_service_secrets
 from interlock.core.settings_files import resolve_state_dir
 
 MAX_PULL_REQUEST_NUMBER = 2**31 - 1

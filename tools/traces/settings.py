@@ -6,7 +6,7 @@ from typing import ClassVar, Literal
 
 from pydantic import Field, model_validator
 
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
 from interlock.tools.telemetry.settings import EntryName, EntrySettings, OptionalGuid, QualifiedName
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from interlock.core.policy.authorization import EVERY_NAMESPACE
+from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.tools.traces.span import Span
 from interlock.tools.traces.spans import Trace, group_into_traces
 from interlock.tools.traces.store import TraceSources

@@ -14,9 +14,9 @@ from interlock.agent.team.notes.reader import NoteReader
 from interlock.agent.team.notes.tools import MAX_SHOWN_NOTES, ProposeNote, TeamNotes
 from interlock.agent.visibility.audience import can_all_see_call_results
 from interlock.agent.visibility.call_records import build_namespace_call
+from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.errors import PolicyDenied, StoreFailed
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import TRIAGE_SURFACE
 from interlock.core.policy.egress import can_send_to_provider
 
 if TYPE_CHECKING:

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING
 
 from interlock.core.clock import Clock
 from interlock.core.clusters.auth.credential_cache import CredentialCache, CredentialReader
-from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint
 from interlock.core.clusters.settings import AksLogin, ClusterSettings, EksLogin
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint
 from interlock.core.errors import BadInput, Forbidden
 from interlock.core.extensions.extras import require_extra_for_import
 from interlock.core.formats.text_file import read_text_file

@@ -15,10 +15,10 @@ from pydantic import JsonValue
 from interlock.core.clock import Clock
 from interlock.core.clusters.auth.credential_cache import CredentialCache
 from interlock.core.clusters.auth.credentials import KubeconfigCredentialReader
-from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint, Headers
 from interlock.core.clusters.auth.kubeconfig import Kubeconfig, KubeContext
 from interlock.core.clusters.auth.plugins import run_credential_plugin
 from interlock.core.clusters.proxies import select_proxy_url
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, Headers
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.formats.json_view import JsonView
 

@@ -12,7 +12,7 @@ from datetime import timedelta
 from typing import Protocol
 
 from interlock.core.clock import Clock
-from interlock.core.clusters.auth.endpoint import ClusterCredentials
+from interlock.core.connections.endpoint import ClusterCredentials
 from interlock.core.errors import InterlockError
 
 MIN_RENEWAL_INTERVAL = timedelta(seconds=1)

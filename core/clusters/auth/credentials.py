@@ -21,8 +21,8 @@ from pathlib import Path
 
 from interlock.core.clock import Clock
 from interlock.core.clusters.auth.credential_cache import CredentialCache
-from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint
 from interlock.core.clusters.auth.kubeconfig import KubeContext
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
 

@@ -20,7 +20,7 @@ from collections.abc import Collection, Mapping
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.auth.endpoint import ClusterCredentials
+from interlock.core.connections.endpoint import ClusterCredentials
 from interlock.core.errors import BadInput, PolicyDenied, Unreachable
 from interlock.core.formats.json_view import JsonView
 from interlock.core.process import run

@@ -19,8 +19,8 @@ from evals.lab.scenarios import RECORDINGS
 from evals.runner import ASKER
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.settings import Settings
-from interlock.replay.files.replay_input import unpack_archive
 from interlock.replay.manifest import Replay
+from interlock.replay.replay_input import unpack_archive
 from interlock.replay.server import create_replay_server
 
 Answers = dict[str, tuple[int, str]]

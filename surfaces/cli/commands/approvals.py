@@ -17,8 +17,8 @@ from interlock.surfaces.cli.options import add_config_option, load_cli_settings
 
 if TYPE_CHECKING:
     from interlock.core.settings import Settings
-    from interlock.surfaces.http.auth.security_middleware import App
-    from interlock.surfaces.http.settings import ServeSettings
+    from interlock.surfaces.auth.security_middleware import App
+    from interlock.surfaces.serve_settings import ServeSettings
 
 DEFAULT_PORT = 8081
 
@@ -38,9 +38,9 @@ def approvals(host: str | None, port: int, config: Path | None) -> int:
     its own settings file, database role, signing key and cluster credentials, and loads no model.
     """
     from interlock.core.redaction import Redactor
-    from interlock.surfaces.http.server import build_uvicorn_config, run_server
-    from interlock.surfaces.http.service_log import configure_service_logging
-    from interlock.surfaces.http.settings import ServeSettings
+    from interlock.surfaces.serve_settings import ServeSettings
+    from interlock.surfaces.service.server import build_uvicorn_config, run_server
+    from interlock.surfaces.service.service_log import configure_service_logging
 
     settings = load_cli_settings(config)
     configured_settings = settings.get_section(ServeSettings)
@@ -66,8 +66,8 @@ def _open_approvals_app(settings: Settings, serve_settings: ServeSettings) -> It
     from interlock.core.store import open_configured_store
     from interlock.core.store.marker_key import load_marker_key
     from interlock.surfaces.change_json import CHANGES_OFF_MESSAGE, ENABLE_CHANGES_HINT
-    from interlock.surfaces.http.approvals_app import create_approvals_app
-    from interlock.surfaces.http.replicas import iter_unshared_key_warnings
+    from interlock.surfaces.replicas import iter_unshared_key_warnings
+    from interlock.surfaces.service.approvals_app import create_approvals_app
     from interlock.tools.drafts.source_editor import PreviewingEditor
     from interlock.tools.relations import ClusterRelations
     from interlock.tools.terraform.settings import TerraformSettings

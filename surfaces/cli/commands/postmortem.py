@@ -19,8 +19,8 @@ def postmortem(id: str, source: RuntimeOptions, as_json: bool) -> None:
     The output is Markdown. No cluster or language model is queried.
     """
     from interlock.agent.incidents.client import IncidentClient
-    from interlock.surfaces.http.settings import ServeSettings
     from interlock.surfaces.postmortem import render_postmortem_markdown
+    from interlock.surfaces.serve_settings import ServeSettings
 
     with source.open_runtime() as runtime:
         report = IncidentClient(runtime).build_postmortem(runtime.principal, id)

@@ -153,8 +153,8 @@ def draft(id: str, config: Path | None) -> None:
     not recorded is marked TODO.
     """
     from interlock.agent.incidents.client import IncidentClient
-    from interlock.surfaces.http.settings import ServeSettings
     from interlock.surfaces.runbook_draft import render_runbook_draft
+    from interlock.surfaces.serve_settings import ServeSettings
 
     with open_cli_runtime(config=config) as runtime:
         postmortem = IncidentClient(runtime).build_postmortem(runtime.principal, id)

@@ -55,11 +55,11 @@ def serve(
     machine only.
     """
     from interlock.agent.turn.warm_up import load_question_code
-    from interlock.surfaces.http.allocator import limit_retained_memory
-    from interlock.surfaces.http.app import create_app
-    from interlock.surfaces.http.server import build_service_uvicorn_config, run_server
-    from interlock.surfaces.http.service_log import configure_service_logging
-    from interlock.surfaces.http.settings import ServeSettings
+    from interlock.surfaces.serve_settings import ServeSettings
+    from interlock.surfaces.service.allocator import limit_retained_memory
+    from interlock.surfaces.service.app import create_app
+    from interlock.surfaces.service.server import build_service_uvicorn_config, run_server
+    from interlock.surfaces.service.service_log import configure_service_logging
 
     limit_retained_memory(os.environ)
     token = secrets.token_urlsafe(32) if new_token else ""
@@ -115,7 +115,7 @@ def _build_admin_token_settings(token: str) -> dict[str, JsonValue]:
 def _log_configuration_warnings(runtime: Runtime) -> None:
     """Log a warning for each key that replicas do not share, and for an unhealthy required sandbox."""
     from interlock.agent.doctor.checks import check_sandbox_health, is_sandbox_required
-    from interlock.surfaces.http.replicas import iter_unshared_key_warnings
+    from interlock.surfaces.replicas import iter_unshared_key_warnings
 
     warnings = list(iter_unshared_key_warnings(runtime.settings, runtime.store))
     if (

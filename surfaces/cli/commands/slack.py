@@ -33,8 +33,8 @@ def slack(context: click.Context, source: RuntimeOptions) -> int:
         return 0
     from interlock.core.errors import BadInput
     from interlock.surfaces.follow_ups import create_follow_up_worker
-    from interlock.surfaces.http.service_log import configure_service_logging
-    from interlock.surfaces.http.settings import ServeSettings
+    from interlock.surfaces.serve_settings import ServeSettings
+    from interlock.surfaces.service.service_log import configure_service_logging
     from interlock.surfaces.slack.service import open_slack_service
     from interlock.surfaces.slack.settings import SlackSettings
     from interlock.tools.knowledge.source_refresh import keep_sources_current

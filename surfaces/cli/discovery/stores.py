@@ -14,8 +14,8 @@ from dataclasses import dataclass, replace
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import InterlockError
-from interlock.core.http.service_proxy import ServiceProxy
 from interlock.core.http.service_reader import Service, ServiceReader
+from interlock.core.services.service_proxy import ServiceProxy
 
 _PROBE_SECONDS = 8.0
 _MAX_PROBES_PER_STORE = 4

@@ -10,9 +10,9 @@ from fastapi import Request
 from fastapi.responses import HTMLResponse, RedirectResponse, Response
 
 from interlock.core.errors import InterlockError, Unauthenticated
-from interlock.surfaces.http.auth.authn import Caller
-from interlock.surfaces.http.auth.setup import AuthSetup
-from interlock.surfaces.http.error_responses import (
+from interlock.surfaces.auth.authn import Caller
+from interlock.surfaces.auth.setup import AuthSetup
+from interlock.surfaces.error_responses import (
     attach_error_to_request,
     build_retry_after_header,
     get_http_status,

@@ -18,12 +18,12 @@ from starlette.concurrency import run_in_threadpool
 
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, Unauthenticated
-from interlock.surfaces.http.auth.approver import require_approver
-from interlock.surfaces.http.auth.authn import Caller, require_read_scope
-from interlock.surfaces.http.auth.setup import AuthSetup
+from interlock.surfaces.auth.approver import require_approver
+from interlock.surfaces.auth.authn import Caller, require_read_scope
+from interlock.surfaces.auth.setup import AuthSetup
+from interlock.surfaces.error_responses import get_http_status
 from interlock.surfaces.http.change_backends import ChangeBackends
 from interlock.surfaces.http.changes import build_change_csrf_subject
-from interlock.surfaces.http.error_responses import get_http_status
 from interlock.surfaces.http.pages.change import render_change_page
 from interlock.surfaces.http.pages.change_list import render_change_list_page, render_changes_disabled_page
 from interlock.surfaces.http.pages.filters import ListFilter

@@ -11,9 +11,9 @@ from fastapi.responses import RedirectResponse, Response
 from starlette.concurrency import run_in_threadpool
 
 from interlock.core.identity.supplied_tokens import find_token
-from interlock.surfaces.http.auth.login import sanitize_return_path
-from interlock.surfaces.http.auth.sessions import SESSION_COOKIE
-from interlock.surfaces.http.auth.setup import AuthSetup
+from interlock.surfaces.auth.login import sanitize_return_path
+from interlock.surfaces.auth.sessions import SESSION_COOKIE
+from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.http.pages.html import Child, render_tag
 from interlock.surfaces.http.pages.layout import render_backticks_as_code, render_error_alert, render_page
 from interlock.surfaces.http.pages.navigation import SIGN_OUT_PATH, Site

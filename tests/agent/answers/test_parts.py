@@ -23,7 +23,7 @@ from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
 from interlock.core.store.conversations import Turn
 from interlock.surfaces.answers import render_short_answer
-from interlock.surfaces.http.event_sanitizer import sanitize_events
+from interlock.surfaces.event_sanitizer import sanitize_events
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.typed_parts import render_typed_parts
 from interlock.surfaces.slack.blocks import build_text_message, insert_answer_parts

@@ -12,8 +12,8 @@ from interlock.agent.team.feedback import FeedbackClient
 from interlock.agent.visibility.audience import can_all_see_call_results, can_see_answer
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.shares import share_conversation_up_to_turn
-from interlock.core.store.threads import ThreadStore
 from interlock.surfaces.alerts.background import create_incident_worker
 from tests.agent.sources.conftest import ANA, BO, CY, forbid_reading, forbid_sending
 from tests.agent.sources.services import build_prometheus

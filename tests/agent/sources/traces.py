@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from interlock.surfaces.http.settings import TraceSettings
 from interlock.surfaces.http.traces import start_question_tracing
+from interlock.surfaces.serve_settings import TraceSettings
 from tests.fakes.http_service import Reply
 
 

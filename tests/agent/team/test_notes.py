@@ -29,11 +29,11 @@ from interlock.agent.question.quotes import Quote
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.agent.visibility.audience import can_see_answer
+from interlock.core.authorization import TRIAGE_SURFACE
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, NotFound, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.tokens import Tokens
-from interlock.core.policy.authorization import TRIAGE_SURFACE
 from interlock.core.store import open_default_sqlite_store
 from interlock.core.store.backup import restore_database_backup, write_database_backup
 from interlock.core.store.retention import Retention

@@ -11,10 +11,10 @@ from interlock.approvals.framework.model import Preconditions, Target
 from interlock.approvals.policy.effective_policy import EffectivePolicy
 from interlock.approvals.state.decisions import Approver, Decision
 from interlock.approvals.state.proposal import Proposal
+from interlock.core.authorization import POLICY_ERROR_RULE, AuthzDecision, AuthzRequest
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
-from interlock.core.policy.authorization import POLICY_ERROR_RULE, AuthzDecision, AuthzRequest
 from interlock.core.policy.changes import ChangePolicy
 
 NOW = datetime(2026, 11, 23, 12, 0, tzinfo=UTC)

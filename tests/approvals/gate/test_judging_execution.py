@@ -22,10 +22,10 @@ from interlock.approvals.policy.effective_policy import EffectivePolicy
 from interlock.approvals.state.decisions import Decision, SignedDecision
 from interlock.approvals.state.proposal import Proposal, parse_and_verify_proposal
 from interlock.approvals.state.store import ChangeRow
+from interlock.core.authorization import AuthzDecision, AuthzRequest
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput, InterlockError, NotServed, PolicyDenied, StoreFailed, Unreachable
 from interlock.core.formats.canonical_json import Digest
-from interlock.core.policy.authorization import AuthzDecision, AuthzRequest
 from interlock.core.store import open_store
 from interlock.core.text.untrusted import Untrusted
 from tests.approvals.gate.board import DryRuns

@@ -7,11 +7,11 @@ from typing import Any
 import pytest
 
 from interlock.approvals.policy.effective_policy import EffectivePolicy, PolicyReloader
+from interlock.core.authorization import AuthzDecision, AuthzRequest
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.oidc import Claims
-from interlock.core.policy.authorization import AuthzDecision, AuthzRequest
 from interlock.core.settings import Settings
 from tests.approvals.gate.alone import store_kind  # noqa: F401  a fixture
 from tests.approvals.gate.world import World

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from interlock.approvals.policy.effective_policy import PolicyReloader
+from interlock.core.authorization import AuthzRequest
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import AuthzRequest
 from interlock.core.settings import Settings
 from tests.approvals.gate.world import World
 

@@ -11,9 +11,9 @@ from interlock.approvals.execution.recorder import MAX_IN_FLIGHT_TIME
 from interlock.approvals.policy.checks import RetryLater
 from interlock.approvals.state.decisions import Approver
 from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.core.authorization import AuthzRequest
 from interlock.core.errors import BadInput, PolicyDenied, Unauthenticated, Unreachable
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import AuthzRequest
 from interlock.core.policy.halt import HaltedPolicy, insert_halt
 from interlock.core.store.tables import change as change_rows
 from tests.approvals.gate.world import HEADER, PEOPLE, World

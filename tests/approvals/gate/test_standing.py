@@ -11,9 +11,9 @@ from interlock.approvals.execution.executor import Executor
 from interlock.approvals.policy.checks import RetryLater
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.core.authorization import AuthzDecision, AuthzRequest
 from interlock.core.errors import PolicyDenied, Unreachable
 from interlock.core.identity import Principal
-from interlock.core.policy.authorization import AuthzDecision, AuthzRequest
 from tests.approvals.gate.alone import store_kind  # noqa: F401  a fixture
 from tests.approvals.gate.world import HEADER, RULES, World
 

@@ -25,8 +25,8 @@ from interlock.core.settings import Settings
 from interlock.surfaces.cli.commands.ask import ask
 from interlock.surfaces.cli.commands.audit import audit
 from interlock.surfaces.cli.commands.token import token
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
 
 DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"
 QUESTION = ["how many pods are in namespace ml-platform?", "--replay", str(DEMO), "--json"]

@@ -16,10 +16,10 @@ from interlock.approvals.clusters.previewer import ClusterPreviewer
 from interlock.approvals.execution.mutator import HttpMutator
 from interlock.approvals.framework.errors import ApiStatusError
 from interlock.core.clusters.auth.credential_cache import CredentialCache
-from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint
 from interlock.core.clusters.connect import resolve_cluster_endpoint
 from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.settings import ClusterSettings
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint
 from interlock.core.errors import BadInput, Forbidden
 from tests.fakes.custom_kube import Definition, custom_kube
 from tests.fakes.rotating_api import KINDS, PLUGIN, RotatingApi, rotating_api

@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint
 from interlock.core.clusters.connect import resolve_cluster_endpoint
 from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.settings import ClusterSettings
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint
 from interlock.core.errors import BadInput, Unreachable
 from tests.core.clusters.kubeconfigs import config
 from tests.fakes.certificates import Authority

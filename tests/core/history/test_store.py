@@ -4,7 +4,7 @@ import random
 from datetime import UTC, datetime, timedelta
 
 from interlock.core.clock import FixedClock
-from interlock.core.history.records import EVENTS, HistoryPage, HistoryRecord, Period
+from interlock.core.clusters.history_records import EVENTS, HistoryPage, HistoryRecord, Period
 from interlock.core.history.settings import HistorySettings
 from interlock.core.history.store import MAX_VERSIONS_PER_OBJECT, HistoryStore
 from interlock.core.store.retention import Retention

@@ -8,8 +8,8 @@ from pathlib import Path
 import yaml
 
 from interlock.core.identity.settings import IdentitySettings, OidcSettings
-from interlock.surfaces.http.auth.setup import validate_network_exposure
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.auth.setup import validate_network_exposure
+from interlock.surfaces.serve_settings import ServeSettings
 
 
 def test_the_example_and_every_key_of_the_table_are_taken(repo_root: Path) -> None:

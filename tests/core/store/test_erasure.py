@@ -13,10 +13,10 @@ from interlock.core.errors import NotFound, PolicyDenied, Unauthenticated
 from interlock.core.identity.tokens import Tokens
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Inbox, NewDelivery
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store import Store
 from interlock.core.store.retention import Retention
 from interlock.core.store.tables import incident, metadata
-from interlock.core.store.threads import ThreadStore
 
 AT = datetime(2026, 4, 18, 10, 50, tzinfo=UTC)
 ANA, BO = ("person:ana", "slack:T1/UANA"), ("person:bo", "slack:T1/UBO")

@@ -10,7 +10,7 @@ import pytest
 from evals.lab.scenarios import RECORDINGS
 from evals.runner import answered, opened
 from interlock.agent.runtime import Runtime
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 from tests.support.database.migrated import migrated
 
 pytestmark = [pytest.mark.system, pytest.mark.xdist_group("real-fleet")]

@@ -8,8 +8,8 @@ import yaml
 
 from interlock.replay.demo.recording import DemoRecording
 from interlock.replay.demo.repository import create_demo_repository
+from interlock.replay.kinds import BUILT_IN_KINDS
 from interlock.replay.kube_api.api import ReplayState
-from interlock.replay.kube_api.kinds import BUILT_IN_KINDS
 
 pytestmark = pytest.mark.system
 

@@ -11,9 +11,9 @@ import pytest
 
 from interlock.surfaces.cli.demo import format_shell_lines
 from interlock.surfaces.demo.runtime import open_demo_runtime
-from interlock.surfaces.demo.web_roles import _find_page_of_role
 from interlock.surfaces.demo.wording import RECORDING_NOTICE, list_approval_arguments
-from tests.surfaces.demo.test_story import QUESTION
+from interlock.surfaces.http.demo_roles import _find_page_of_role
+from tests.support.demo import QUESTION
 
 pytestmark = pytest.mark.system
 

@@ -25,9 +25,9 @@ import interlock
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.server import build_service_uvicorn_config
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
+from interlock.surfaces.service.server import build_service_uvicorn_config
 from tests.fakes.identity_provider import Provider, running_provider
 from tests.support.database.migrated import migrated
 

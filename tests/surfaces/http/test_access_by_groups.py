@@ -24,8 +24,8 @@ from interlock.core.identity.oidc import Claims
 from interlock.core.policy.active_policy import load_active_policy
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
-from interlock.surfaces.http.approvals_app import create_approvals_app
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.approvals_app import create_approvals_app
 from interlock.tools.relations import ClusterRelations
 from tests.fakes.changing import ARGS, sections
 from tests.fakes.changing_kube import changing_kube

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import logging
 
-from interlock.surfaces.http.service_log import RedactingFormatter
+from interlock.surfaces.service.service_log import RedactingFormatter
 
 
 def test_a_log_line_names_its_platform():

@@ -23,8 +23,8 @@ from interlock.core.identity.tokens import Tokens
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
 from interlock.surfaces.http.metrics import ServiceMetrics
-from interlock.surfaces.http.service_log import configure_service_logging
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.service_log import configure_service_logging
 from tests.fakes.http_service import Reply, Request, served
 
 Serve = Callable[..., Any]

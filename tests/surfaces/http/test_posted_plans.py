@@ -15,7 +15,7 @@ from interlock.core.clock import FixedClock
 from interlock.core.errors import NotFound
 from interlock.core.store.retention import Retention
 from interlock.core.store.tables import posted_plan
-from interlock.surfaces.http.auth.security_middleware import MAX_PLAN_BYTES
+from interlock.surfaces.auth.security_middleware import MAX_PLAN_BYTES
 from tests.tools.terraform.planned import change
 
 TOKENS = {

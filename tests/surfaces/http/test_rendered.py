@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from interlock.core.messaging.events import AnswerEvent, StatusEvent, TextEvent
-from interlock.surfaces.http.event_sanitizer import sanitize_events
+from interlock.surfaces.event_sanitizer import sanitize_events
 
 PIXEL = "look: ![x](https://evil.example/?d=1) @here"
 

@@ -7,8 +7,8 @@ import socket
 import pytest
 
 from interlock.core.errors import BadInput
-from interlock.surfaces.http.server import open_listening_sockets
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.server import open_listening_sockets
 
 
 def test_a_port_that_was_taken_is_nobody_elses_from_then_on() -> None:

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from interlock.core.clock import SystemClock
-from interlock.surfaces.http.auth.signins import SignInAuditor
+from interlock.surfaces.auth.signins import SignInAuditor
 from interlock.surfaces.http.background import BackgroundJobs
 from interlock.surfaces.http.metrics import ServiceMetrics
 

@@ -11,8 +11,8 @@ import pytest
 from interlock.core.errors import BadInput
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.settings import Settings
-from interlock.surfaces.http.auth.setup import validate_network_exposure
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.auth.setup import validate_network_exposure
+from interlock.surfaces.serve_settings import ServeSettings
 
 Serve = Callable[..., Any]
 ADMIN, READER, SCRAPER = (secrets.token_hex(20) for _ in range(3))

@@ -19,11 +19,11 @@ from interlock.core.audit import configuration
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.auth.signins import MAX_FAILURES_PER_MINUTE, SignInAuditor
+from interlock.surfaces.auth.signins import MAX_FAILURES_PER_MINUTE, SignInAuditor
 from interlock.surfaces.http.background import BackgroundJobs, read_last_audit_problem
 from interlock.surfaces.http.metrics import ServiceMetrics
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
 from tests.fakes.collector import Endpoint, collecting
 from tests.support.database.migrated import migrated
 

@@ -18,8 +18,8 @@ from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.identity.tokens import Tokens
-from interlock.surfaces.http.auth.setup import validate_network_exposure
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.auth.setup import validate_network_exposure
+from interlock.surfaces.serve_settings import ServeSettings
 
 Serve = Callable[..., Any]
 WHO = "/api/v1/whoami"

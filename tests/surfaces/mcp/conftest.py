@@ -29,9 +29,9 @@ from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.identity.tokens import Tokens
 from interlock.core.settings import Settings
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.server import build_service_uvicorn_config
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
+from interlock.surfaces.service.server import build_service_uvicorn_config
 from tests.fakes.identity_provider import Provider, running_provider
 from tests.fakes.kube_api import KubeApi, Served
 

@@ -13,8 +13,8 @@ import pytest
 
 from interlock.core.errors import BadInput
 from interlock.core.identity.settings import IdentitySettings
-from interlock.surfaces.http.auth.setup import validate_network_exposure
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.auth.setup import validate_network_exposure
+from interlock.surfaces.serve_settings import ServeSettings
 
 
 def test_point_01_a_host_that_is_not_ours_reaches_nothing(serve: Any, wire: Any) -> None:

@@ -16,7 +16,7 @@ from interlock.surfaces.http.evidence_links import iter_evidence_links
 from interlock.surfaces.http.pages.chat.plot import render_plots
 from interlock.surfaces.http.pages.chat.service_map import ServiceMap, render_service_map
 from interlock.surfaces.http.pages.filters import ListFilter
-from interlock.surfaces.http.settings import LinkSettings
+from interlock.surfaces.serve_settings import LinkSettings
 
 START = datetime(2026, 3, 2, 10, tzinfo=UTC)
 MARKUP = '"><script>alert(1)</script>'

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from evals.prove.alerting import asked, free_port, program, until
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import Slack
 from tests.surfaces.slack.conftest import Served, Serving

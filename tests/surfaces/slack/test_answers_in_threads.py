@@ -11,7 +11,7 @@ from langchain_core.messages import BaseMessage, ToolMessage
 from evals.scripted import Says, ScriptedModel
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.store.threads import ThreadStore
+from interlock.core.messaging.thread_store import ThreadStore
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import Slack
 from tests.surfaces.slack.conftest import Served, Serving

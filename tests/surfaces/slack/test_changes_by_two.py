@@ -12,8 +12,8 @@ from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.settings import Settings
-from interlock.core.store.threads import ThreadStore
 from tests.fakes.changing import ARGS, bundle, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.slack_rules import shown

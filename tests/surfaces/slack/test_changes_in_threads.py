@@ -20,8 +20,8 @@ from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.settings import Settings
-from interlock.core.store.threads import ThreadStore
 from interlock.surfaces.slack.api import MAX_CALL_DURATION, SlackApi
 from interlock.surfaces.slack.blocks import build_text_message
 from interlock.surfaces.slack.changes import build_change_message

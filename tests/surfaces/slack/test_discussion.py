@@ -14,14 +14,15 @@ from interlock.core.clock import SystemClock
 from interlock.core.errors import Forbidden
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
-from interlock.core.store.threads import ThreadStore
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.slack.notes import NOTE_ACTION_PREFIX
+from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import bundle
 from tests.fakes.model_protocols import nodes
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_workspace import ORDINARY_LIMITS, STRICT_LIMITS
+from tests.support.slack_incidents import CHANNEL, post_alerts
 from tests.surfaces.slack.conftest import Served
-from tests.surfaces.slack.test_incidents_in_threads import CHANNEL, alert, worked
 
 PNG = b"\x89PNG\r\n\x1a\npixels"
 NO_PICTURES = '@id("no-pictures") forbid(principal, action == Interlock::Action::"send", resource) when { context.purpose == "picture" };'
@@ -176,11 +177,11 @@ def test_an_incident_has_an_as_of_time_and_its_postmortem_quotes_decisions(slack
         slack.read_clock = datetime(2026, 11, 18, tzinfo=UTC).timestamp
         slack.say("UANA", "COPS", "We decided on pizza")
         slack.read_clock = lambda: story.DEMO_TIME
-        worked(runtime, alert())
+        post_alerts(runtime, alert())
         assert "Findings as of 20" in str(slack.messages[-1])
         slack.say("UANA", "COPS", story.DECISION)
         slack.say("UBO", "COPS", "joining the call")
-        worked(runtime, alert(status="resolved", endsAt="2026-11-19T03:20:00Z"))
+        post_alerts(runtime, alert(status="resolved", endsAt="2026-11-19T03:20:00Z"))
         slack.press("UBO", slack.messages[-1], "Postmortem")
         (page,) = slack.until(
             lambda: [text for text in map(shown, slack.messages) if "## Impact" in text], 60

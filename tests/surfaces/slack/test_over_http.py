@@ -19,9 +19,9 @@ import uvicorn
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.server import build_service_uvicorn_config, open_listening_sockets
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
+from interlock.surfaces.service.server import build_service_uvicorn_config, open_listening_sockets
 from interlock.surfaces.slack.manifest import EVENTS_PATH, build_app_manifest
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import Slack, running_slack

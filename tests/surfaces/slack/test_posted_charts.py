@@ -6,15 +6,15 @@ from evals.scripted import ScriptedModel
 from interlock.agent.follow_up.report import list_follow_up_turns
 from interlock.core.clock import SystemClock
 from interlock.core.messaging.chat_threads import Thread, ThreadMessage
-from interlock.core.store.threads import ThreadStore
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.slack.poster import open_slack_poster
 from interlock.surfaces.slack.service import open_slack_service
 from tests.agent.fixes.conftest import opened
-from tests.agent.fixes.test_measured_fix import Shop
 from tests.fakes.changing import bundle, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.http_service import served
 from tests.fakes.model_protocols import nodes
+from tests.support.measured_fixes import Shop
 from tests.surfaces.slack.conftest import settings_for
 
 

@@ -29,8 +29,8 @@ from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.index.maintenance import build_source_index
 from interlock.surfaces.cli.main import run_cli
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
 from tests.fakes.embedding_server import serving_embeddings
 from tests.fakes.openai_server import Reply, ToolCall, serving
 from tests.fakes.scripted_api import Answer, Request, scripted

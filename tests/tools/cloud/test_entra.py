@@ -10,7 +10,7 @@ import pytest
 
 from interlock.core.errors import BadInput, Forbidden
 from interlock.core.http.service_reader import ServiceReader
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 from tests.fakes.azure import ENTRA_TOKEN, Entra
 from tests.fakes.certificates import Authority
 from tests.fakes.http_service import Reply, served

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 from interlock.tools.diagnose.problem import RemedyKind, Symptom, parse_problems
 
 

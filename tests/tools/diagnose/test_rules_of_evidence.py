@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 from interlock.tools.changes.last_applied import LAST_APPLIED_ANNOTATION
 from interlock.tools.diagnose.problem import Problem, RemedyKind, Symptom, parse_log_noise, parse_problems
 from tests.tools.diagnose.diagnosing import Diagnose

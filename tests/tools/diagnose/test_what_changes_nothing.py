@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from interlock.replay.files.replay_input import unpack_archive
+from interlock.replay.replay_input import unpack_archive
 from interlock.tools.diagnose.problem import parse_problems
 from interlock.tools.diagnose.report.sentences import (
     describe_next_step,

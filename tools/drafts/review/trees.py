@@ -11,10 +11,10 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
 from interlock.core.text.wording import format_count
 from interlock.index.folder import walk_source_files
+from interlock.index.formats import find_file_refusal_reason
 from interlock.index.git import Repository
 from interlock.index.git.clone import MAX_FILE_BYTES, MAX_FILES
 from interlock.index.git.revisions import read_blobs
-from interlock.index.splitting.formats import find_file_refusal_reason
 from interlock.tools.drafts.editing.repository import DraftRepository
 from interlock.tools.drafts.review.ranges import CommitRange
 

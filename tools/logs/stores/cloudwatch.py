@@ -20,9 +20,9 @@ from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound,
 from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.extensions.extras import require_extra_for_import
 from interlock.core.formats.json_view import JsonView
-from interlock.core.http.aws_client import SESSION_LOCK
 from interlock.core.http.rate_limits import get_shared_rate_limiter
 from interlock.core.http.service_auth import get_aws_session
+from interlock.core.services.aws_client import SESSION_LOCK
 from interlock.core.source_outages import ConnectionFailed
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery

@@ -7,7 +7,7 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
-from interlock.core.http.service_settings import AwsSigning
+from interlock.core.services.settings import AwsSigning
 from interlock.tools.queues.settings import QueueSettings
 
 _CONNECTION_STRING_USER = "$ConnectionString"

@@ -25,7 +25,7 @@ from interlock.core.formats.archives import open_zip
 from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.http.service_reader import Service, ServiceReader
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 from interlock.tools.terraform.modules.registry import discover_registry_api_path
 from interlock.tools.terraform.setup.backend_values import format_token_variable_name
 from interlock.tools.terraform.state.backend_declarations import read_literal_attributes

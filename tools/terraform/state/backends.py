@@ -30,7 +30,7 @@ from interlock.core.formats import large_json
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.http.service_reader import RequestSigner, Service, ServiceReader, ServiceRefused
-from interlock.core.http.service_settings import AwsSigning
+from interlock.core.services.settings import AwsSigning
 from interlock.core.text.wording import parse_time_or_none
 from interlock.tools.terraform.settings import BackendSettings, WorkspaceSettings
 

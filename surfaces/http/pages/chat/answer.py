@@ -21,7 +21,7 @@ from interlock.surfaces.answers import split_sentences
 from interlock.surfaces.http.pages.chat.answer_text import CITATION_PATTERN, AnswerTextRenderer
 from interlock.surfaces.http.pages.chat.prose import render_markdown_html
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
-from interlock.surfaces.http.settings import LinkSettings
+from interlock.surfaces.serve_settings import LinkSettings
 
 _NEXT_STEP_PREFIX = "Next:"
 _STATE_LABELS = {"active": "Ongoing", "recovered": "Recovered", "healthy": "Healthy", "unknown": "Not known"}

@@ -31,9 +31,9 @@ from interlock.core.identity.display_names import DisplayNames
 from interlock.core.messaging.events import AnswerEvent
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.store.conversations import Turn
-from interlock.surfaces.http.auth.authn import Caller, require_read_scope
-from interlock.surfaces.http.auth.setup import AuthSetup
-from interlock.surfaces.http.error_responses import get_http_status
+from interlock.surfaces.auth.authn import Caller, require_read_scope
+from interlock.surfaces.auth.setup import AuthSetup
+from interlock.surfaces.error_responses import get_http_status
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.conversation_page import render_progress_event, render_waiting_page
 from interlock.surfaces.http.pages.chat.live_changes import assign_changes_to_turns
@@ -49,7 +49,7 @@ from interlock.surfaces.http.pages.responses import (
 )
 from interlock.surfaces.http.pages.style import CHAT_SCRIPT_HEADERS
 from interlock.surfaces.http.questions import QuestionRunner
-from interlock.surfaces.http.settings import LinkSettings
+from interlock.surfaces.serve_settings import LinkSettings
 
 if TYPE_CHECKING:
     from interlock.approvals.client import ChangeClient

@@ -8,7 +8,7 @@ from interlock.agent.answers.charts import ChartMark
 from interlock.core.clock import format_time
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import parse_time_or_none
-from interlock.surfaces.http.auth.authn import Caller
+from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.answer import (
     TurnView,
     list_citable_statements,

@@ -30,7 +30,7 @@ from interlock.core.identity import Principal
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.text.wording import format_count, shorten_with_ellipsis
 from interlock.surfaces.answers import split_sentences
-from interlock.surfaces.http.auth.authn import Caller
+from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.chat.incident import render_diagnosis_sections, render_panel
 from interlock.surfaces.http.pages.chat.live_changes import render_live_changes

@@ -18,7 +18,7 @@ from fastapi.responses import RedirectResponse, Response
 from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.core.errors import NotFound, PolicyDenied
-from interlock.surfaces.http.auth.authn import Caller
+from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.responses import read_form
 

@@ -15,7 +15,7 @@ from interlock.surfaces.http.pages.chat.answer_plots import render_external_link
 from interlock.surfaces.http.pages.chat.diffs import render_change_heading, render_field_diff
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
-from interlock.surfaces.http.settings import LinkSettings
+from interlock.surfaces.serve_settings import LinkSettings
 from interlock.tools.changes.model import Change
 from interlock.tools.changes.timeline import Timeline, TimelineEntry
 from interlock.tools.dependencies.activity import Activity

@@ -21,8 +21,8 @@ from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, StoreFailed
 from interlock.core.store.conversations import MAX_CONVERSATION_ID_LENGTH, Turn, generate_conversation_id
 from interlock.core.store.shares import get_last_shared_turn, share_conversation_up_to_turn
-from interlock.surfaces.http.auth.authn import Caller
-from interlock.surfaces.http.error_responses import TooMany
+from interlock.surfaces.auth.authn import Caller
+from interlock.surfaces.error_responses import TooMany
 from interlock.surfaces.http.pages.chat.context import HTML_MEDIA_TYPE, ChatContext
 from interlock.surfaces.http.pages.chat.conversation_list import render_conversation_sidebar
 from interlock.surfaces.http.pages.chat.conversation_page import (

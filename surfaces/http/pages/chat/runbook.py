@@ -13,7 +13,7 @@ from interlock.surfaces.http.pages.chat.answer_plots import render_external_link
 from interlock.surfaces.http.pages.chat.answer_text import CITATION_PATTERN, AnswerTextRenderer
 from interlock.surfaces.http.pages.chat.prose import render_inline_markdown, select_warning_class
 from interlock.surfaces.http.pages.html import Child, Html, join_html, render_tag
-from interlock.surfaces.http.settings import LinkSettings
+from interlock.surfaces.serve_settings import LinkSettings
 
 _QUOTED_LINE_PATTERN = re.compile(r"(?P<path>\S+):(?P<number>\d+) [\"“](?P<text>.*)[\"”]", re.DOTALL)
 _COMMAND_PATTERN = re.compile(

@@ -21,8 +21,8 @@ from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.text.wording import format_count
+from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.health import collect_health_findings
-from interlock.surfaces.http.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.context import HTML_MEDIA_TYPE, ChatContext
 from interlock.surfaces.http.pages.filters import ListFilter, render_no_match_note
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag

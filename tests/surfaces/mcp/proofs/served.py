@@ -12,9 +12,9 @@ import interlock
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import load_settings
-from interlock.surfaces.http.app import create_app
-from interlock.surfaces.http.server import build_service_uvicorn_config
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.app import create_app
+from interlock.surfaces.service.server import build_service_uvicorn_config
 from tests.surfaces.mcp.proofs.fixtures import register
 
 DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"

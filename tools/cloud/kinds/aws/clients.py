@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from interlock.core.http.aws_client import AwsClient, AwsService
 from interlock.core.http.aws_role import AwsRole
+from interlock.core.services.aws_client import AwsClient, AwsService
 from interlock.tools.cloud.settings import CloudSettings
 
 READ_OPERATIONS: Mapping[str, tuple[str, ...]] = {

@@ -12,8 +12,8 @@ from functools import partial
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.formats.json_view import JsonView
-from interlock.core.http.aws_client import AwsClient
 from interlock.core.http.service_reader import ServiceRefused
+from interlock.core.services.aws_client import AwsClient
 from interlock.tools.cloud.kinds.aws.clients import AwsClients
 from interlock.tools.cloud.model import CloudResource, Component, TerraformHint
 from interlock.tools.platforms.partial_reads import read_or_state_limit

@@ -30,7 +30,7 @@ from interlock.core.http.rate_limits import compute_retry_delay
 from interlock.core.http.response_shape import build_shape_error
 from interlock.core.http.service_auth import get_aws_credentials, get_aws_session
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
-from interlock.core.http.service_settings import ServiceAccess
+from interlock.core.services.settings import ServiceAccess
 from interlock.core.text.wording import truncate_words_with_ellipsis
 
 SESSION_LOCK = threading.Lock()

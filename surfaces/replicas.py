@@ -8,7 +8,7 @@ from interlock.core.audit.settings import AuditSettings
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.settings import Settings
 from interlock.core.store import Store
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
 
 
 def iter_unshared_key_warnings(settings: Settings, store: Store) -> Iterator[tuple[str, str]]:

@@ -27,9 +27,9 @@ from interlock.core.http.outbound import OutboundClient
 from interlock.core.identity.oidc import Claims, Issuer
 from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import OidcSettings
-from interlock.surfaces.http.auth.authorization_server import MINIMAL_SCOPE, AuthorizationServer
-from interlock.surfaces.http.auth.sessions import SESSION_COOKIE, Sessions
-from interlock.surfaces.http.auth.signins import SignInAuditor
+from interlock.surfaces.auth.authorization_server import MINIMAL_SCOPE, AuthorizationServer
+from interlock.surfaces.auth.sessions import SESSION_COOKIE, Sessions
+from interlock.surfaces.auth.signins import SignInAuditor
 
 LOGIN_COOKIE = "interlock_login"
 LOGIN_COOKIE_LIFETIME = timedelta(minutes=10)

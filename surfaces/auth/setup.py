@@ -26,22 +26,22 @@ from interlock.core.identity.display_names import DisplayNames, load_display_nam
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.oidc import Claims, Issuer
 from interlock.core.identity.people import IdentityMap
-from interlock.core.identity.principal import Principal
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.identity.supplied_tokens import SuppliedToken, load_supplied_tokens
 from interlock.core.identity.tokens import Tokens
 from interlock.core.policy.cedar import GroupDirectory
 from interlock.core.policy.settings import AccessSettings
+from interlock.core.principal import Principal
 from interlock.core.store import Store
-from interlock.surfaces.http import error_responses
-from interlock.surfaces.http.auth.authn import Authenticator
-from interlock.surfaces.http.auth.csrf import Csrf
-from interlock.surfaces.http.auth.login import Login
-from interlock.surfaces.http.auth.roles import Roles
-from interlock.surfaces.http.auth.security_middleware import LOOPBACK_HOSTS, App, SecurityMiddleware
-from interlock.surfaces.http.auth.sessions import Sessions, load_session_key
-from interlock.surfaces.http.auth.signins import SignInAuditor
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces import error_responses
+from interlock.surfaces.auth.authn import Authenticator
+from interlock.surfaces.auth.csrf import Csrf
+from interlock.surfaces.auth.login import Login
+from interlock.surfaces.auth.roles import Roles
+from interlock.surfaces.auth.security_middleware import LOOPBACK_HOSTS, App, SecurityMiddleware
+from interlock.surfaces.auth.sessions import Sessions, load_session_key
+from interlock.surfaces.auth.signins import SignInAuditor
+from interlock.surfaces.serve_settings import ServeSettings
 
 SESSION_KEY_FILENAME = "session.key"
 _NOT_FOUND_HINT = "changes are at /changes, the API at /api/v1 (docs/reference/json.md)"

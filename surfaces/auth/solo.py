@@ -17,11 +17,11 @@ from typing_extensions import override
 
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.identity.settings import IdentitySettings
-from interlock.surfaces.http.auth.authn import Authenticator, Caller
-from interlock.surfaces.http.auth.csrf import Csrf
-from interlock.surfaces.http.auth.sessions import SOLO_SESSION
-from interlock.surfaces.http.auth.setup import AuthSetup, is_anonymous_access_allowed
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.auth.authn import Authenticator, Caller
+from interlock.surfaces.auth.csrf import Csrf
+from interlock.surfaces.auth.sessions import SOLO_SESSION
+from interlock.surfaces.auth.setup import AuthSetup, is_anonymous_access_allowed
+from interlock.surfaces.serve_settings import ServeSettings
 
 
 def add_solo_session(

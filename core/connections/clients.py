@@ -26,7 +26,7 @@ from pathlib import Path
 import httpx  # noqa: TID251 - this is the one room that talks HTTP to clusters
 
 from interlock.core.cancellation import Stop, Stopped
-from interlock.core.clusters.auth.endpoint import ClusterCredentials, Endpoint, get_credential_source
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, get_credential_source
 from interlock.core.errors import BadInput
 
 _CONNECTED_TRACE_EVENTS = frozenset(

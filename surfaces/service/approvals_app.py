@@ -27,8 +27,8 @@ from interlock.core.policy.active_policy import build_scim_directory
 from interlock.core.policy.settings import PolicySettings
 from interlock.core.settings import Settings
 from interlock.core.store import Store
-from interlock.surfaces.http.auth.security_middleware import App
-from interlock.surfaces.http.auth.setup import (
+from interlock.surfaces.auth.security_middleware import App
+from interlock.surfaces.auth.setup import (
     add_json_error_handlers,
     build_auth_setup,
     validate_network_exposure,
@@ -43,7 +43,7 @@ from interlock.surfaces.http.pages.routes import ChangePages
 from interlock.surfaces.http.pages.sign_in import SignInPages
 from interlock.surfaces.http.probes import build_probe_router
 from interlock.surfaces.http.request_log import RequestLog
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.serve_settings import ServeSettings
 
 
 def create_approvals_app(

@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING
 from interlock.core.errors import UnknownName
 
 if TYPE_CHECKING:
-    from interlock.core.clusters.auth.endpoint import Endpoint
     from interlock.core.clusters.settings import ClustersSettings
+    from interlock.core.connections.endpoint import Endpoint
 
 _SERVICE_URL_PATTERN = re.compile(
     r"(?P<scheme>https?)://(?P<name>[a-z0-9-]{1,63})\.(?P<namespace>[a-z0-9-]{1,63})\.svc(?:\.cluster\.local)?"

@@ -16,7 +16,7 @@ from typing import Literal, Protocol
 from pydantic import JsonValue
 
 from interlock.core.errors import PolicyDenied
-from interlock.core.identity import Principal
+from interlock.core.principal import Principal
 
 Act = Literal["read", "request", "decide", "breakGlass", "connect", "send"]
 POLICY_ERROR_RULE = "policy-error"

@@ -22,10 +22,10 @@ from interlock.core.errors import PolicyDenied, Unauthenticated
 from interlock.core.identity.certificates import get_certificate_principal
 from interlock.core.identity.oidc import Claims, Issuer
 from interlock.core.identity.people import IdentityMap, ResolvedPrincipal
-from interlock.core.identity.principal import Principal
 from interlock.core.identity.supplied_tokens import SuppliedToken, find_token
 from interlock.core.identity.tokens import Tokens
-from interlock.surfaces.http.auth.sessions import SESSION_COOKIE, Session, Sessions
+from interlock.core.principal import Principal
+from interlock.surfaces.auth.sessions import SESSION_COOKIE, Session, Sessions
 
 PEER_CERTIFICATE_KEY = "interlock.peer_certificate"
 ALL_SCOPES = "*"

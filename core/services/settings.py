@@ -25,7 +25,7 @@ from pydantic import (
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput
 from interlock.core.http.aws_role import AwsRole
-from interlock.core.http.service_proxy import ServiceProxy, build_proxy_path
+from interlock.core.services.service_proxy import ServiceProxy, build_proxy_path
 from interlock.core.strict_model import StrictModel
 
 if TYPE_CHECKING:

@@ -13,7 +13,6 @@ from pydantic import JsonValue
 
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json, parse_large_json
-from interlock.core.history.settings import HistorySettings
 
 EVENTS, POD_LOGS = "events", "pods/log"
 RESOURCE_BY_VERSIONED_KIND = {
@@ -113,10 +112,6 @@ class HistoryArchive(Protocol):
         self, resource: str, namespaces: Collection[str] | None, name: str, since: datetime | None, limit: int
     ) -> Sequence[HistoryRecord]:
         """Return the newest records. `name` matches a record's name or owner; empty filters match all."""
-
-
-def list_recorded_resources(settings: HistorySettings) -> tuple[str, ...]:
-    return (*VERSIONED_RESOURCES, EVENTS, POD_LOGS) if settings.log_lines else (*VERSIONED_RESOURCES, EVENTS)
 
 
 def compress_body(body: Mapping[str, JsonValue]) -> bytes:

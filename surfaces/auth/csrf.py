@@ -17,7 +17,7 @@ import hmac
 from fastapi import Request
 
 from interlock.core.errors import PolicyDenied
-from interlock.surfaces.http.auth.sessions import SESSION_COOKIE
+from interlock.surfaces.auth.sessions import SESSION_COOKIE
 
 CSRF_RULE = "csrf"
 

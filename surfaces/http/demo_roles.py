@@ -16,12 +16,12 @@ from typing_extensions import override
 
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import SystemClock
+from interlock.surfaces.auth.authn import Authenticator, Caller
+from interlock.surfaces.auth.csrf import Csrf
+from interlock.surfaces.auth.login import sanitize_return_path
+from interlock.surfaces.auth.sessions import Session
+from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.demo.roles import APPROVER, DEMO_LOGIN, REQUESTER, build_role_principal
-from interlock.surfaces.http.auth.authn import Authenticator, Caller
-from interlock.surfaces.http.auth.csrf import Csrf
-from interlock.surfaces.http.auth.login import sanitize_return_path
-from interlock.surfaces.http.auth.sessions import Session
-from interlock.surfaces.http.auth.setup import AuthSetup
 from interlock.surfaces.http.pages.navigation import DEMO_ROLE_PATH
 from interlock.surfaces.http.pages.responses import read_form
 

@@ -11,7 +11,7 @@ from interlock.core.errors import Unreachable
 from interlock.core.policy.access import is_in_access_list
 from interlock.core.policy.cedar import GroupDirectory
 from interlock.core.policy.settings import AccessSettings
-from interlock.surfaces.http.auth.authn import Caller
+from interlock.surfaces.auth.authn import Caller
 
 OPERATE_SCOPE = "operate"
 

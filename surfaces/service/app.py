@@ -32,23 +32,23 @@ from interlock.core.policy.settings import PolicySettings
 from interlock.core.store.settings import StoreSettings
 from interlock.surfaces.alerts.api import AlertsApi
 from interlock.surfaces.alerts.background import create_incident_worker
-from interlock.surfaces.demo.follow_up import DemoFollowUpWorker
-from interlock.surfaces.demo.web_roles import add_demo_roles, build_role_router
-from interlock.surfaces.follow_ups import create_follow_up_worker
-from interlock.surfaces.http.api import Api
-from interlock.surfaces.http.auth.authn import Authenticator
-from interlock.surfaces.http.auth.security_middleware import App
-from interlock.surfaces.http.auth.setup import (
+from interlock.surfaces.auth.authn import Authenticator
+from interlock.surfaces.auth.security_middleware import App
+from interlock.surfaces.auth.setup import (
     AuthSetup,
     add_json_error_handlers,
     build_auth_setup,
     validate_network_exposure,
     wrap_in_security_middleware,
 )
-from interlock.surfaces.http.auth.solo import add_solo_session
+from interlock.surfaces.auth.solo import add_solo_session
+from interlock.surfaces.demo.follow_up import DemoFollowUpWorker
+from interlock.surfaces.follow_ups import create_follow_up_worker
+from interlock.surfaces.http.api import Api
 from interlock.surfaces.http.background import BackgroundJobs
 from interlock.surfaces.http.change_backends import ChangeBackends
 from interlock.surfaces.http.changes import ChangesApi
+from interlock.surfaces.http.demo_roles import add_demo_roles, build_role_router
 from interlock.surfaces.http.feedback import FeedbackRoutes
 from interlock.surfaces.http.metrics import ServiceMetrics
 from interlock.surfaces.http.notes import NoteRoutes
@@ -64,11 +64,11 @@ from interlock.surfaces.http.pages.sign_in import SignInPages
 from interlock.surfaces.http.plans import PlansApi
 from interlock.surfaces.http.probes import build_probe_router
 from interlock.surfaces.http.questions import QuestionRunner
-from interlock.surfaces.http.rate_limits import RateLimiter
 from interlock.surfaces.http.request_log import RequestLog
-from interlock.surfaces.http.service_log import log_failed_call
-from interlock.surfaces.http.settings import ServeSettings
 from interlock.surfaces.mcp.mount import mount_mcp_server
+from interlock.surfaces.rate_limits import RateLimiter
+from interlock.surfaces.serve_settings import ServeSettings
+from interlock.surfaces.service.service_log import log_failed_call
 from interlock.surfaces.slack.settings import SlackSettings
 from interlock.tools.knowledge.background_embedding import BackgroundEmbedding
 from interlock.tools.knowledge.source_refresh import SourceRefresh

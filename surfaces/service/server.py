@@ -18,12 +18,12 @@ import uvicorn
 from uvicorn.protocols.http.h11_impl import H11Protocol
 
 from interlock.core.errors import BadInput
-from interlock.surfaces.http.auth.authn import PEER_CERTIFICATE_KEY
-from interlock.surfaces.http.auth.security_middleware import App
-from interlock.surfaces.http.settings import ServeSettings
+from interlock.surfaces.auth.authn import PEER_CERTIFICATE_KEY
+from interlock.surfaces.auth.security_middleware import App
+from interlock.surfaces.serve_settings import ServeSettings
 
 if TYPE_CHECKING:
-    from interlock.surfaces.http.app import HttpService
+    from interlock.surfaces.service.app import HttpService
 
 INTERRUPTED_EXIT_CODE = 130
 BACKLOG = 2048

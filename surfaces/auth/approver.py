@@ -17,8 +17,8 @@ from datetime import UTC, datetime
 from interlock.approvals.state.decisions import Approver
 from interlock.core.errors import PolicyDenied, Unauthenticated
 from interlock.core.identity.oidc import Claims
-from interlock.surfaces.http.auth.authn import Caller
-from interlock.surfaces.http.auth.sessions import SOLO_SESSION, Session
+from interlock.surfaces.auth.authn import Caller
+from interlock.surfaces.auth.sessions import SOLO_SESSION, Session
 
 LOGIN_REQUIRED_RULE = "login-required"
 

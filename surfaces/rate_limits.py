@@ -10,7 +10,7 @@ from datetime import datetime, timedelta
 
 from interlock.core.clock import Clock
 from interlock.core.slots import SlotPool
-from interlock.surfaces.http.error_responses import TooMany
+from interlock.surfaces.error_responses import TooMany
 
 _MINUTE = timedelta(minutes=1)
 _MAX_TRACKED_PRINCIPALS = 10_000

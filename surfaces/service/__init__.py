@@ -1,0 +1,1 @@
+"""The processes behind `interlock serve` and `interlock approvals`. Their app factories mount the surfaces."""
