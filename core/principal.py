@@ -1,7 +1,6 @@
 """Defines `Principal`, the identity that every call carries.
 
-Guarantees: a principal is immutable and has one canonical id. The other modules of this package do the
-authentication.
+Guarantees: a principal is immutable and has one canonical id. `core.identity` does the authentication.
 """
 
 from __future__ import annotations

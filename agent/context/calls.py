@@ -166,10 +166,6 @@ class QuestionCalls:
     def __iter__(self) -> Iterator[CompletedCall]:
         return iter(self._completed_calls.values())
 
-    def list_failed_calls(self) -> list[CompletedCall]:
-        """Return the calls that ended in an error."""
-        return [completed for completed in self if completed.error]
-
     def list_access_refusals(self) -> list[str]:
         """Return the distinct messages of the calls that were refused. A refusal always limits the answer."""
         return list(dict.fromkeys(completed.refusal for completed in self if completed.refusal))

@@ -23,7 +23,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-import httpx  # noqa: TID251 - this is the one room that talks HTTP to clusters
+import httpx  # noqa: TID251 - this module builds the clients for clusters and services
 
 from interlock.core.cancellation import Stop, Stopped
 from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, get_credential_source

@@ -66,7 +66,7 @@ class ServiceRefused(InterlockError):
 
 
 class ClusterRoute(Protocol):
-    """A route through a cluster's API server; see `service_proxy`."""
+    """A route through a cluster's API server; see `core.services.service_proxy`."""
 
     def allows_request(self, method: str, request_target: str) -> bool:
         """Return whether the request may carry the cluster's credential."""

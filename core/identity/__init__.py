@@ -1,6 +1,6 @@
 """The types that identify a user, and the ways to authenticate one. Only surfaces authenticate users.
 
-`principal` defines the types. `people` maps every alias to one canonical person. `oidc`, `tokens` and
+`core.principal` defines the types. `people` maps every alias to one canonical person. `oidc`, `tokens` and
 `certificates` verify presented credentials. `directory` reads groups from a source that tokens cannot
 influence.
 """

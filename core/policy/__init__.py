@@ -2,7 +2,7 @@
 
 Anything other than an explicit allow is a refusal that names its rule.
 
-`authorization` defines the request types and the default policy. `bundle` reads a team's own policies, and
+`core.authorization` defines the request types and the default policy. `bundle` reads a team's own policies, and
 `cedar` evaluates them. `widening` and `activation` ensure that one person alone cannot widen permissions.
 `egress` decides which data may be sent to a model, and `budgets` limits how much.
 """

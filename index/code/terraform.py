@@ -12,8 +12,8 @@ from posixpath import basename
 from typing import TYPE_CHECKING
 
 from interlock.core.hcl.parser import find_body_node, parse_hcl, read_block_type_and_labels, read_node_text
-from interlock.index.code import hcl_scanner
 from interlock.index.code.model import CodeAttribute, CodeBlock, ParsedFile, Ref, flatten_and_truncate
+from interlock.index.splitting import hcl_scanner
 
 if TYPE_CHECKING:
     from tree_sitter import Node

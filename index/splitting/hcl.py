@@ -1,6 +1,6 @@
 """Splits Terraform, Terragrunt and other HCL files into top-level blocks, using tree-sitter.
 
-A file with a syntax error is split by brace depth instead (`code.hcl_scanner`), so a missing brace affects one
+A file with a syntax error is split by brace depth instead (`hcl_scanner`), so a missing brace affects one
 block and not the whole file.
 """
 
@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from interlock.core.hcl.parser import find_body_node, parse_hcl, read_block_type_and_labels, read_node_text
 from interlock.index.chunks import Block, Outline
-from interlock.index.code import hcl_scanner
+from interlock.index.splitting import hcl_scanner
 from interlock.index.splitting.spans import split_and_trim_blocks
 
 if TYPE_CHECKING:

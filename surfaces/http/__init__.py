@@ -1,1 +1,1 @@
-"""The HTTP surface. One app factory mounts the API, the login, the pages and other surfaces."""
+"""The HTTP API and the browser pages. `surfaces/service` mounts them."""
