@@ -5,7 +5,7 @@ from __future__ import annotations
 import fcntl
 import socket
 import urllib.request
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from urllib.parse import unquote, urldefrag
@@ -17,21 +17,17 @@ from interlock.agent.composition.own_secrets import collect_own_secrets
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.identity import Principal
-from interlock.core.policy import LocalReadPolicy
 from interlock.core.settings import Settings
 from interlock.tools.knowledge.access import build_source_access_predicate
-from interlock.tools.knowledge.factory import build_knowledge_sources
-from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeOptions, KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
 from interlock.tools.knowledge.pages import build_hit_excerpt
 from interlock.tools.knowledge.settings import KnowledgeSettings
 from tests.fakes import confluence, notion
 from tests.fakes.wiki import Wiki, serving
+from tests.support.wiki_search import BEN, POLICY, Open, build_wiki_opener, find_texts
 
-POLICY = LocalReadPolicy()
 DBA = Principal("local:ana", groups=("dba",))
-BEN = Principal("local:ben")
 QUEUE = "<h1>Checkout queue</h1><p>Orders wait.</p><h2>Drain the queue</h2><p>Scale the limpet workers to six.</p>"
-Open = Callable[[], KnowledgeBase]
 
 
 @pytest.fixture
@@ -51,20 +47,9 @@ def space() -> Iterator[confluence.Confluence]:
 @pytest.fixture
 def opened(space: confluence.Confluence, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Open:
     monkeypatch.setenv("WIKI_TOKEN", space.token)
-    return _library(
+    return build_wiki_opener(
         tmp_path, "confluence", {"base_url": f"{space.url}/wiki", "space_key": "OPS"}, "api_token"
     )
-
-
-def _library(cache: Path, reader: str, settings: dict[str, str], secret: str) -> Open:
-    source = {"reader": reader, "settings": settings, "secrets": {secret: "WIKI_TOKEN"}, "everyone": True}
-    section = KnowledgeSettings.model_validate({"sources": [source]})
-    means = KnowledgeOptions(str, "t", cache)
-    return lambda: KnowledgeBase(build_knowledge_sources(section), means=means, use_shipped_runbooks=False)
-
-
-def texts(library: KnowledgeBase, query: str, reader: Principal = BEN) -> str:
-    return "\n".join(hit.text for hit in library.seen_by(POLICY, reader).find(query)[0])
 
 
 def test_a_page_is_found_and_its_citation_opens_at_the_heading(opened: Open, space: Wiki) -> None:
@@ -80,14 +65,14 @@ def test_a_page_is_found_and_its_citation_opens_at_the_heading(opened: Open, spa
 def test_only_what_changed_is_read_again_and_what_is_gone_goes(
     opened: Open, space: confluence.Confluence
 ) -> None:
-    assert "barnacle" in texts(opened(), "failover replica")
+    assert "barnacle" in find_texts(opened(), "failover replica")
     space.pages["11"] = confluence.Page("Checkout queue", QUEUE.replace("limpet", "oyster"), version=2)
     del space.pages["12"]
     space.served.clear()
     library = opened()
     library.fetch()
-    assert "oyster" in texts(library, "scale the workers")
-    assert "barnacle" not in texts(library, "failover replica")
+    assert "oyster" in find_texts(library, "scale the workers")
+    assert "barnacle" not in find_texts(library, "failover replica")
     assert [call for call in space.served if call.rpartition("/")[2].isdigit()] == [
         "GET /wiki/rest/api/content/11"
     ]
@@ -95,11 +80,11 @@ def test_only_what_changed_is_read_again_and_what_is_gone_goes(
 
 def test_a_running_process_sees_what_another_fetched(opened: Open, space: confluence.Confluence) -> None:
     library = opened()
-    assert "limpet" in texts(library, "scale the workers")
+    assert "limpet" in find_texts(library, "scale the workers")
     space.pages["11"].groups = ["payments"]
     opened().fetch()
-    assert "limpet" not in texts(library, "scale the workers")
-    assert "limpet" in texts(library, "scale the workers", Principal("local:cy", groups=("payments",)))
+    assert "limpet" not in find_texts(library, "scale the workers")
+    assert "limpet" in find_texts(library, "scale the workers", Principal("local:cy", groups=("payments",)))
     space.pages.clear()
     opened().fetch()
     assert "may be out of date" in library.describe_old_copies()[0]
@@ -110,9 +95,9 @@ def test_who_may_not_read_a_page_there_does_not_find_it_here(
 ) -> None:
     library = opened()
     for secret, query in (("periwinkle", "root access vault"), ("whelk", "under it key")):
-        assert secret in texts(library, query, DBA)
-        assert secret not in texts(library, query, BEN)
-    assert "cockle" not in texts(library, "diary", DBA)
+        assert secret in find_texts(library, query, DBA)
+        assert secret not in find_texts(library, query, BEN)
+    assert "cockle" not in find_texts(library, "diary", DBA)
     assert library.seen_by(POLICY, BEN).unread() == []  # a restricted page is not even counted
     assert any("1 page left out" in said for said in library.fetch())
     (hit, *_) = library.seen_by(POLICY, BEN).find("drain the queue")[0]
@@ -121,33 +106,33 @@ def test_who_may_not_read_a_page_there_does_not_find_it_here(
     space.pages["11"].groups = ["dba"]  # restricting a page is no new version of it
     library.fetch()
     assert not library.may_see_cited(build_source_access_predicate(POLICY, BEN), cited)
-    assert "limpet" in texts(library, "scale the workers", DBA)
-    assert "limpet" not in texts(library, "scale the workers", BEN)
+    assert "limpet" in find_texts(library, "scale the workers", DBA)
+    assert "limpet" not in find_texts(library, "scale the workers", BEN)
 
 
 def test_an_outage_leaves_the_pages_as_they_were_and_is_said(
     opened: Open, space: Wiki, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    assert "limpet" in texts(opened(), "scale the workers")
+    assert "limpet" in find_texts(opened(), "scale the workers")
     monkeypatch.setenv("WIKI_TOKEN", "revoked-token")
     library = opened()
     (said, *_) = library.fetch()
     assert "shown as it was read last" in said
     assert "revoked-token" not in said
-    assert "limpet" in texts(library, "scale the workers")
+    assert "limpet" in find_texts(library, "scale the workers")
 
 
 def test_neither_an_empty_list_nor_a_forgotten_variable_empties_the_index(
     opened: Open, space: confluence.Confluence, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    assert "limpet" in texts(opened(), "scale the workers")
+    assert "limpet" in find_texts(opened(), "scale the workers")
     space.pages.clear()  # what a space answers to an account that lost its right
     library = opened()
     assert any("lists no page any more; shown as it was read last" in said for said in library.fetch())
-    assert "limpet" in texts(library, "scale the workers")
+    assert "limpet" in find_texts(library, "scale the workers")
     monkeypatch.delenv("WIKI_TOKEN")
     assert any("WIKI_TOKEN is not set; shown as it was read last" in said for said in library.fetch())
-    assert "limpet" in texts(library, "scale the workers")
+    assert "limpet" in find_texts(library, "scale the workers")
 
 
 def test_a_title_of_any_letters_and_the_link_stay(opened: Open, space: confluence.Confluence) -> None:
@@ -161,25 +146,25 @@ def test_what_a_run_that_was_cut_off_left_is_removed(
     opened: Open, space: confluence.Confluence, tmp_path: Path
 ) -> None:
     library = opened()
-    assert "limpet" in texts(library, "scale the workers")
+    assert "limpet" in find_texts(library, "scale the workers")
     (state,) = tmp_path.glob("documents/*/pages.json")
     left = state.parent / "for-all" / "99" / "Secret.md"  # written, and restricted before the next run
     left.parent.mkdir()
     left.write_text("# Secret\nThe conch code.\n")
     state.write_text("")  # the disk lost power
-    assert "limpet" in texts(opened(), "scale the workers")
+    assert "limpet" in find_texts(opened(), "scale the workers")
     library.fetch()
     assert not left.exists()
-    assert "conch" not in texts(library, "secret code")
-    assert "periwinkle" in texts(library, "root access vault", DBA)
+    assert "conch" not in find_texts(library, "secret code")
+    assert "periwinkle" in find_texts(library, "root access vault", DBA)
 
 
 def test_a_question_does_not_wait_for_a_fetch(opened: Open, tmp_path: Path) -> None:
-    assert "limpet" in texts(opened(), "scale the workers")
+    assert "limpet" in find_texts(opened(), "scale the workers")
     (lock,) = tmp_path.glob("documents/*/lock")
     with lock.open("a") as held, ThreadPoolExecutor(1) as pool:
         fcntl.flock(held, fcntl.LOCK_EX)  # another process fetches
-        asked = pool.submit(texts, opened(), "scale the workers")
+        asked = pool.submit(find_texts, opened(), "scale the workers")
         try:
             assert "limpet" in asked.result(timeout=20)
         finally:
@@ -196,7 +181,7 @@ def test_a_question_does_not_wait_for_the_first_fetch_either(
     library = KnowledgeBase(sources, means=known.means, use_shipped_runbooks=False)
     space.open.clear()
     with ThreadPoolExecutor(2) as pool:
-        first = pool.submit(texts, library, "scale the workers")
+        first = pool.submit(find_texts, library, "scale the workers")
         try:
             while not library.layouts.copies[0]._first_fetch_lock.locked():
                 assert not first.done()
@@ -214,7 +199,7 @@ def test_an_end_does_not_wait_for_a_whole_wiki_and_the_next_run_goes_on(opened: 
     stop.set()
     with use_stop_signal(stop), pytest.raises(Stopped):
         assert opened().folders
-    assert "limpet" in texts(opened(), "scale the workers")
+    assert "limpet" in find_texts(opened(), "scale the workers")
 
 
 def test_a_first_run_that_was_cut_off_is_gone_on_with(opened: Open, space: confluence.Confluence) -> None:
@@ -224,7 +209,7 @@ def test_a_first_run_that_was_cut_off_is_gone_on_with(opened: Open, space: confl
     assert any("cannot be read" in limit for limit in opened().find("failover replica")[1])
     for key, page in space.pages.items():
         page.html = texts_of[key]
-    assert "barnacle" in texts(opened(), "failover replica")
+    assert "barnacle" in find_texts(opened(), "failover replica")
 
 
 def test_a_page_that_cannot_be_read_costs_no_other(opened: Open, space: confluence.Confluence) -> None:
@@ -235,7 +220,7 @@ def test_a_page_that_cannot_be_read_costs_no_other(opened: Open, space: confluen
     assert any("1 page could not be read" in limit for limit in limits)
     space.pages["11"].html = html
     library.fetch()
-    assert "limpet" in texts(library, "scale the workers")
+    assert "limpet" in find_texts(library, "scale the workers")
 
 
 def test_a_wrong_token_at_first_costs_the_source_and_names_the_fix(
@@ -269,7 +254,7 @@ def workspace(monkeypatch: pytest.MonkeyPatch) -> Iterator[notion.Notion]:
 
 
 def test_notion_is_read_past_its_first_answer_with_headings(workspace: notion.Notion, tmp_path: Path) -> None:
-    opened = _library(tmp_path, "notion", {}, "integration_token")
+    opened = build_wiki_opener(tmp_path, "notion", {}, "integration_token")
     (hit, *_) = opened().find("restart the worker")[0]
     assert "mussel" in hit.text
     assert hit.heading_path[-1] == "Restart the worker"
@@ -279,8 +264,8 @@ def test_notion_is_read_past_its_first_answer_with_headings(workspace: notion.No
     workspace.served.clear()
     library = opened()
     library.fetch()
-    assert "scallop" in texts(library, "scallop plan")
-    assert "mussel" not in texts(library, "restart the worker")
+    assert "scallop" in find_texts(library, "scallop plan")
+    assert "mussel" not in find_texts(library, "restart the worker")
     assert [call for call in workspace.served if "blocks" in call] == ["GET /v1/blocks/page-3/children"]
 
 
@@ -327,7 +312,7 @@ def test_a_cache_that_cannot_be_written_costs_the_source_and_is_said(
     monkeypatch.setenv("WIKI_TOKEN", space.token)
     (tmp_path / "file").write_text("in the way")
     settings = {"base_url": f"{space.url}/wiki", "space_key": "OPS"}
-    hits, limits = _library(tmp_path / "file", "confluence", settings, "api_token")().find("queue")
+    hits, limits = build_wiki_opener(tmp_path / "file", "confluence", settings, "api_token")().find("queue")
     assert hits == []
     assert any("can be stored in" in limit and "Not a directory" in limit for limit in limits)
 

@@ -13,7 +13,7 @@ from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.pages import build_hit_excerpt
 from tests.fakes import confluence, notion
 from tests.fakes.wiki import serving
-from tests.index.test_remote_pages import BEN, POLICY, _library, texts
+from tests.support.wiki_search import BEN, POLICY, build_wiki_opener, find_texts
 
 SITE = "https://acme.atlassian.test/wiki"
 
@@ -45,7 +45,7 @@ def cloud() -> Iterator[confluence.ConfluenceCloud]:
 
 def space(wiki: confluence.Confluence, cache: Path, **more: str) -> KnowledgeBase:
     settings = {"base_url": f"{wiki.url}/wiki", "space_key": "OPS", **more}
-    return _library(cache, "confluence", settings, "api_token")()
+    return build_wiki_opener(cache, "confluence", settings, "api_token")()
 
 
 def link(library: KnowledgeBase, query: str) -> str:
@@ -60,10 +60,12 @@ def test_cloud_gives_pages_with_restrictions_and_the_address_of_the_site(
     cloud.busy = 1
     library = space(cloud, tmp_path, api="v2")
     assert link(library, "drain") == f"{SITE}/spaces/OPS/pages/11/Queue"
-    assert "## Drain\n```\nscale up\nwait\n```\ngraph (https://dash.test/q)" in texts(library, "drain")
+    assert "## Drain\n```\nscale up\nwait\n```\ngraph (https://dash.test/q)" in find_texts(library, "drain")
     for group, keys in {"web": [], "sre": ["whelk"], "dba": ["whelk", "cockle"]}.items():
         reader = Principal("local:ana", groups=(group,))
-        assert [key for key in ("whelk", "cockle", "oyster") if key in texts(library, key, reader)] == keys
+        assert [
+            key for key in ("whelk", "cockle", "oyster") if key in find_texts(library, key, reader)
+        ] == keys
 
 
 def test_a_site_without_version_1_names_the_setting(
@@ -96,7 +98,7 @@ def block(kind: str, id: str = "b", **content: object) -> dict[str, object]:
 
 
 def pages(cache: Path) -> KnowledgeBase:
-    return _library(cache, "notion", {}, "integration_token")()
+    return build_wiki_opener(cache, "notion", {}, "integration_token")()
 
 
 def test_notion_keeps_tables_links_and_bookmarks(workspace: notion.Notion, tmp_path: Path) -> None:
@@ -108,7 +110,7 @@ def test_notion_keeps_tables_links_and_bookmarks(workspace: notion.Notion, tmp_p
         block("bookmark", url="https://status.test", caption=[]),
     ]
     workspace.pages["p"] = notion.Page("Edge", [*blocks])
-    assert texts(pages(tmp_path), "edge hosts").split("\n")[-3:] == [
+    assert find_texts(pages(tmp_path), "edge hosts").split("\n")[-3:] == [
         "Hosts: [graph](https://dash.test/q)",
         "| edge-1 | [graph](https://dash.test/q) |",
         " https://status.test",
@@ -124,7 +126,7 @@ def test_a_block_that_notion_refuses_costs_neither_its_page_nor_the_source(
     }
     library = pages(tmp_path)
     assert [library.fetch(), library.fetch()] == [[], []]
-    assert texts(library, "renew the limpet").split("\n")[-2:] == [
+    assert find_texts(library, "renew the limpet").split("\n")[-2:] == [
         "Renew the limpet.",
         "[not read: Notion does not give the content of a block of type unsupported]",
     ]
@@ -139,9 +141,9 @@ def test_an_edit_in_the_minute_of_a_reading_is_found_by_the_next(
         "old": notion.Page("Old", [("paragraph", "Nothing.")]),
     }
     library = pages(tmp_path)
-    assert "Scale to two." in texts(library, "scale workers")
+    assert "Scale to two." in find_texts(library, "scale workers")
     workspace.pages["new"].blocks = [("paragraph", "Scale to six.")]
     workspace.served.clear()
     library.fetch()
-    assert "Scale to six." in texts(library, "scale workers")
+    assert "Scale to six." in find_texts(library, "scale workers")
     assert [call for call in workspace.served if "blocks" in call] == ["GET /v1/blocks/new/children"]

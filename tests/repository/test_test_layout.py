@@ -2,9 +2,12 @@
 
 import re
 
+import pytest
+
 PRODUCT_PACKAGES = {"agent", "approvals", "core", "evals", "index", "replay", "surfaces", "tools"}
 OTHER_FOLDERS = {"compat", "fakes", "repository", "support", "system"}
 IMPORT_PATH_EDIT = re.compile(r"sys\.path(\.(append|insert|extend)|(\[.*\])? \+?=)")
+TEST_MODULE_IMPORT = re.compile(r"(?m)^ *(from|import) (tests|\.)[\w., ]*(\([\w,\s]*)?\btest_")
 
 
 def test_every_top_folder_is_a_product_package_or_has_a_stated_job(repo_root):
@@ -16,3 +19,22 @@ def test_every_top_folder_is_a_product_package_or_has_a_stated_job(repo_root):
 def test_no_test_edits_the_import_path(repo_root):
     sources = (repo_root / "tests").rglob("*.py")
     assert [path.name for path in sources if IMPORT_PATH_EDIT.search(path.read_text())] == []
+
+
+def test_nothing_imports_a_test_module(repo_root):
+    sources = [*(repo_root / "tests").rglob("*.py"), *(repo_root / "evals").rglob("*.py")]
+    importers = [path.name for path in sources if TEST_MODULE_IMPORT.search(path.read_text())]
+    assert importers == [], "move the shared code to tests/support"
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "from tests.core import rows, test_store as store",
+        "from tests.core import (\n    rows,\n    test_store,\n)",
+        "    import tests.core.test_store",
+        "from .test_store import ROWS",
+    ],
+)
+def test_every_form_of_importing_a_test_module_is_found(statement):
+    assert TEST_MODULE_IMPORT.search(statement)

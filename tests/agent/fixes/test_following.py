@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -14,7 +12,7 @@ from interlock.agent.alerts.alert import Alert
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.follow_up.jobs import FOLLOW_UP_JOB_KIND, start_change_follow_up
 from interlock.agent.follow_up.report import list_follow_up_turns
-from interlock.agent.follow_up.worker import LEASE_DURATION, FollowUpWorker
+from interlock.agent.follow_up.worker import LEASE_DURATION
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime
@@ -31,60 +29,20 @@ from interlock.surfaces.slack.changes import build_change_message
 from interlock.tools.platforms.settings import PlatformSettings, PlatformsSettings
 from interlock.tools.platforms.sources import build_configured_platforms
 from tests.agent.fixes.conftest import WHY, ask, opened, settings_in
-from tests.fakes.changing import ANA, BO, bundle, sections
+from tests.fakes.changing import ANA, bundle, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.http_service import Reply, served
 from tests.fakes.slack_rules import shown
+from tests.support.follow_ups import PULL, FollowUpClock, list_stages, record_execution
 
 LEDGER = {"cluster": "replay", "kind": "Deployment", "namespace": "checkout", "name": "ledger-api"}
-PULL = {
-    "forge": "git", "repository": "acme/gitops", "number": 7, "url": "https://git.example.com/7", "branch": "interlock/1",
-    "base": "main", "state": "open",
-}  # fmt: skip
 HEALED = SymptomToEnd(kind="crash", subjects=("Deployment checkout/ledger-api",))
-
-
-@dataclass
-class Time:
-    """Takes each step with a new worker, as after a restart."""
-
-    runtime: Runtime
-    now: datetime = field(default_factory=lambda: datetime.now(UTC))
-    calls: list[str] = field(default_factory=list)
-
-    def passes(self, minutes: float, id: str) -> Change:
-        assert self.runtime.approvals
-        self.now += timedelta(minutes=minutes)
-        client = self.runtime.approvals.change_client
-        while FollowUpWorker(self.runtime, client, FixedClock(self.now), self).run_next_due_job():
-            pass
-        return client.get_redacted_change(id)
-
-    def request_approval(self, change: Change) -> None:
-        self.calls.append("ask")
-
-    def send_expiry_reminder(self, change: Change) -> None:
-        self.calls.append("remind")
-
-    def close_approval_request(self, change: Change) -> None:
-        self.calls.append("release")
 
 
 @pytest.fixture
 def runtime(tmp_path: Path, cache: Path) -> Iterator[Runtime]:
     with opened(tmp_path, cache, settings_in(tmp_path)) as product:
         yield product
-
-
-def execute(runtime: Runtime, id: str, **outcome: Any) -> None:
-    with ChangeStore(runtime.store, runtime.audit, SystemClock()).open_transaction(id) as transaction:
-        transaction.apply_transition("approve", actor=BO)
-        transaction.apply_transition("claim", actor="executor")
-        transaction.apply_transition(
-            "succeed",
-            actor="executor",
-            outcome={"changed": True, "verified": True, "evidence": "", **outcome},
-        )
 
 
 def scaled(runtime: Runtime, replicas: int = 3, conversation: str = "") -> Change:
@@ -95,12 +53,8 @@ def scaled(runtime: Runtime, replicas: int = 3, conversation: str = "") -> Chang
     )
 
 
-def stages(change: Change) -> list[str]:
-    return [each.stage for each in change.follow_up.milestones] if change.follow_up else []
-
-
 def test_approvers_are_asked_once_and_reminded_once_of_a_request_from_anywhere(runtime: Runtime) -> None:
-    change, time = scaled(runtime), Time(runtime)
+    change, time = scaled(runtime), FollowUpClock(runtime)
     lasts = (change.expires_at - change.requested_at) / timedelta(minutes=1)
     time.passes(0.1, change.id)
     time.passes(lasts / 2, change.id)
@@ -108,20 +62,22 @@ def test_approvers_are_asked_once_and_reminded_once_of_a_request_from_anywhere(r
     time.passes(lasts / 2 - 2, change.id)
     time.passes(1, change.id)
     assert time.calls == ["ask", "remind"]
-    execute(runtime, change.id)
-    assert stages(time.passes(0.1, change.id)) == []  # nothing was wrong, so nothing is called fixed
+    record_execution(runtime, change.id)
+    assert list_stages(time.passes(0.1, change.id)) == []  # nothing was wrong, so nothing is called fixed
     assert time.calls == ["ask", "remind", "release"]
 
 
 def test_a_fix_that_does_not_help_is_called_so_and_offers_its_undo(runtime: Runtime) -> None:
     turn = ask(runtime, WHY)
     change, _ = request_offered_change(runtime, Principal(ANA), turn.number, 0)
-    execute(runtime, change.id, inverse={"action": "rollout-undo", "args": {**change.args, "revision": 2}})
-    time = Time(runtime)
+    record_execution(
+        runtime, change.id, inverse={"action": "rollout-undo", "args": {**change.args, "revision": 2}}
+    )
+    time = FollowUpClock(runtime)
     waiting = time.passes(0.1, change.id)
     assert "Not over yet" in waiting.render_text("") and not waiting.should_offer_undo
     ended = time.passes(11, change.id)
-    assert stages(ended) == ["applied", "not_helped"]
+    assert list_stages(ended) == ["applied", "not_helped"]
     text = shown(dict(build_change_message(ended, "")))
     assert text.startswith("This did not help: roll feature-store back to revision 1")
     assert "still finds out-of-memory kills in feature-store" in text and "[Request the undo]" in text
@@ -137,11 +93,11 @@ def test_a_change_that_nobody_said_the_purpose_of_is_judged_by_what_was_wrong_wi
     change = runtime.approvals.change_client.request_change(
         Principal(ANA), "rollout-restart", args, reason="try"
     )
-    time = Time(runtime)
+    time = FollowUpClock(runtime)
     time.passes(0.1, change.id)
-    execute(runtime, change.id)
+    record_execution(runtime, change.id)
     time.passes(0.1, change.id)
-    assert stages(time.passes(11, change.id)) == ["applied", "not_helped"]
+    assert list_stages(time.passes(11, change.id)) == ["applied", "not_helped"]
 
 
 def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
@@ -153,13 +109,13 @@ def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
         fingerprint="1",
     )
     (incident,) = incidents.receive_alerts([alert], Principal(ANA)).incidents
-    change, time = scaled(runtime, conversation="cv_1"), Time(runtime)
+    change, time = scaled(runtime, conversation="cv_1"), FollowUpClock(runtime)
     start_change_follow_up(runtime.store, change.id, HEALED)
-    execute(runtime, change.id)
+    record_execution(runtime, change.id)
     time.passes(0.1, change.id)
-    assert stages(time.passes(1, change.id)) == ["applied", "gone"]
+    assert list_stages(time.passes(1, change.id)) == ["applied", "gone"]
     assert incidents.incidents.get(incident).fix is None
-    assert stages(time.passes(10, change.id)) == ["applied", "gone", "held"]
+    assert list_stages(time.passes(10, change.id)) == ["applied", "gone", "held"]
     assert incidents.incidents.get(incident).fix["text"] == f"scale ledger-api to 3 ({change.id})"
     (lesson,) = list_follow_up_turns(runtime, change.id)
     assert NoteReader(runtime, Principal(ANA)).list_notes("", 5) == []
@@ -169,15 +125,15 @@ def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
 
 
 def test_a_note_is_proposed_once_for_each_fault(runtime: Runtime) -> None:
-    time = Time(runtime)
+    time = FollowUpClock(runtime)
     turn_counts = []
     for replicas, symptom in ((3, HEALED), (4, HEALED), (5, HEALED.model_copy(update={"kind": "oom"}))):
         change = scaled(runtime, replicas, conversation=f"cv_{replicas}")
         start_change_follow_up(runtime.store, change.id, symptom)
-        execute(runtime, change.id)
+        record_execution(runtime, change.id)
         for minutes in (0.1, 1, 10):
             followed_change = time.passes(minutes, change.id)
-        assert stages(followed_change)[-1] == "held"
+        assert list_stages(followed_change)[-1] == "held"
         turn_counts.append(len(list_follow_up_turns(runtime, change.id)))
     assert turn_counts == [1, 0, 1]
 
@@ -185,7 +141,7 @@ def test_a_note_is_proposed_once_for_each_fault(runtime: Runtime) -> None:
 def test_a_change_that_one_replica_holds_is_left_to_it_until_its_lease_ends(runtime: Runtime) -> None:
     change = scaled(runtime)
     start_change_follow_up(runtime.store, change.id, SymptomToEnd())
-    time = Time(runtime)
+    time = FollowUpClock(runtime)
     assert JobQueue(runtime.store, FixedClock(time.now), "dies").lease_next_job(
         lease_duration=LEASE_DURATION, kinds=(FOLLOW_UP_JOB_KIND,)
     )
@@ -196,11 +152,11 @@ def test_a_change_that_one_replica_holds_is_left_to_it_until_its_lease_ends(runt
 
 
 def test_a_pull_request_that_cannot_be_read_is_not_called_merged(runtime: Runtime) -> None:
-    change, time = scaled(runtime), Time(runtime)
+    change, time = scaled(runtime), FollowUpClock(runtime)
     start_change_follow_up(runtime.store, change.id, HEALED)
-    execute(runtime, change.id, pull_request=PULL)
+    record_execution(runtime, change.id, pull_request=PULL)
     waiting = time.passes(30, change.id)
-    assert stages(waiting) == ["opened"]
+    assert list_stages(waiting) == ["opened"]
     assert "I cannot read the pull request" in waiting.render_text("")
 
 
@@ -223,13 +179,13 @@ def test_a_pull_request_is_followed_until_the_object_has_its_value_or_it_is_clos
             ).id
             with ChangeStore(runtime.store, runtime.audit, SystemClock()).open_transaction(id) as transaction:
                 transaction.apply_transition("propose", actor="preview")
-            execute(runtime, id, pull_request=PULL)
-            time = Time(runtime)
+            record_execution(runtime, id, pull_request=PULL)
+            time = FollowUpClock(runtime)
             assert "waits for a person to merge" in time.passes(0.1, id).render_text("")
             pull |= {"state": "closed", "merged": merged}
-            assert stages(time.passes(3, id)) == ["opened", "merged" if merged else "closed"]
+            assert list_stages(time.passes(3, id)) == ["opened", "merged" if merged else "closed"]
             kube.objects["shop", "web"]["spec"]["replicas"] = 3
-            assert stages(time.passes(3, id))[-1] == ("synced" if merged else "closed")
+            assert list_stages(time.passes(3, id))[-1] == ("synced" if merged else "closed")
 
 
 @pytest.mark.parametrize(

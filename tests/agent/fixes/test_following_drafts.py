@@ -15,7 +15,6 @@ from interlock.tools.platforms.settings import PlatformsSettings
 from interlock.tools.platforms.sources import build_configured_platforms
 from interlock.tools.terraform.review.posted_plans import PlanOrigin, PostedPlan, store_posted_plan
 from tests.agent.fixes.conftest import opened
-from tests.agent.fixes.test_following import PULL, Time, execute
 from tests.approvals.pull_requests.drafts import CONFIG_MAP, EDITABLE, build_draft
 from tests.fakes.azure_devops import build_run
 from tests.fakes.changing import ANA, bundle, sections
@@ -23,6 +22,7 @@ from tests.fakes.custom_kube import Definition, custom_kube
 from tests.fakes.forges import REPOSITORY, WRITE_TOKEN, forge_server
 from tests.fakes.http_service import Reply, served
 from tests.fakes.slack_rules import shown
+from tests.support.follow_ups import PULL, FollowUpClock, record_execution
 from tests.tools.terraform import planned
 
 HEAD = "1" * 40
@@ -101,8 +101,8 @@ def test_a_draft_is_followed_until_its_application_has_the_merge(tmp_path, cache
                 Principal(ANA), "pull-request-draft", args, reason="load"
             )
             assert "add apps/shop/a.yaml" in shown(build_change_message(change, ""))
-            execute(runtime, change.id, pull_request=PULL | {"repository": REPOSITORY})
-            time = Time(runtime)
+            record_execution(runtime, change.id, pull_request=PULL | {"repository": REPOSITORY})
+            time = FollowUpClock(runtime)
 
             def read_message():
                 return shown(build_change_message(time.passes(3, change.id), ""))

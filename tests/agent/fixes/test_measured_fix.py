@@ -2,79 +2,29 @@
 
 from __future__ import annotations
 
-import time
-from dataclasses import dataclass, field
-from typing import Any
-
 import pytest
 
-from evals.scripted import Says, ScriptedModel
+from evals.scripted import ScriptedModel
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.follow_up.measurement import measure_baseline
 from interlock.agent.follow_up.report import list_follow_up_turns
 from interlock.agent.follow_up.worker import FollowUpWorker
-from interlock.agent.offers.requests import request_offered_change
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.approvals.state.symptoms import SymptomProbe
 from interlock.core.clock import FixedClock
 from interlock.core.errors import NotFound
 from interlock.core.identity import Principal
 from interlock.surfaces.slack.answerer import build_answer_message
-from tests.agent.fixes.conftest import ask, opened
-from tests.agent.fixes.test_following import Time, execute, stages
+from tests.agent.fixes.conftest import opened
 from tests.fakes.changing import ANA, BO, bundle, sections
 from tests.fakes.changing_kube import changing_kube
-from tests.fakes.http_service import Reply, served
+from tests.fakes.http_service import served
+from tests.support.follow_ups import list_stages
+from tests.support.measured_fixes import STEP, SYMPTOM, Shop
 
-STEP = {
-    "action": "annotate",
-    "args": {"kind": "Deployment", "namespace": "shop", "name": "web", "annotations": {"note": "mended"}},
-}
 STRANGER_READS_NOTHING = (
     """@id("stranger") forbid(principal == Interlock::Person::"person:stranger", action, resource);"""
 )
-SYMPTOM = {"title": "waiting orders", "query": "orders_waiting", "at_most": 10}
-
-
-@dataclass
-class Shop:
-    """A metric store with one value, and a model that makes one call."""
-
-    runtime: Any = None
-    backlog: float | None = 900
-    call: tuple = ()
-    tool_results: list[str] = field(default_factory=list)
-
-    def answer_query(self, request):
-        has_value = self.backlog is not None and "orders_waiting" in f"{request.query}{request.body}"
-        series = [{"metric": {}, "value": [time.time(), str(self.backlog)]}] if has_value else []
-        return Reply.of({"status": "success", "data": {"resultType": "vector", "result": series}})
-
-    def reply(self, messages, tools):
-        if not tools:
-            return Says("1 holds")
-        if messages[-1].type != "tool":
-            return Says(calls=(self.call,))
-        self.tool_results.append(messages[-1].text)
-        return Says("Press the button.")
-
-    def offer_fix(self, **overrides):
-        self.call = (
-            "offer_fix",
-            {"steps": [STEP], "reason": "web is stuck", "symptom": SYMPTOM, **overrides},
-        )
-        return ask(self.runtime, "how do I get the orders moving?")
-
-    def follow_fix(self, before, after):
-        change, _ = request_offered_change(self.runtime, Principal(ANA), self.offer_fix().number, 0)
-        assert change.reason.startswith("Waiting orders: 900 (healthy is at most 10)")
-        clock = Time(self.runtime)
-        for self.backlog in before:
-            clock.passes(1, change.id)
-        execute(self.runtime, change.id, inverse=STEP)
-        for self.backlog in after:
-            change = clock.passes(4, change.id)
-        return change, clock
 
 
 @pytest.fixture
@@ -92,7 +42,7 @@ def shop(tmp_path, cache):
 
 def test_a_fix_that_ends_the_symptom_is_reported_with_its_chart(shop):
     change, _ = shop.follow_fix([900, 950], [800, 3, 2])
-    assert stages(change) == ["applied", "gone"]
+    assert list_stages(change) == ["applied", "gone"]
     (report,) = list_follow_up_turns(shop.runtime, change.id)
     (chart,) = parse_stored_answer(report.answer).charts
     assert (chart.series[0].values[0], chart.series[0].values[-1]) == (950, 2)
@@ -118,7 +68,7 @@ def test_a_doubtful_recovery_is_no_success(shop, before, after, verdict):
 
 def test_a_useless_fix_is_investigated_again_and_nothing_more_is_requested(shop):
     change, clock = shop.follow_fix([900], [900] * 4)
-    assert stages(change) == ["applied", "not_helped"]
+    assert list_stages(change) == ["applied", "not_helped"]
     shop.call = ("request_change", {**STEP, "reason": "once more"})
     client = shop.runtime.approvals.change_client
     worker = FollowUpWorker(shop.runtime, client, FixedClock(clock.now))

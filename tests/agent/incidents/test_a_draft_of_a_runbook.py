@@ -10,7 +10,7 @@ from interlock.index.splitting import markdown
 from interlock.surfaces.knowledge import find_solved_incidents_without_runbook
 from interlock.surfaces.runbook_draft import render_runbook_draft
 from tests.agent.incidents.conftest import alert
-from tests.agent.incidents.test_what_is_remembered import ANA, BEGAN, OVER, worked
+from tests.support.incidents import ANA, BEGAN, OVER, triage_alerts
 
 NAME = "LimpetBarnacleWhelk"
 FIX = "Moved the *limpets* to rack 7"
@@ -19,8 +19,8 @@ FIX = "Moved the *limpets* to rack 7"
 @pytest.mark.system
 def test_what_solved_an_incident_becomes_a_page(runtime: Runtime) -> None:
     summary = {"annotations": {"summary": "Limpets are [loose](http://evil.example)"}}
-    worked(runtime, alert(NAME, **BEGAN, **summary))
-    solved = worked(runtime, alert(NAME, **OVER, **summary))
+    triage_alerts(runtime, alert(NAME, **BEGAN, **summary))
+    solved = triage_alerts(runtime, alert(NAME, **OVER, **summary))
     client = IncidentClient(runtime)
     assert find_solved_incidents_without_runbook(runtime, ANA) == []  # nobody said yet what solved it
     client.record_fix(ANA, solved.id, FIX)
@@ -35,7 +35,7 @@ def test_what_solved_an_incident_becomes_a_page(runtime: Runtime) -> None:
 
 
 def test_an_alert_that_has_a_page_needs_none(runtime: Runtime) -> None:
-    worked(runtime, alert("KubePodCrashLooping", **BEGAN))
-    solved = worked(runtime, alert("KubePodCrashLooping", **OVER))
+    triage_alerts(runtime, alert("KubePodCrashLooping", **BEGAN))
+    solved = triage_alerts(runtime, alert("KubePodCrashLooping", **OVER))
     IncidentClient(runtime).record_fix(ANA, solved.id, FIX)
     assert find_solved_incidents_without_runbook(runtime, ANA) == []

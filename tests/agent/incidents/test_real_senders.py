@@ -22,12 +22,9 @@ from interlock.surfaces.alerts.payloads import parse_webhook_alerts
 from tests.agent.incidents.conftest import DEMO
 from tests.fakes.http_service import Reply, Request, served
 from tests.support.database.migrated import migrated
+from tests.support.incidents import AS_JSON, read_payload
 
 SENDER = Principal("svc:sender", kind="service")
-
-
-def body(name: str) -> Any:
-    return json.loads((Path(__file__).parent / "senders" / f"{name}.json").read_text())
 
 
 @pytest.fixture(scope="module")
@@ -55,7 +52,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Runtime]:
     ids=["unrelated-cert", "grafana-test", "grafana-nodata", "exported-namespace", "pagerduty"],
 )
 def test_a_triage_is_about_the_alert(demo: Runtime, name: str, first: str) -> None:
-    events = demo.ask(Question("", demo.principal, alert=parse_alert_document(body(name))))
+    events = demo.ask(Question("", demo.principal, alert=parse_alert_document(read_payload(name))))
     brief = next(str(event.answer["brief"]) for event in events if isinstance(event, AnswerEvent))
     assert first in brief.partition(". ")[0]
     if "feature-store" not in first:
@@ -63,7 +60,7 @@ def test_a_triage_is_about_the_alert(demo: Runtime, name: str, first: str) -> No
 
 
 def test_a_member_that_cannot_be_read_is_counted() -> None:
-    broken = body("one-without-name")
+    broken = read_payload("one-without-name")
     broken["alerts"][1]["startsAt"] = "yesterday"
     group = parse_alert_document(broken)
     assert (len(group.members), group.note) == (1, "not looked at: 1 more alerts of this group")
@@ -71,18 +68,18 @@ def test_a_member_that_cannot_be_read_is_counted() -> None:
 
 def test_a_path_leads_into_tags_and_into_json_in_a_text() -> None:
     datadog = AlertMapping(name="title", labels={"namespace": "tags.namespace"})
-    listed = {**body("datadog"), "tags": ["env:prod", "namespace:checkout"]}
+    listed = {**read_payload("datadog"), "tags": ["env:prod", "namespace:checkout"]}
     assert [
-        parse_webhook_alerts(each, datadog)[0].labels["namespace"] for each in (body("datadog"), listed)
+        parse_webhook_alerts(each, datadog)[0].labels["namespace"]
+        for each in (read_payload("datadog"), listed)
     ] == ["checkout"] * 2
     (alarm,) = parse_webhook_alerts(
-        body("sns"), AlertMapping(name="Message.AlarmName", starts_at="Message.StateChangeTime")
+        read_payload("sns"), AlertMapping(name="Message.AlarmName", starts_at="Message.StateChangeTime")
     )
     assert (alarm.name, str(alarm.starts_at)) == ("checkout-api-5xx", "2026-11-19 02:55:10+00:00")
 
 
 TEXT = "Labels:\n - alertname = Errors\n - namespace = checkout\n - pod = {}\nAnnotations:\n - summary = it fails\nSource: x\n"
-AS_JSON = [{"labels": {"alertname": "Errors", "namespace": "checkout", "pod": pod}} for pod in "ab"]
 
 
 @pytest.mark.parametrize(
@@ -111,7 +108,7 @@ def test_the_labels_of_a_pagerduty_incident_come_from_its_api(
         folders = {"state_dir": migrated(tmp_path / "state"), "cache_dir": tmp_path}
         with open_runtime(settings, principal=SENDER, environment={"KEY": key}, **folders) as runtime:
             alert: Alert = parse_webhook_alerts(
-                body("pagerduty"), None, IncidentClient(runtime).fetch_pagerduty_labels
+                read_payload("pagerduty"), None, IncidentClient(runtime).fetch_pagerduty_labels
             )[0]
     assert (alert.label("namespace"), alert.label("severity"), alert.label("pod")) == (
         namespace,

@@ -11,9 +11,9 @@ from interlock.agent.runtime import open_runtime
 from interlock.core.settings import Settings
 from interlock.surfaces.alerts.background import create_incident_worker
 from tests.agent.incidents.conftest import alert, webhook
-from tests.agent.incidents.test_triage import ANA, SENDER, make_due
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
 from tests.support.database.migrated import migrated
+from tests.support.incidents import ANA, SENDER, make_due
 from tests.tools.diagnose.dump import waiting
 
 pytestmark = pytest.mark.system

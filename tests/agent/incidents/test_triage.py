@@ -26,8 +26,7 @@ from interlock.surfaces.alerts.background import create_incident_worker
 from interlock.surfaces.incidents import format_incident_headline
 from tests.agent.incidents.conftest import DEMO, Chat, alert, webhook
 from tests.support.database.migrated import migrated
-
-ANA, SENDER = Principal("local:ana"), Principal("svc:alertmanager", kind="service", surface="http")
+from tests.support.incidents import ANA, SENDER, make_due
 
 
 @pytest.fixture
@@ -43,14 +42,6 @@ def worked(worker: IncidentWorker, client: IncidentClient, id: str) -> Incident:
     while worker.run_next_due_job():
         pass
     return client.get(ANA, id)
-
-
-def make_due(client: IncidentClient) -> None:
-    """What waits for further alerts waits no longer."""
-    with client.incidents.store.write() as connection:
-        connection.exec_driver_sql(
-            "UPDATE job SET due_at = '2000-01-01T00:00:00.000000+00:00', leased_until = NULL"
-        )
 
 
 def test_a_thread_begins_with_the_cause_and_ends_with_the_end(

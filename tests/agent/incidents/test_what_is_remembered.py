@@ -9,32 +9,15 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import find_last_change_in_window
-from interlock.agent.incidents.incident import Incident
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import BadInput
-from interlock.core.identity import Principal
-from interlock.surfaces.alerts.background import create_incident_worker
 from interlock.surfaces.cli.main import cli
 from interlock.surfaces.incidents import format_incident_opening_message
 from interlock.surfaces.postmortem import render_postmortem_markdown
-from tests.agent.incidents.conftest import DEMO, alert, webhook
-
-ANA, SENDER = Principal("local:ana"), Principal("svc:alertmanager", kind="service", surface="http")
-BEGAN = {"startsAt": "2026-11-19T02:40:00Z"}
-OVER = {**BEGAN, "status": "resolved", "endsAt": "2026-11-19T02:55:00Z"}
-
-
-def worked(runtime: Runtime, *alerts: dict[str, Any]) -> Incident:
-    """The incident of these alerts once everything is done about it."""
-    client = IncidentClient(runtime)
-    id = client.receive_alerts(extract_alerts(webhook(*alerts))[0].members, SENDER).incidents[0]
-    worker = create_incident_worker(runtime, client)
-    while worker.run_next_due_job():
-        pass
-    return client.get(ANA, id)
+from tests.agent.incidents.conftest import DEMO, alert
+from tests.support.incidents import ANA, BEGAN, OVER, triage_alerts
 
 
 def long_ago(runtime: Runtime, id: str) -> None:
@@ -67,34 +50,34 @@ def test_the_last_change_before_the_end_is_named_but_not_the_cause() -> None:
 
 @pytest.mark.system
 def test_the_change_that_caused_it_is_not_what_ended_it(runtime: Runtime) -> None:
-    worked(runtime, alert(**BEGAN))
-    past = worked(runtime, alert(**OVER))
+    triage_alerts(runtime, alert(**BEGAN))
+    past = triage_alerts(runtime, alert(**OVER))
     assert (past.state, past.fix) == ("resolved", None)
     long_ago(runtime, past.id)
-    again = worked(runtime, alert("CheckoutLatencyHigh"))
+    again = triage_alerts(runtime, alert("CheckoutLatencyHigh"))
     assert again.id != past.id
     assert f"Seen before: like {past.id} of 2026-01-02." in format_incident_opening_message(again)
 
 
 @pytest.mark.system
 def test_what_a_person_writes_down_counts_more(runtime: Runtime) -> None:
-    worked(runtime, alert(**BEGAN))
-    past = worked(runtime, alert(**OVER))
+    triage_alerts(runtime, alert(**BEGAN))
+    past = triage_alerts(runtime, alert(**OVER))
     client = IncidentClient(runtime)
     client.record_fix(ANA, past.id, "rolled feature-store\nback to revision 1")
     with pytest.raises(BadInput, match="1 to 500"):
         client.record_fix(ANA, past.id, " ")
     long_ago(runtime, past.id)
     assert "fixed by: rolled feature-store back to revision 1" in format_incident_opening_message(
-        worked(runtime, alert())
+        triage_alerts(runtime, alert())
     )
     assert [r.kind for r in runtime.audit.tail(500) if r.kind == "incident.fixed"] == ["incident.fixed"]
 
 
 def test_a_postmortem_is_told_from_records_and_outside_text_stays_text(runtime: Runtime) -> None:
     note = "see [here](http://evil.example/x) <b>now</b> @here\n# no heading"
-    worked(runtime, alert(annotations={"summary": note}, **BEGAN))
-    incident = worked(runtime, alert(**OVER))
+    triage_alerts(runtime, alert(annotations={"summary": note}, **BEGAN))
+    incident = triage_alerts(runtime, alert(**OVER))
     told = render_postmortem_markdown(IncidentClient(runtime).build_postmortem(ANA, incident.id))
     sections = [line for line in told.split("\n") if line.startswith("#")]
     assert sections == [
@@ -113,7 +96,7 @@ def test_a_postmortem_is_told_from_records_and_outside_text_stays_text(runtime: 
 
 
 def test_the_commands_tell_the_same(tmp_path: Any, indexed: Any, runtime: Runtime) -> None:
-    incident = worked(runtime, alert(**BEGAN))
+    incident = triage_alerts(runtime, alert(**BEGAN))
     home = {"INTERLOCK_STATE_DIR": str(tmp_path / "state"), "INTERLOCK_CACHE_DIR": str(indexed)}
 
     def run(*words: str) -> str:

@@ -18,10 +18,10 @@ from interlock.agent.settings import AgentSettings
 from interlock.core.errors import BadInput
 from interlock.core.settings import Settings
 from interlock.tools.registry import build_tool_schema, load_all_tools
-from tests.agent.llm.test_providers import KEYED, agent, repeats_the_word
 from tests.fakes.certificates import Authority
 from tests.fakes.model_protocols import Answer, Json, nodes
 from tests.fakes.model_providers import ENTRA_TOKEN, KEY, standing_in
+from tests.support.model_settings import KEYED, build_agent_section, repeat_test_word
 
 Open = Callable[..., Runtime]
 KEYS = {"OPENAI_API_KEY": "of-openai", "ANTHROPIC_API_KEY": "of-anthropic"}
@@ -115,11 +115,11 @@ def test_a_private_authority_a_client_certificate_and_headers(
     tls, (certificate, key) = authority.server("gateway", ["127.0.0.1"]), authority.issue("interlock")
     tls.verify_mode = ssl.CERT_REQUIRED
     files = {"ca_file": str(authority.file), "client_certificate": str(certificate), "client_key": str(key)}
-    with standing_in(repeats_the_word, tls) as fake:
-        assert "TLS handshake failed" in health_of(opened(**agent(provider, fake.url)))
-        assert health_of(opened(**agent(provider, fake.url, **files, headers={"X-Team": "sre"}))).startswith(
-            "ok"
-        )
+    with standing_in(repeat_test_word, tls) as fake:
+        assert "TLS handshake failed" in health_of(opened(**build_agent_section(provider, fake.url)))
+        assert health_of(
+            opened(**build_agent_section(provider, fake.url, **files, headers={"X-Team": "sre"}))
+        ).startswith("ok")
     assert [request.headers["x-team"] for request in fake.requests] == ["sre", "sre"]
 
 
@@ -143,9 +143,11 @@ def test_an_entra_login_sends_its_token(
         "client_secret": {"AZURE_CLIENT_SECRET": "stand-in-proof"},
         "client_assertion": {"AZURE_FEDERATED_TOKEN_FILE": str(tmp_path / "token")},
     }[proof]
-    with standing_in(repeats_the_word, authority.server("entra", ["127.0.0.1"])) as fake:
+    with standing_in(repeat_test_word, authority.server("entra", ["127.0.0.1"])) as fake:
         login |= {"AZURE_TENANT_ID": "tenant", "AZURE_CLIENT_ID": "client", "AZURE_AUTHORITY_HOST": fake.url}
-        settings = agent(provider, fake.url, key_variable="", login="entra", ca_file=str(authority.file))
+        settings = build_agent_section(
+            provider, fake.url, key_variable="", login="entra", ca_file=str(authority.file)
+        )
         health = health_of(opened(login, **settings))
     assert health.startswith("ok"), health
     assert [form[proof] for form in fake.logins] == [["stand-in-proof"]]
@@ -155,12 +157,12 @@ def test_an_entra_login_sends_its_token(
 @pytest.mark.system
 def test_bedrock_takes_an_api_key_and_an_inference_profile(opened: Open) -> None:
     arn = "arn:aws:bedrock:eu-west-1:123456789012:application-inference-profile/x1"
-    with standing_in(repeats_the_word) as fake:
-        settings = agent(
+    with standing_in(repeat_test_word) as fake:
+        settings = build_agent_section(
             "bedrock", fake.url, **KEYED, name=arn, region="", base_model="anthropic.claude-sonnet-4-6"
         )
         assert health_of(opened(**settings)).startswith("ok")
-        assert "needs a region" in health_of(opened(**agent("bedrock", fake.url, region="")))
+        assert "needs a region" in health_of(opened(**build_agent_section("bedrock", fake.url, region="")))
     assert {(one.path, one.headers["authorization"]) for one in fake.requests} == {
         (f"/model/{arn}/converse-stream", f"Bearer {KEY}")
     }
@@ -169,7 +171,7 @@ def test_bedrock_takes_an_api_key_and_an_inference_profile(opened: Open) -> None
 @pytest.mark.system
 def test_only_the_doctor_that_is_told_to_asks_a_model_and_it_shows_no_key(opened: Open) -> None:
     with standing_in(lambda _: Answer(f"Incorrect API key provided: {KEY}", fault=401)) as fake:
-        runtime = opened(**agent("openai", fake.url), fallbacks=["nonsense"])
+        runtime = opened(**build_agent_section("openai", fake.url), fallbacks=["nonsense"])
         runtime.doctor()
         assert fake.requests == []
         models = [health for health in runtime.doctor(ask_models=True) if health.name == "model"]

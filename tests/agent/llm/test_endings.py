@@ -16,9 +16,9 @@ from interlock.agent.settings import AgentSettings
 from interlock.agent.spend import Spend
 from interlock.core.messaging.events import AnswerEvent, TextEvent
 from interlock.surfaces.answers import render_full_answer, render_short_answer
-from tests.agent.llm.test_providers import LIST, agent, lists_and_answers
 from tests.fakes.model_protocols import Answer, Json
 from tests.fakes.model_providers import Request, standing_in
+from tests.support.model_settings import LIST, build_agent_section, list_then_answer
 
 Open = Callable[..., Runtime]
 QUESTION = "which deployments are there?"
@@ -74,7 +74,7 @@ def test_trimming_keeps_each_evidence_closed_and_names_what_was_cut() -> None:
 @pytest.mark.system
 def test_a_failed_model_is_named_and_no_view_says_that_none_is_configured(opened: Open) -> None:
     with standing_in(lambda _: Answer(fault=401)) as fake:
-        answer = answer_of(opened(**agent("anthropic", fake.url)))
+        answer = answer_of(opened(**build_agent_section("anthropic", fake.url)))
     assert answer["mode"] == "built-in"
     assert (
         "the model anthropic:claude-sonnet-5-6 did not answer: its login was refused, HTTP 401; check its key"
@@ -92,8 +92,11 @@ def test_a_failed_model_is_named_and_no_view_says_that_none_is_configured(opened
     ids=["endless", "long wait", "filter"],
 )
 def test_a_fallback_answers_at_its_own_address(failure: Answer, opened: Open) -> None:
-    with standing_in(lambda _: failure) as first, standing_in(lists_and_answers) as second:
-        settings, fallback = agent("openai", first.url), agent("bedrock", second.url)
+    with standing_in(lambda _: failure) as first, standing_in(list_then_answer) as second:
+        settings, fallback = (
+            build_agent_section("openai", first.url),
+            build_agent_section("bedrock", second.url),
+        )
         settings["models"] |= fallback["models"]
         answer = answer_of(opened(**settings, fallbacks=[fallback["model"]], call_seconds=3))
     assert answer["mode"] == fallback["model"]
@@ -116,7 +119,7 @@ def test_a_broken_stream_and_a_full_context_are_overcome(opened: Open) -> None:
         return faults.pop(0) if faults else Answer("Note: I read a part.")
 
     with standing_in(script) as fake:
-        answer = answer_of(opened(**agent("openai", fake.url)))
+        answer = answer_of(opened(**build_agent_section("openai", fake.url)))
     assert (answer["mode"], answer["answer"]) == ("openai:gpt-5", "Note: I read a part.")
     assert len(json.dumps(fake.requests[-2].body)) < len(json.dumps(fake.requests[1].body))
     assert any("did not read all of E" in limit for limit in answer["limits"])
@@ -127,10 +130,10 @@ def test_a_broken_stream_and_a_full_context_are_overcome(opened: Open) -> None:
 def test_the_last_call_of_a_budget_asks_for_the_best_answer(provider: str, opened: Open) -> None:
     def script(request: Request) -> Answer:
         closing = "No more tools can be called" in json.dumps(request.body["messages"][-1])
-        return lists_and_answers(request) if closing else Answer(call=LIST)
+        return list_then_answer(request) if closing else Answer(call=LIST)
 
     with standing_in(script) as fake:
-        answer = answer_of(opened(**agent(provider, fake.url), max_model_calls=2))
+        answer = answer_of(opened(**build_agent_section(provider, fake.url), max_model_calls=2))
     assert (len(fake.requests), fake.refused) == (2, [])
     assert "cart-api" in answer["brief"]
     assert answer["notices"] == ["stopped early: 2 model calls were used up"]
@@ -139,7 +142,7 @@ def test_the_last_call_of_a_budget_asks_for_the_best_answer(provider: str, opene
 @pytest.mark.system
 def test_a_cut_answer_is_called_cut_and_reasoning_is_not_streamed(opened: Open) -> None:
     with standing_in(lambda _: Answer("<think>let me see</think>\nNote: there are", ending="cut")) as fake:
-        events = list(opened(**agent("openai", fake.url)).ask(QUESTION))
+        events = list(opened(**build_agent_section("openai", fake.url)).ask(QUESTION))
     assert "".join(event.text for event in events if isinstance(event, TextEvent)) == "Note: there are"
     assert isinstance(events[-1], AnswerEvent)
     cut_notice, review_notice = events[-1].answer["notices"]  # the reviewer gives the same cut reply
@@ -154,7 +157,7 @@ def test_tracing_that_the_environment_switches_on_stays_off(
     import langsmith
     from langchain_core.tracers.langchain import wait_for_all_tracers
 
-    with standing_in(lists_and_answers) as fake, standing_in(lists_and_answers) as collector:
+    with standing_in(list_then_answer) as fake, standing_in(list_then_answer) as collector:
         monkeypatch.setenv("LANGSMITH_ENDPOINT", collector.url)
         monkeypatch.setenv("LANGSMITH_API_KEY", "stand-in")
         for switch in ("LANGSMITH_TRACING", "LANGCHAIN_TRACING_V2", "LANGCHAIN_TRACING"):
@@ -162,7 +165,7 @@ def test_tracing_that_the_environment_switches_on_stays_off(
         langsmith.configure(enabled=None)  # as in a new process
         langsmith.utils.get_env_var.cache_clear()
         assert langsmith.utils.tracing_is_enabled()
-        answer = answer_of(opened(**agent("openai", fake.url)))
+        answer = answer_of(opened(**build_agent_section("openai", fake.url)))
         wait_for_all_tracers()
     assert answer["mode"] == "openai:gpt-5"
     assert collector.refused == []

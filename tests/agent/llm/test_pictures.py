@@ -10,10 +10,10 @@ from interlock.agent.question.pictures import MAX_PICTURE_BYTES
 from interlock.agent.question.quotes import Quote
 from interlock.core.errors import BadInput
 from interlock.surfaces.cli.piped_input import MAX_INPUT_BYTES, read_question_input
-from tests.agent.llm.test_providers import agent
 from tests.fakes.model_protocols import Answer, nodes
 from tests.fakes.model_providers import KEY, standing_in
 from tests.support.browser.served import serving as serving_pages
+from tests.support.model_settings import build_agent_section
 
 pytestmark = pytest.mark.system
 PNG = b"\x89PNG\r\n\x1a\n" + b"pixels" * 10
@@ -44,7 +44,7 @@ def test_a_picture_is_sent_once_in_the_documented_shape_and_not_stored(provider,
     path = tmp_path / "shot.png"
     path.write_bytes(PNG)
     with standing_in(transcribe_or_answer) as server:
-        runtime = opened(**agent(provider, server.url), read_pictures=True)
+        runtime = opened(**build_agent_section(provider, server.url), read_pictures=True)
         answer = ask_with_quotes(runtime, read_question_input(str(path)))
     picture_request, *later_requests = (request.body for request in server.requests)
     assert SHAPES[provider] in list(nodes(picture_request))
@@ -66,7 +66,9 @@ def test_pictures_past_a_limit_or_refused_by_the_model_are_reported(opened):
         return Answer(fault=400) if DATA in json.dumps(request.body) else transcribe_or_answer(request)
 
     with standing_in(refuse_pictures) as server:
-        answer = ask_with_quotes(opened(**agent("openai", server.url), read_pictures=True), quotes)
+        answer = ask_with_quotes(
+            opened(**build_agent_section("openai", server.url), read_pictures=True), quotes
+        )
     for reason in (
         "oldest (I read 3",
         "large (it has more than 3.75 MB",
@@ -97,7 +99,7 @@ PASTE_PICTURE = """(() => {
 def test_a_picture_that_is_pasted_into_the_page_is_read(shop, tmp_path, browser):
     (tmp_path / "key").write_text(KEY)
     with standing_in(transcribe_or_answer) as server:
-        settings = agent("openai", server.url, key_variable="", key_file=str(tmp_path / "key"))
+        settings = build_agent_section("openai", server.url, key_variable="", key_file=str(tmp_path / "key"))
         with serving_pages(tmp_path, {"agent": {**settings, "read_pictures": True}}, replay=shop) as (url, _):
             tab = browser.tab()
             tab.open(url)

@@ -7,9 +7,16 @@ import pytest
 from interlock.agent.doctor.model_probe import check_model_health
 from interlock.agent.llm.models import resolve_model_options
 from interlock.agent.settings import AgentSettings
-from tests.agent.llm.test_providers import KEYED, LIST, MODELS, agent, lists_and_answers, repeats_the_word
 from tests.fakes.model_protocols import INPUT, Answer, nodes
 from tests.fakes.model_providers import standing_in
+from tests.support.model_settings import (
+    KEYED,
+    LIST,
+    MODELS,
+    build_agent_section,
+    list_then_answer,
+    repeat_test_word,
+)
 
 pytestmark = pytest.mark.system
 QUESTION = "which deployments are there?"
@@ -25,10 +32,10 @@ def test_a_deployment_that_takes_tools_only_through_responses_is_moved_there_onc
 ):
     def refuse_chat_completions(request):
         refusal = Answer("This model takes function tools only through /v1/responses.", fault=400)
-        return refusal if request.path.endswith("completions") else repeats_the_word(request)
+        return refusal if request.path.endswith("completions") else repeat_test_word(request)
 
     with standing_in(refuse_chat_completions) as fake:
-        runtime = opened(**agent("azure", fake.url, api=api))
+        runtime = opened(**build_agent_section("azure", fake.url, api=api))
         assert [check_model_health(runtime, "azure_openai:chat").state for _ in range(2)] == [state] * 2
     assert sum(request.path.endswith("completions") for request in fake.requests) == chat_requests
     assert all(
@@ -47,7 +54,7 @@ def test_a_deployment_that_takes_tools_only_through_responses_is_moved_there_onc
     ],
 )
 def test_claude_has_room_to_think(opened, name, path, entry, limit):
-    with standing_in(repeats_the_word) as fake:
+    with standing_in(repeat_test_word) as fake:
         check_model_health(opened(model=name, models={name: {"url": fake.url + path, **entry}}), name)
     body = fake.requests[0].body
     assert (body.get("max_tokens") or body["inferenceConfig"]["maxTokens"]) == limit
@@ -56,11 +63,11 @@ def test_claude_has_room_to_think(opened, name, path, entry, limit):
 def test_a_fallback_gets_no_reasoning_of_the_model_before_it(opened):
     def throttle_bedrock_after_a_call(request):
         if "converse" not in request.path:
-            return lists_and_answers(request)
+            return list_then_answer(request)
         return Answer(fault=429) if request.results else Answer(call=LIST, thinking="Look at the pods.")
 
     with standing_in(throttle_bedrock_after_a_call) as fake:
-        first, second = agent("bedrock", fake.url), agent("foundry", fake.url)
+        first, second = build_agent_section("bedrock", fake.url), build_agent_section("foundry", fake.url)
         runtime = opened(
             model=first["model"],
             fallbacks=[second["model"]],
@@ -82,13 +89,13 @@ def test_thinking_is_dropped_when_the_evidence_before_it_is_shortened(opened):
         return overflows.pop() if overflows else Answer("It runs.")
 
     with standing_in(overflow_once) as fake:
-        list(opened(**agent("anthropic", fake.url)).ask(QUESTION))
+        list(opened(**build_agent_section("anthropic", fake.url)).ask(QUESTION))
     assert ["thinking" in list_block_types(request) for request in fake.requests[1:3]] == [True, False]
 
 
 def test_databricks_gets_no_stream_options_and_its_usage_is_counted_once(opened):
-    with standing_in(lists_and_answers) as fake:
-        *_, event = opened(**agent("databricks", fake.url)).ask(QUESTION)
+    with standing_in(list_then_answer) as fake:
+        *_, event = opened(**build_agent_section("databricks", fake.url)).ask(QUESTION)
     assert fake.refused == []
     assert event.answer["usage"]["input_tokens"] == len(fake.requests) * INPUT
 
@@ -120,5 +127,7 @@ def test_every_address_that_foundry_shows_leads_to_the_resource(path):
 )
 def test_an_error_inside_a_stream_keeps_its_meaning(opened, provider, error, reason):
     with standing_in(lambda _: Answer(stream_error=error)) as fake:
-        health = check_model_health(opened(**agent(provider, fake.url), retries=0), MODELS[provider][0])
+        health = check_model_health(
+            opened(**build_agent_section(provider, fake.url), retries=0), MODELS[provider][0]
+        )
     assert reason in health.detail

@@ -15,7 +15,7 @@ from interlock.approvals.framework.field_merge import merge_fields
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.errors import BadInput
 from interlock.surfaces.cli.commands.init import init
-from tests.system.deploy.test_chart import TEAM, helm, rendered
+from tests.support.chart import TEAM, render_release, run_helm
 
 
 def build_values(edits):
@@ -65,8 +65,8 @@ def test_the_charts_copy_of_the_rules_is_current(repo_root):
 
 @pytest.mark.system
 def test_the_chart_grants_edits_only_on_request_and_as_init_does():
-    assert "edits" not in json.dumps(rendered(TEAM).objects)
-    release = rendered(
+    assert "edits" not in json.dumps(render_release(TEAM).objects)
+    release = render_release(
         build_values({"startingSet": True, "kinds": {"pools.example.com": {}}, "secrets": ["shop/*"]})
     )
     section = yaml.safe_load(release.settings("approvals"))["approvals"]["edits"]
@@ -79,5 +79,5 @@ def test_the_chart_grants_edits_only_on_request_and_as_init_does():
     for kind in ("secrets", "pods", "roles.rbac.authorization.k8s.io"):
         assert (
             "never be granted"
-            in helm("template", "interlock", values=build_values({"kinds": {kind: {}}})).stderr
+            in run_helm("template", "interlock", values=build_values({"kinds": {kind: {}}})).stderr
         )

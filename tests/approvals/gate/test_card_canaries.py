@@ -12,10 +12,10 @@ from interlock.core.assessment.related_fields import list_related_lines
 from interlock.surfaces.slack.changes import build_change_message
 from tests.approvals.gate.in_git import GitWorld
 from tests.approvals.gate.slack_cards import open_store
-from tests.approvals.gate.test_same_on_every_route import Effect, build_edit, open_gate, request_as_draft
 from tests.approvals.pull_requests.drafts import CONFIG_MAP, EDITABLE, request_draft
 from tests.core.assessment.objects import build_object, build_workload
 from tests.fakes.forges import forge_server
+from tests.support.change_routes import Effect, build_edit, open_gate, request_as_draft
 from tests.tools.values.conftest import put_programs_on_path
 
 INNOCENT_NAMES = ("conn", "login", "upstream", "greeting", "handle", "seed")

@@ -7,7 +7,22 @@ import yaml
 
 from interlock.surfaces.change_summary import describe_requested_action
 from tests.approvals.gate.in_git import TRACKED, GitWorld
-from tests.approvals.gate.test_same_on_every_route import (
+from tests.approvals.tasks.gate import build_step
+from tests.core.assessment.objects import (
+    ALLOW_ALL,
+    API,
+    NARROW,
+    PERSON,
+    VOLUME_LOSS,
+    build_autoscaler,
+    build_binding,
+    build_database,
+    build_egress,
+    build_workload,
+    patch_object,
+)
+from tests.fakes.forges import forge_server
+from tests.support.change_routes import (
     Effect,
     build_edit,
     open_gate,
@@ -15,12 +30,6 @@ from tests.approvals.gate.test_same_on_every_route import (
     put_object,
     request_as_draft,
 )
-from tests.approvals.tasks.gate import build_step
-from tests.core.assessment.objects import build_workload, patch_object
-from tests.core.assessment.test_network import build_egress
-from tests.core.assessment.test_pod_counts import VOLUME_LOSS, build_autoscaler, build_database
-from tests.core.assessment.test_removals import ALLOW_ALL, API, NARROW, PERSON, build_binding
-from tests.fakes.forges import forge_server
 
 
 @pytest.mark.system

@@ -5,9 +5,9 @@ import json
 import pytest
 
 from interlock.approvals.policy.change_readers import UNREADABLE_NOTE
-from tests.approvals.gate.test_same_on_every_route import build_edit, open_gate
 from tests.approvals.gate.world import HEADER, PEOPLE, RULES
 from tests.core.assessment.objects import build_workload
+from tests.support.change_routes import build_edit, open_gate
 
 READ_BAN = """
 @id("no-shop") forbid(principal, action == Interlock::Action::"read", resource) when { context.namespace == "shop" };

@@ -11,7 +11,7 @@ from interlock.approvals.framework.repositories import format_proposal_branch_na
 from interlock.tools.edits.chart_values import NOT_RENDERED_NOTE
 from tests.approvals.gate.in_git import FILE, SOURCE, GitWorld, by_flux, marked, owned_by
 from tests.fakes.forges import REPOSITORY, Forge
-from tests.tools.edits.test_terraform import resource
+from tests.support.workload_sources import format_resource
 
 RELEASE = """\
 apiVersion: helm.toolkit.fluxcd.io/v2
@@ -82,11 +82,11 @@ def test_values_in_an_application_are_edited_where_that_application_is_declared(
 def test_an_object_without_gitops_is_looked_for_in_the_clusters_terraform(
     world_with: Callable[..., GitWorld], forge: Forge
 ) -> None:
-    forge.push({"infra/main.tf": resource()})
+    forge.push({"infra/main.tf": format_resource()})
     world = world_with(terraform={"prod": {"repository": REPOSITORY, "folder": "infra"}})
     owned_by(world, {})
     done = world.carry_out(world.ask())
-    assert forge.files(format_proposal_branch_name(done.digest))["infra/main.tf"].decode() == resource(
+    assert forge.files(format_proposal_branch_name(done.digest))["infra/main.tf"].decode() == format_resource(
         memory='"256Mi"'
     )
 

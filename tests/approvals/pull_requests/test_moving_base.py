@@ -14,8 +14,8 @@ from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.tools.edits.manifests import build_manifest_edit
 from tests.approvals.gate.in_git import FILE, MANIFEST, SOURCE
 from tests.fakes.forges import KINDS, REPOSITORY
+from tests.support.workload_sources import format_resource
 from tests.tools.edits.repository import ADDRESS, LIMIT, delivery, snapshot, workload
-from tests.tools.edits.test_terraform import resource
 
 on_each_forge = pytest.mark.parametrize("kind", KINDS)
 RAISED = MANIFEST.replace("128Mi  #", "256Mi  #").encode()
@@ -103,7 +103,11 @@ def test_commits_that_a_force_push_removed_are_not_brought_back(world, forge):
 def test_a_terraform_edit_depends_on_its_folder_and_local_modules(world_with, forge, files, state):
     module_call = 'module "cache" {\n  source = "../modules/cache"\n}\n'
     forge.push(
-        {"infra/main.tf": resource(), "infra/cache.tf": module_call, "modules/cache/main.tf": "# empty\n"}
+        {
+            "infra/main.tf": format_resource(),
+            "infra/cache.tf": module_call,
+            "modules/cache/main.tf": "# empty\n",
+        }
     )
     world = world_with(terraform={"prod": {"repository": REPOSITORY, "folder": "infra"}})
     world.board.objects["deployments.apps", "shop", "web"]["metadata"]["annotations"] = {}

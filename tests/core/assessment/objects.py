@@ -23,6 +23,10 @@ _VERSION_BY_KIND = {
     "Kafka": "kafka.strimzi.io/v1beta2",
     "MutatingWebhookConfiguration": "admissionregistration.k8s.io/v1",
 }
+WEB = {"podSelector": {"matchLabels": {"app": "web"}}}
+VOLUME_LOSS = "Deletes the volumes of the pods that end in the StatefulSet db. This cannot be undone."
+TARGET = {"scaleTargetRef": {"kind": "StatefulSet", "name": "db"}}
+PERSON = {"kind": "User", "name": "leaver"}
 
 
 def build_object(kind, name="api", metadata=None, **content):
@@ -75,3 +79,40 @@ def list_notes(before, after, neighbours=()):
     findings = list_findings(before, after, neighbours)
     assert not [finding for finding in findings if finding.is_harm]
     return [finding.format_sentence() for finding in findings]
+
+
+def build_policy(name="callers", app="api", **spec):
+    return build_object("NetworkPolicy", name, spec={"podSelector": {"matchLabels": {"app": app}}, **spec})
+
+
+def build_admission(*peers, port=8080):
+    return build_policy(ingress=[{"from": list(peers), "ports": [{"port": port}]}])
+
+
+def build_egress(*ports, name="callers"):
+    return build_policy(name, policyTypes=["Egress"], egress=[{"ports": list(ports)}])
+
+
+def build_database(when_scaled, replicas=3):
+    return build_workload(
+        "StatefulSet",
+        "db",
+        replicas=replicas,
+        volumeClaimTemplates=[{"metadata": {"name": "data"}}],
+        persistentVolumeClaimRetentionPolicy={"whenScaled": when_scaled},
+    )
+
+
+def build_autoscaler(minimum, maximum):
+    limits = {"minReplicas": minimum, "maxReplicas": maximum}
+    return build_object("HorizontalPodAutoscaler", "db", spec=TARGET | limits)
+
+
+API = build_workload(container={"ports": [{"containerPort": 8080}]})
+NARROW = build_admission(WEB)
+ALLOW_ALL = build_policy("open", ingress=[{}])
+
+
+def build_binding(*subjects, name="access", role="edit"):
+    role_ref = {"kind": "ClusterRole", "name": role}
+    return build_object("RoleBinding", name, roleRef=role_ref, subjects=list(subjects))

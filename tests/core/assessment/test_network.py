@@ -3,7 +3,11 @@
 import pytest
 
 from tests.core.assessment.objects import (
+    WEB,
+    build_admission,
+    build_egress,
     build_object,
+    build_policy,
     build_workload,
     list_findings,
     list_harms,
@@ -12,14 +16,9 @@ from tests.core.assessment.objects import (
 )
 
 WORKLOADS = (build_workload(), build_workload(name="web"))
-WEB = {"podSelector": {"matchLabels": {"app": "web"}}}
 PAYMENTS = {"namespaceSelector": {"matchLabels": {"team": "pay"}}}
 PORT = {"ports": [{"port": 8080}]}
 ELSEWHERE = ", unless a policy outside this change allows it."
-
-
-def build_policy(name="callers", app="api", **spec):
-    return build_object("NetworkPolicy", name, spec={"podSelector": {"matchLabels": {"app": app}}, **spec})
 
 
 POLICY = build_policy(ingress=[{"from": [WEB | PAYMENTS], **PORT}])
@@ -106,10 +105,6 @@ def build_selector(key, operator, *values):
     return {"matchExpressions": [{"key": key, "operator": operator, "values": list(values)}]}
 
 
-def build_admission(*peers, port=8080):
-    return build_policy(ingress=[{"from": list(peers), "ports": [{"port": port}]}])
-
-
 @pytest.mark.parametrize(
     "peer",
     [
@@ -155,10 +150,6 @@ def test_each_of_many_replaced_ranges_is_found():
         )
 
     assert len(list_notes(build_ranges(11), build_ranges(12), WORKLOADS)) == 2000
-
-
-def build_egress(*ports, name="callers"):
-    return build_policy(name, policyTypes=["Egress"], egress=[{"ports": list(ports)}])
 
 
 def test_dns_needs_udp():

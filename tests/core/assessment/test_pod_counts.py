@@ -2,25 +2,16 @@
 
 import pytest
 
-from tests.core.assessment.objects import build_object, build_workload, list_harms, list_notes, patch_object
-
-VOLUME_LOSS = "Deletes the volumes of the pods that end in the StatefulSet db. This cannot be undone."
-TARGET = {"scaleTargetRef": {"kind": "StatefulSet", "name": "db"}}
-
-
-def build_database(when_scaled, replicas=3):
-    return build_workload(
-        "StatefulSet",
-        "db",
-        replicas=replicas,
-        volumeClaimTemplates=[{"metadata": {"name": "data"}}],
-        persistentVolumeClaimRetentionPolicy={"whenScaled": when_scaled},
-    )
-
-
-def build_autoscaler(minimum, maximum):
-    limits = {"minReplicas": minimum, "maxReplicas": maximum}
-    return build_object("HorizontalPodAutoscaler", "db", spec=TARGET | limits)
+from tests.core.assessment.objects import (
+    TARGET,
+    VOLUME_LOSS,
+    build_autoscaler,
+    build_database,
+    build_object,
+    list_harms,
+    list_notes,
+    patch_object,
+)
 
 
 def build_scaled_object(minimum, maximum, paused_count=None):

@@ -2,25 +2,28 @@
 
 import pytest
 
-from tests.core.assessment.objects import build_object, build_workload, list_harms, list_notes, patch_object
-from tests.core.assessment.test_network import WEB, build_admission, build_policy
+from tests.core.assessment.objects import (
+    ALLOW_ALL,
+    API,
+    NARROW,
+    PERSON,
+    WEB,
+    build_admission,
+    build_binding,
+    build_object,
+    build_policy,
+    list_harms,
+    list_notes,
+    patch_object,
+)
 
-API = build_workload(container={"ports": [{"containerPort": 8080}]})
-NARROW = build_admission(WEB)
-ALLOW_ALL = build_policy("open", ingress=[{}])
 ALL_EGRESS = build_policy("open", policyTypes=["Egress"], egress=[{}])
 DNS_RULE = {"ports": [{"port": 53, "protocol": "UDP"}]}
 ACCOUNT = {"kind": "ServiceAccount", "name": "api", "namespace": "shop"}
-PERSON = {"kind": "User", "name": "leaver"}
 
 
 def rename_object(document):
     return patch_object(document, metadata={"name": "renamed"})
-
-
-def build_binding(*subjects, name="access", role="edit"):
-    role_ref = {"kind": "ClusterRole", "name": role}
-    return build_object("RoleBinding", name, roleRef=role_ref, subjects=list(subjects))
 
 
 def test_a_renamed_policy_names_its_successor():

@@ -10,7 +10,7 @@ import pytest
 
 from interlock.core.policy.change_rules import ImpliedAction
 from interlock.core.policy.changes import ChangeAttributes, ChangePolicy, over_cap, owned_allowed
-from tests.core.policy.test_changes_quorum import CASE
+from tests.support.change_attributes import CASE
 
 NOW = datetime(2026, 11, 23, 12, 0, tzinfo=UTC)
 

@@ -14,7 +14,7 @@ from interlock.core.policy.bundle import PolicyManifest
 from interlock.core.policy.changes import ChangePolicy, Freeze, check_actions, frozen
 from interlock.core.policy.loosening import iter_change_rule_loosenings
 from interlock.core.policy.windows import Dated, Weekly
-from tests.core.policy.test_changes_quorum import CASE
+from tests.support.change_attributes import CASE
 
 EVERY = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 

@@ -10,7 +10,7 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from interlock.core.policy.changes import ChangePolicy, Freeze, frozen
-from tests.core.policy.test_changes_quorum import CASE
+from tests.support.change_attributes import CASE
 
 BERLIN, NEW_YORK = "Europe/Berlin", "America/New_York"
 NIGHT = {"days": ["fri"], "start": "18:00", "end": "08:00", "zone": BERLIN}

@@ -19,17 +19,8 @@ from interlock.core.policy.changes import (
     need,
     unmet_requirements,
 )
+from tests.support.change_attributes import CASE
 
-CASE = ChangeAttributes(
-    action="rollout-undo",
-    risk="medium",
-    cluster="prod-eu",
-    environments=frozenset({"prod"}),
-    namespace="shop",
-    pods=3,
-    automated=False,
-    break_glass=False,
-)
 HIGH, LOW = replace(CASE, risk="high"), replace(CASE, risk="low")
 SRE, DBA = frozenset({"sre"}), frozenset({"dba"})
 

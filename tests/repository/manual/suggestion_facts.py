@@ -7,7 +7,7 @@ from functools import partial
 from tests.fakes import busy_platforms
 from tests.fakes.platforms import ERROR
 from tests.repository.manual import suggestion_setups as setups
-from tests.tools.logs import test_other_stores as filled_stores
+from tests.support import log_stores
 from tests.tools.logs.shelves import ElasticShelf, LokiShelf, VictoriaShelf
 
 
@@ -206,9 +206,9 @@ CHATS = {
     "elasticsearch": build_log_chat(setups.open_empty_log_store, partial(ElasticShelf, "elasticsearch")),
     "opensearch": build_log_chat(setups.open_empty_log_store, partial(ElasticShelf, "opensearch")),
     "victorialogs": build_log_chat(setups.open_empty_log_store, VictoriaShelf),
-    "cloudwatch": build_log_chat(setups.open_filled_log_store, filled_stores.cloudwatch),
-    "datadog": build_log_chat(setups.open_filled_log_store, filled_stores.datadog),
-    "splunk": build_log_chat(setups.open_filled_log_store, filled_stores.splunk),
+    "cloudwatch": build_log_chat(setups.open_filled_log_store, log_stores.fill_cloudwatch),
+    "datadog": build_log_chat(setups.open_filled_log_store, log_stores.fill_datadog),
+    "splunk": build_log_chat(setups.open_filled_log_store, log_stores.fill_splunk),
     "azure-devops": build_forge_chat("azuredevops", "why did the deploy pipeline fail on main?"),
     "gitea": build_forge_chat("gitea", WORKFLOW_QUESTION),
     "github": build_forge_chat("github", WORKFLOW_QUESTION, pipeline="nightly training"),

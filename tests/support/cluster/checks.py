@@ -29,6 +29,7 @@ from interlock.tools.diagnose.model import Finding
 from tests.support.cluster.binaries import NotHere
 from tests.support.cluster.restored import Restored
 from tests.support.cluster.run import as_written
+from tests.support.log_examples import OF_LOGS, list_example_lines
 from tests.tools.diagnose.diagnosing import Diagnose, Told, diagnosing
 from tests.tools.diagnose.dump import NOW, Dump
 from tests.tools.diagnose.incident_examples import (
@@ -42,7 +43,6 @@ from tests.tools.diagnose.incident_examples import (
     statements,
 )  # fmt: skip
 from tests.tools.diagnose.object_examples import EXAMPLES, NOTES, SIDES, SPOKEN, every_example, space_of, web
-from tests.tools.diagnose.test_log_checks import OF_LOGS, lines_of
 from tests.tools.metrics.history import serving
 
 if TYPE_CHECKING:
@@ -112,7 +112,7 @@ def one_cluster() -> Dump:
     d = every_example()
     said = {space_of(check, side): (line,) for check, (*_, line, _) in SPOKEN.items() for side in SIDES}
     for each in OF_LOGS:
-        for side, lines in zip(SIDES, lines_of(each), strict=True):
+        for side, lines in zip(SIDES, list_example_lines(each), strict=True):
             web(d, space_of(each.id, side))
             said[space_of(each.id, side)] = lines
     for space, lines in said.items():

@@ -11,7 +11,7 @@ from interlock.agent.incidents.client import IncidentClient
 from interlock.surfaces.demo.alerts import triage_recorded_alert
 from interlock.surfaces.demo.runtime import open_demo_runtime
 from interlock.surfaces.http.pages.chat.current_problems import CurrentProblemsCache
-from tests.surfaces.demo.test_story import QUESTION, has_recovered, list_changes
+from tests.support.demo import QUESTION, has_recovered, list_changes
 
 pytestmark = pytest.mark.system
 

@@ -16,21 +16,9 @@ from mcp.client.stdio import stdio_client
 from interlock.surfaces.cli.demo import OTHER_COMMANDS
 from interlock.surfaces.demo.folder import DemoFolder
 from tests.fakes import openai_server
+from tests.support.demo import QUESTION, has_recovered, list_changes
 
 pytestmark = pytest.mark.system
-QUESTION = "why are all payments in wisteria declined?"
-
-
-def has_recovered(interlock):
-    newest_lines = interlock(
-        "logs", "--demo", "arcades-api", "-n", "wisteria", "--grep=outcome", "--limit=10"
-    )
-    assert newest_lines.code == 0, newest_lines.err
-    return '"outcome":"approved"' in newest_lines.out
-
-
-def list_changes(interlock):
-    return json.loads(interlock("proposals", "--demo", "--json").out)["changes"]
 
 
 def test_a_denied_fix_shows_no_recovery(interlock, decide):

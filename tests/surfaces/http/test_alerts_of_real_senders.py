@@ -14,8 +14,8 @@ import yaml
 from evals.prove.alerting import until
 from interlock.core.clock import SystemClock
 from interlock.core.identity.tokens import Tokens
-from tests.agent.incidents.test_real_senders import AS_JSON, body
 from tests.fakes.http_service import Reply, served
+from tests.support.incidents import AS_JSON, read_payload
 from tests.tools.cloud.incidents import build_alert
 
 Serve = Callable[..., Any]
@@ -24,7 +24,7 @@ LISTED = [{"care": "list"}]
 
 
 def post(client: Any, name: str, mapping: str = "") -> None:
-    answer = client.post(f"/api/v1/alerts/{mapping}".rstrip("/"), json=body(name))
+    answer = client.post(f"/api/v1/alerts/{mapping}".rstrip("/"), json=read_payload(name))
     assert answer.status_code == 202, answer.text
 
 

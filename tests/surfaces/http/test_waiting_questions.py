@@ -9,7 +9,8 @@ import pytest
 
 from tests.fakes.openai_server import Reply, serving
 from tests.fakes.small_cluster import SmallCluster
-from tests.surfaces.http.test_clients_that_hang_up import ASK
+
+ASK = "/api/v1/ask"
 
 pytestmark = pytest.mark.system
 QUESTION = {"question": "which deployments are there?"}

@@ -5,9 +5,9 @@ from functools import partial
 from urllib.parse import urlencode
 from urllib.request import ProxyHandler, build_opener
 
-from tests.agent.sources import test_contract as sources
 from tests.fakes import lakehouse, platforms
 from tests.fakes.http_service import Reply
+from tests.support import source_cases
 from tests.tools.metrics.history import NOW
 from tests.tools.terraform.runs import terraform
 
@@ -37,9 +37,9 @@ SERVICE_CALLS = {
     "terragrunt_units": ({"workspace": "units"}, "ledger"),
 }
 SOURCE_BUILDERS = {
-    "cloud_resources": sources.build_cloud,
-    "grafana_dashboard": sources.build_grafana,
-    "image_status": sources.build_registries,
+    "cloud_resources": source_cases.build_cloud,
+    "grafana_dashboard": source_cases.build_grafana,
+    "image_status": source_cases.build_registries,
 }
 CONNECTED_TOOLS = {*RECORDED_CALLS, *SERVICE_CALLS, *SOURCE_BUILDERS}
 
@@ -47,7 +47,7 @@ CONNECTED_TOOLS = {*RECORDED_CALLS, *SERVICE_CALLS, *SOURCE_BUILDERS}
 def connect_services(get_fixture, cluster_url):
     """Start the services, and return their settings and the calls."""
     serve_http = get_fixture("serve_http")
-    sections = sources.build_terraform(get_fixture).sections
+    sections = source_cases.build_terraform(get_fixture).sections
     sections["terraform"]["workspaces"] |= _write_workspaces(get_fixture("tmp_path"))
     sections["terraform"]["binary"] = terraform()
     sections["metrics"] = {

@@ -14,8 +14,8 @@ from tests.agent.incidents.conftest import alert
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import Slack
 from tests.fakes.slack_workspace import TEAM
+from tests.support.slack_incidents import post_alerts
 from tests.surfaces.slack.conftest import Served, Serving, settings_for
-from tests.surfaces.slack.test_incidents_in_threads import worked
 
 COUNT = "how many pods are in checkout?"
 
@@ -116,7 +116,7 @@ def test_above_5000_accounts_answers_and_the_causes_of_alerts_reach_the_channel(
         before = look_ups(slack)
         assert "Pods" in served.ask(COUNT)
         assert look_ups(slack) - before <= 3
-        worked(runtime, alert())
+        post_alerts(runtime, alert())
     assert "killed for memory" in shown(slack.messages[-1])
 
 

@@ -2,44 +2,17 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from evals.scripted import Says, ScriptedModel
-from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.runtime import Runtime
 from interlock.core.identity import Principal
-from interlock.surfaces.alerts.background import create_incident_worker
-from interlock.surfaces.slack.audience import ChannelAudience
-from interlock.surfaces.slack.poster import open_slack_poster
-from tests.agent.incidents.conftest import alert, webhook
+from tests.agent.incidents.conftest import alert
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import Slack
 from tests.support.git_files import commit_files
+from tests.support.slack_incidents import CHANNEL, post_alerts
 from tests.surfaces.slack.conftest import Serving
-
-CHANNEL = {"alerts": {"channel": "COPS"}}
-
-
-def worked(runtime: Runtime, *alerts: dict[str, Any]) -> None:
-    """Bring alerts, and do everything that follows at once."""
-    client = IncidentClient(runtime)
-    client.receive_alerts(extract_alerts(webhook(*alerts))[0].members, Principal("svc:am", kind="service"))
-    with client.incidents.store.write() as connection:
-        connection.exec_driver_sql(
-            "UPDATE job SET due_at = '2000-01-01T00:00:00.000000+00:00' WHERE name LIKE 'inc%'"
-        )
-    worker = create_incident_worker(
-        runtime,
-        client,
-        open_slack_poster(runtime),
-        can_channel_see=ChannelAudience(runtime).can_all_readers_see,
-        triage_wait_seconds=600,
-    )
-    while worker.run_next_due_job():
-        pass
 
 
 @pytest.mark.system
@@ -47,12 +20,12 @@ def test_people_go_on_in_the_thread_and_a_worse_alert_is_looked_at_in_it(
     slack: Slack, serving: Serving
 ) -> None:
     with serving(**CHANNEL) as (_, runtime):
-        worked(runtime, alert(labels={"severity": "warning"}))
+        post_alerts(runtime, alert(labels={"severity": "warning"}))
         (first,) = slack.messages
         assert "killed for memory" in shown(first) and "[Evidence]" in shown(first)
         slack.say("UANA", "COPS", "what changed?", thread=first["ts"])
         slack.until(lambda: any("512Mi" in shown(m) for m in slack.thread("COPS", first["ts"])), 60)
-        worked(runtime, alert("Worse", labels={"severity": "critical"}))
+        post_alerts(runtime, alert("Worse", labels={"severity": "critical"}))
         (incident,) = IncidentClient(runtime).list(Principal("local:ana"))
         assert (incident.triages, incident.problem) == (2, "")
     assert len([m for m in slack.messages if not m.get("thread_ts")]) == 1
@@ -61,7 +34,7 @@ def test_people_go_on_in_the_thread_and_a_worse_alert_is_looked_at_in_it(
 @pytest.mark.system
 def test_the_buttons_of_a_first_message_work_before_anybody_replies(slack: Slack, serving: Serving) -> None:
     with serving(**CHANNEL) as (_, runtime):
-        worked(runtime, alert())
+        post_alerts(runtime, alert())
         slack.press("UANA", slack.messages[0], "Evidence")
         slack.until(lambda: slack.answers or slack.unseen, 60)
     assert [each["text"] for each in slack.answers] == ["Evidence"]
@@ -72,7 +45,7 @@ def test_where_a_guest_reads_along_only_the_alert_is_told(slack: Slack, serving:
     slack.add_user("UGUEST", name="Guest", email="guest@example.org", is_restricted=True)
     slack.add_channel("COPS", "UANA", "UGUEST", "U0BOT")
     with serving(**CHANNEL) as (_, runtime):
-        worked(runtime, alert())
+        post_alerts(runtime, alert())
     (first,) = slack.messages
     assert "CheckoutErrorRateHigh" in shown(first) and "killed for memory" not in shown(first)
 
@@ -80,8 +53,8 @@ def test_where_a_guest_reads_along_only_the_alert_is_told(slack: Slack, serving:
 @pytest.mark.system
 def test_the_postmortem_is_one_tap_away_when_an_incident_is_over(slack: Slack, serving: Serving) -> None:
     with serving(**CHANNEL) as (_, runtime):
-        worked(runtime, alert())
-        worked(runtime, alert(status="resolved", endsAt="2026-11-19T03:20:00Z"))
+        post_alerts(runtime, alert())
+        post_alerts(runtime, alert(status="resolved", endsAt="2026-11-19T03:20:00Z"))
         over = slack.until(lambda: [m for m in slack.messages if "Resolved at" in shown(m)])[0]
         slack.press("UBO", over, "Postmortem")
         page = shown(slack.until(lambda: [m for m in slack.messages if "## Impact" in shown(m)], 60)[0])
@@ -107,8 +80,8 @@ def test_a_resolved_incident_offers_a_draft_for_its_runbook(slack, serving, tmp_
         _,
         runtime,
     ):
-        worked(runtime, alert())
-        worked(runtime, alert(status="resolved", endsAt="2026-11-19T03:20:00Z"))
+        post_alerts(runtime, alert())
+        post_alerts(runtime, alert(status="resolved", endsAt="2026-11-19T03:20:00Z"))
         (incident,) = IncidentClient(runtime).list(Principal("local:ana"))
         edit = {"path": "checkout.md", "old": "Restart the pods", "new": "Look at the limit"}
         pending_calls += [

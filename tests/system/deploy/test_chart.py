@@ -3,15 +3,11 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 import shutil
 import subprocess
 from base64 import b64encode
-from dataclasses import dataclass
-from functools import cache
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
@@ -22,16 +18,12 @@ from evals.places import ROOT
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.settings import load_settings
-from interlock.core.settings.load import resolve_cache_dir
 from interlock.surfaces.http.metrics import ServiceMetrics
 from tests.fakes.certificates import Authority
+from tests.support.chart import CHART, TEAM, Json, list_secret_files, render_release, run_helm
 from tests.support.lanes import missing
 
 pytestmark = [pytest.mark.system, pytest.mark.xdist_group("chart")]
-Json = dict[str, Any]
-CHART = ROOT / "deploy" / "chart"
-HELM = shutil.which("helm", path=f"{resolve_cache_dir(os.environ)}/helm/bin:{os.environ['PATH']}")
-TEAM = page.block("Without init", "yaml")
 EVERYTHING = f"""{TEAM}{page.block("A model, Slack, runbooks", "yaml")}
 prometheus: {{url: "http://prometheus.monitoring:9090"}}
 alertmanager: {{url: "https://alertmanager.example.com"}}
@@ -49,71 +41,20 @@ VALUES = {"none": "", "team": TEAM, "everything": EVERYTHING, "restoring": f"{TE
 each_installation = pytest.mark.parametrize("values", VALUES.values(), ids=VALUES)
 
 
-def helm(*arguments: str, values: str = "") -> subprocess.CompletedProcess[str]:
-    if HELM is None:
-        missing("no helm: run make test-deps")
-    argv = [HELM, *arguments, str(CHART), "--namespace=ops", "--values=-"]
-    environment = {"KUBECONFIG": os.devnull}
-    return subprocess.run(argv, input=values, env=environment, capture_output=True, text=True, check=False)
-
-
-@dataclass(frozen=True)
-class Release:
-    objects: list[Json]
-
-    def all(self, kind: str) -> list[Json]:
-        return [each for each in self.objects if each["kind"] == kind]
-
-    def one(self, kind: str, name: str) -> Json:
-        [found] = [each for each in self.all(kind) if each["metadata"]["name"].endswith(name)]
-        return found
-
-    def pods(self) -> dict[str, Json]:
-        """The pod specs by component."""
-        specs = [each["spec"] for each in self.all("StatefulSet") + self.all("Job")]
-        specs += [each["spec"]["jobTemplate"]["spec"] for each in self.all("CronJob")]
-        templates = [spec["template"] for spec in specs]
-        return {each["metadata"]["labels"]["app.kubernetes.io/component"]: each["spec"] for each in templates}
-
-    def settings(self, side: str) -> str:
-        return str(self.one("ConfigMap", side)["data"]["interlock.yaml"])
-
-    def roles(self, account: str) -> set[tuple[str, str]]:
-        """Each role that is bound to an account, with its namespace; '' is the whole cluster."""
-        return {
-            (binding["roleRef"]["name"].rpartition("-")[2], binding["metadata"].get("namespace", ""))
-            for binding in self.all("ClusterRoleBinding") + self.all("RoleBinding")
-            if binding["subjects"][0]["name"] == account
-        }
-
-
-@cache
-def rendered(values: str) -> Release:
-    result = helm("template", "interlock", values=values)
-    assert result.returncode == 0, result.stderr
-    return Release([each for each in yaml.load_all(result.stdout, yaml.CSafeLoader) if each])
-
-
-def secret_files(pod: Json) -> dict[str, str]:
-    """The keys of Secrets that a pod mounts, with their file names. A whole Secret is never mounted."""
-    sources = [s for volume in pod["volumes"] for s in volume.get("projected", {}).get("sources", [volume])]
-    return {item["key"]: item["path"] for s in sources if "secret" in s for item in s["secret"]["items"]}
-
-
 @each_installation
 def test_helm_lint_passes(values: str) -> None:
-    result = helm("lint", "--strict", values=values)
+    result = run_helm("lint", "--strict", values=values)
     assert result.returncode == 0, result.stdout
 
 
 def test_gitops_tools_get_the_same_text_each_time_and_no_secret() -> None:
-    assert len({helm("template", "interlock", values=EVERYTHING).stdout for _ in range(2)}) == 1
-    assert not rendered(EVERYTHING).all("Secret")
+    assert len({run_helm("template", "interlock", values=EVERYTHING).stdout for _ in range(2)}) == 1
+    assert not render_release(EVERYTHING).all("Secret")
     assert not [file for file in (CHART / "templates").iterdir() if "lookup" in file.read_text()]
 
 
 def test_without_values_one_pod_reads_and_nothing_is_exposed() -> None:
-    release = rendered("")
+    release = render_release("")
     assert [each["spec"]["replicas"] for each in release.all("StatefulSet")] == [1]
     assert release.roles("interlock-chat") == {("reads", "")}
     assert len(release.all("ClusterRole")) == 1
@@ -126,7 +67,7 @@ def test_only_the_approvals_get_the_tokens_of_a_forge() -> None:
     values["approvals"]["forges"] = {
         "code": forge | {"editable": [{"repository": "acme/gitops", "paths": ["apps"]}]}
     }
-    release = rendered(yaml.safe_dump(values))
+    release = render_release(yaml.safe_dump(values))
     holders = [
         name for name, pod in release.pods().items() if "code-write-token" in str(pod) and "reads" in str(pod)
     ]
@@ -141,12 +82,14 @@ def test_only_the_approvals_get_the_tokens_of_a_forge() -> None:
 
 
 def test_the_chat_gets_no_key_role_or_password_of_the_approvals() -> None:
-    release = rendered(EVERYTHING)
+    release = render_release(EVERYTHING)
     pods = release.pods()
-    chat, approvals = secret_files(pods["chat"]), secret_files(pods["approvals"])
+    chat, approvals = list_secret_files(pods["chat"]), list_secret_files(pods["approvals"])
     assert chat.keys() & approvals.keys() == {"audit-key", "prometheus-token"}
     assert not [key for key in chat if key.startswith("approvals")]
-    assert [name for name, pod in pods.items() if "postgres-password" in secret_files(pod)] == ["migrate"]
+    assert [name for name, pod in pods.items() if "postgres-password" in list_secret_files(pod)] == [
+        "migrate"
+    ]
     assert release.roles(pods["chat"]["serviceAccountName"]) == {("reads", "")}
     assert "secretKeyRef" not in json.dumps(pods["chat"])
     assert "interlock_chat@" in release.settings("chat")
@@ -154,7 +97,7 @@ def test_the_chat_gets_no_key_role_or_password_of_the_approvals() -> None:
 
 
 def test_git_runs_with_nothing_of_the_pod_but_its_token_and_its_folder() -> None:
-    pod = rendered(EVERYTHING).pods()["chat"]
+    pod = render_release(EVERYTHING).pods()["chat"]
     [git] = [container for container in pod["containers"] if container["name"] == "git-runbooks"]
     assert {mount["mountPath"] for mount in git["volumeMounts"]} == {
         "/tmp",
@@ -169,13 +112,13 @@ def test_git_runs_with_nothing_of_the_pod_but_its_token_and_its_folder() -> None
 def test_changes_can_be_limited_to_namespaces() -> None:
     values = yaml.safe_load(TEAM)
     values["approvals"]["namespaces"] = ["shop", "blog"]
-    roles = rendered(json.dumps(values)).roles("interlock-approvals")
+    roles = render_release(json.dumps(values)).roles("interlock-approvals")
     assert roles == {("reads", ""), ("reviews", ""), ("writes", "shop"), ("writes", "blog")}
 
 
 @each_installation
 def test_every_container_is_restricted_and_every_mount_has_a_volume(values: str) -> None:
-    for pod in rendered(values).pods().values():
+    for pod in render_release(values).pods().values():
         assert pod["securityContext"]["runAsNonRoot"]
         assert pod["securityContext"]["seccompProfile"] == {"type": "RuntimeDefault"}
         for container in pod["containers"]:
@@ -202,9 +145,9 @@ def test_interlock_accepts_the_settings_with_the_files_that_the_pod_has(
     values: str, side: str, tmp_path: Path
 ) -> None:
 
-    release = rendered(values)
+    release = render_release(values)
     (tmp_path / "secrets").mkdir()
-    for key, name in secret_files(release.pods()[side]).items():
+    for key, name in list_secret_files(release.pods()[side]).items():
         (tmp_path / "secrets" / name).write_text(
             {"slack-bot-token": "xoxb-1", "slack-app-token": "xapp-1"}.get(key, key * 8)
         )
@@ -215,7 +158,7 @@ def test_interlock_accepts_the_settings_with_the_files_that_the_pod_has(
 
 
 def test_a_pod_gets_the_time_to_finish_its_longest_question() -> None:
-    release = rendered(EVERYTHING)
+    release = render_release(EVERYTHING)
     drain = yaml.safe_load(release.settings("chat"))["serve"]["drain_seconds"]
     timeout = release.one("Ingress", "chat")["metadata"]["annotations"][
         "nginx.ingress.kubernetes.io/proxy-read-timeout"
@@ -224,25 +167,28 @@ def test_a_pod_gets_the_time_to_finish_its_longest_question() -> None:
 
 
 def test_the_job_makes_every_key_that_is_mounted_unless_the_operator_brings_them() -> None:
-    made = set(rendered(TEAM).pods()["keys"]["containers"][0]["args"][1:])
+    made = set(render_release(TEAM).pods()["keys"]["containers"][0]["args"][1:])
     mounted = {
-        key for values in ("", TEAM) for pod in rendered(values).pods().values() for key in secret_files(pod)
+        key
+        for values in ("", TEAM)
+        for pod in render_release(values).pods().values()
+        for key in list_secret_files(pod)
     }
     assert mounted - made == {"postgres-password", "oidc-client-secret", "approvals-client-secret"}
-    own = rendered(f"{TEAM}keys: {{secret: from-vault}}")
+    own = render_release(f"{TEAM}keys: {{secret: from-vault}}")
     assert "keys" not in own.pods()
     assert "interlock-keys" not in json.dumps(own.objects)
 
 
 def test_a_restore_stops_everything_that_writes() -> None:
-    release = rendered(VALUES["restoring"])
+    release = render_release(VALUES["restoring"])
     assert release.one("StatefulSet", "chat")["spec"]["replicas"] == 0
     assert release.pods()["approvals"]["containers"][0]["command"] == ["sleep", "infinity"]
 
 
 def test_the_alerts_are_valid_and_use_metrics_that_interlock_has(tmp_path: Path) -> None:
     promtool = shutil.which("promtool") or missing("no promtool (Debian: prometheus)")
-    rules = json.dumps(rendered(EVERYTHING).one("PrometheusRule", "")["spec"])
+    rules = json.dumps(render_release(EVERYTHING).one("PrometheusRule", "")["spec"])
     (tmp_path / "rules.yaml").write_text(rules)
     subprocess.run([promtool, "check", "rules", tmp_path / "rules.yaml"], check=True, capture_output=True)
     exposed = generate_latest(ServiceMetrics().registry).decode()
@@ -270,7 +216,7 @@ def test_values_that_cannot_work_or_undo_the_split_are_refused(change: Json, mes
     values = yaml.safe_load(TEAM)
     for key, value in change.items():
         values[key] = values[key] | value if isinstance(value, dict) else value
-    result = helm("template", "interlock", values=json.dumps(values))
+    result = run_helm("template", "interlock", values=json.dumps(values))
     assert result.returncode == 1
     assert message in result.stderr
 
@@ -281,7 +227,9 @@ def test_further_clusters_get_their_logins_and_only_the_chat_gets_the_tokens(tmp
     )
     for cluster in values["clusters"].values():
         cluster["ca"] = b64encode(Authority(tmp_path).file.read_bytes()).decode()
-    release = rendered(TEAM + yaml.safe_dump({key: values[key] for key in ("clusters", "clusterLabels")}))
+    release = render_release(
+        TEAM + yaml.safe_dump({key: values[key] for key in ("clusters", "clusterLabels")})
+    )
     chat, approvals = (
         ClustersSettings.model_validate(yaml.safe_load(release.settings(side))["clusters"])
         for side in ("chat", "approvals")
@@ -301,7 +249,7 @@ def test_further_clusters_get_their_logins_and_only_the_chat_gets_the_tokens(tmp
 
 
 def test_the_load_balancers_of_azure_and_aws_reach_the_pods_and_wait_for_an_answer() -> None:
-    annotations = rendered(EVERYTHING).one("Ingress", "chat")["metadata"]["annotations"]
+    annotations = render_release(EVERYTHING).one("Ingress", "chat")["metadata"]["annotations"]
     assert int(annotations["appgw.ingress.kubernetes.io/request-timeout"]) > 300
     assert annotations["alb.ingress.kubernetes.io/target-type"] == "ip"
     assert annotations["alb.ingress.kubernetes.io/healthcheck-path"] == "/healthz"
@@ -318,7 +266,7 @@ def test_each_pod_with_an_azure_identity_gets_its_label_and_the_database_needs_n
         (values["postgres"], "migrate"),
     ):
         section["serviceAccountAnnotations"] = {"azure.workload.identity/client-id": client}
-    release = rendered(yaml.safe_dump(values))
+    release = render_release(yaml.safe_dump(values))
     templates = [
         workload["spec"]["template"]
         for workload in (*release.all("StatefulSet"), release.one("Job", "migrate"))
@@ -335,4 +283,4 @@ def test_each_pod_with_an_azure_identity_gets_its_label_and_the_database_needs_n
     ]
     assert clients == ["approvals", "chat", "migrate", "approvals"]
     assert "owner-password" not in json.dumps(release.objects)
-    assert "azure.workload.identity" not in json.dumps(rendered(TEAM).objects)
+    assert "azure.workload.identity" not in json.dumps(render_release(TEAM).objects)

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from interlock.surfaces.cli.commands.tasks import tasks
 from tests.approvals.tasks.gate import IMAGE, SETTINGS
-from tests.system.deploy.test_chart import TEAM, helm, rendered
+from tests.support.chart import TEAM, render_release, run_helm
 
 pytestmark = pytest.mark.system
 
@@ -17,9 +17,11 @@ def test_the_chart_generates_what_the_command_prints(tmp_path):
     values = yaml.safe_load(TEAM)
     shipped_task = {"uses": "postgres-end-session", "namespace": "data", "secret": "orders"}
     values["approvals"]["tasks"] = {**SETTINGS["tasks"], "end-session": shipped_task}
-    assert "set approvals.taskImage" in helm("template", "interlock", values=yaml.safe_dump(values)).stderr
+    assert (
+        "set approvals.taskImage" in run_helm("template", "interlock", values=yaml.safe_dump(values)).stderr
+    )
     values["approvals"]["taskImage"] = IMAGE
-    release = rendered(yaml.safe_dump(values))
+    release = render_release(yaml.safe_dump(values))
     config = tmp_path / "interlock.yaml"
     config.write_text(yaml.safe_dump({"approvals": yaml.safe_load(release.settings("chat"))["approvals"]}))
     output = (
@@ -33,4 +35,6 @@ def test_the_chart_generates_what_the_command_prints(tmp_path):
 
 
 def test_an_upgrade_enables_neither_tasks_nor_steps():
-    assert not {"tasks", "steps"} & set(yaml.safe_load(rendered(TEAM).settings("approvals"))["approvals"])
+    assert not {"tasks", "steps"} & set(
+        yaml.safe_load(render_release(TEAM).settings("approvals"))["approvals"]
+    )

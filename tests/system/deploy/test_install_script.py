@@ -21,8 +21,8 @@ from interlock.surfaces.cli.discovery.team import TeamOptions, render_team_value
 from interlock.surfaces.cli.discovery.team_steps import list_team_secrets
 from interlock.surfaces.cli.first_settings import InitChoices
 from interlock.surfaces.cli.local_discovery import find_kubeconfig_clusters
+from tests.support.chart import CHART, HELM, list_secret_files, render_release
 from tests.support.lanes import missing
-from tests.system.deploy.test_chart import CHART, HELM, rendered, secret_files
 
 pytestmark = pytest.mark.cluster
 TEAM = TeamOptions(
@@ -113,8 +113,8 @@ def test_answers_reach_the_pods_and_a_rerun_keeps_them(
     assert f'secret-version: "{secret["metadata"]["resourceVersion"]}"' in second_run.stdout
     assert not (tmp_path / "ran").exists()
 
-    release = rendered((tmp_path / "my values.yaml").read_text())
-    mounted_keys = {key for pod in release.pods().values() for key in secret_files(pod)}
+    release = render_release((tmp_path / "my values.yaml").read_text())
+    mounted_keys = {key for pod in release.pods().values() for key in list_secret_files(pod)}
     assert mounted_keys - set((CHART / "files/keys.txt").read_text().split()) == set(keys) - {"loki-token"}
     assert "loki-token" in json.dumps(release.pods()["chat"]["containers"][0]["env"])
     assert "write-token" not in json.dumps(release.pods()["chat"])
@@ -152,7 +152,7 @@ def test_the_administrators_password_is_lent_and_the_owners_is_generated_once(
     assert PASSWORD.encode() not in map(b64decode, stored_secrets["team"].values())
     assert len(b64decode(stored_secrets["team"]["postgres-password"])) == 48
 
-    pods = rendered((tmp_path / "my values.yaml").read_text()).pods()
+    pods = render_release((tmp_path / "my values.yaml").read_text()).pods()
     assert [name for name, pod in pods.items() if "postgres-admin" in json.dumps(pod)] == ["migrate"]
     [migration] = pods["migrate"]["containers"]
     assert "--admin=dbadmin" in migration["args"]
@@ -206,5 +206,5 @@ def test_the_doctor_gets_a_second_run_and_no_third(
 def test_helm_waits_longer_than_a_pod_may_finish_its_questions(choices):
     script = render_install_script(TEAM, choices, Path("values.yaml"))
     [timeout_minutes] = re.findall(r"--timeout (\d+)m", script)
-    chat_pod = rendered(render_team_values(TEAM, choices)).pods()["chat"]
+    chat_pod = render_release(render_team_values(TEAM, choices)).pods()["chat"]
     assert int(timeout_minutes) * 60 > chat_pod["terminationGracePeriodSeconds"]

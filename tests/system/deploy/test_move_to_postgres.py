@@ -16,7 +16,7 @@ from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from tests.system.deploy.test_chart import TEAM, Release, helm
+from tests.support.chart import TEAM, Release, run_helm
 
 pytestmark = [pytest.mark.system, pytest.mark.xdist_group("chart")]
 
@@ -26,7 +26,7 @@ def start_pod(volume, values, database_url=""):
     release = Release(
         [
             manifest
-            for manifest in yaml.safe_load_all(helm("template", "interlock", values=values).stdout)
+            for manifest in yaml.safe_load_all(run_helm("template", "interlock", values=values).stdout)
             if manifest
         ]
     )

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.tools.drafts.test_unrendered_sources import CHART, CONFIG_MAP, preview_replacement
+from tests.support.draft_previews import CHART, CONFIG_MAP, preview_replacement
 from tests.tools.values.conftest import programs  # noqa: F401
 
 pytestmark = pytest.mark.system

@@ -12,10 +12,10 @@ from interlock.tools.diagnose.checks.usual_errors import ALL_THE_TIME_PHRASE
 from interlock.tools.metrics.settings import MetricsSettings
 from interlock.tools.metrics.sources import MetricSources
 from tests.fakes.small_cluster import SmallCluster
+from tests.support.hours_of_logs import HOURS, build_long_log, format_work_line
 from tests.tools.diagnose.diagnosing import Told
 from tests.tools.diagnose.dump import Dump, ago, waiting
 from tests.tools.diagnose.scenarios import APP, NS, SCENARIOS, H, ended, job, two_nodes
-from tests.tools.diagnose.test_hours_of_logs import HOURS, hours, work
 
 Make = Callable[[], Dump]
 POD = f"{APP}-{H}-aaaaa"
@@ -309,8 +309,8 @@ def pinned(selected: str) -> Dump:
 
 def usual(lines: int) -> Dump:
     """A workload that has logged the same errors all day long, or only for some minutes."""
-    return hours(
-        work,
+    return build_long_log(
+        format_work_line,
         lambda m: f"ERROR card {m} declined by the bank: connection refused" if m % 2 and m < lines else "",
     )
 
@@ -343,7 +343,7 @@ def edited(*running: float, key: str = "") -> Dump:
 
 def healthy() -> Dump:
     """One of everything that the checks look at, and all of it well."""
-    d = hours(work, lambda m: f'"GET /cart/{m} HTTP/1.1" 200 500')
+    d = build_long_log(format_work_line, lambda m: f'"GET /cart/{m} HTTP/1.1" 200 500')
     d.replicaset(APP, NS, H, 1, 1, 9000, {})
     d.service(APP, NS, {"app": APP}).service("mail", NS, {"app": "mail"})
     for item in (*scheduled(2).objects[NS, "cronjobs"], *reported("Complete", "CompletionsReached").objects[NS, "jobs"],
@@ -447,7 +447,7 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "empty_run": (lambda: runs(RAN, ("GET https://feeds.test/2027.zip: 404 Not Found", "done, 0 rows imported")), lambda: runs(RAN, RAN), ("404 Not Found",)),
     "evicted_pods": (recorded("evicted_by_disk_pressure"), lambda: evicted("Terminated"), ("ephemeral-storage",)),
     "failed_job": (lambda: reported("Failed", "BackoffLimitExceeded"), lambda: reported("Complete", "CompletionsReached"), ("BackoffLimitExceeded",)),
-    "fell_silent": (lambda: HOURS["fell_silent"][0], lambda: hours(work, until=300), ("5 hours",)),
+    "fell_silent": (lambda: HOURS["fell_silent"][0], lambda: build_long_log(format_work_line, until=300), ("5 hours",)),
     "file_permission": (said("store: open /data/spool/17.part: permission denied"), said("ERROR permission denieds=0"), ("/data/spool",)),
     "hpa": (lambda: scaled("False", "FailedGetResourceMetric"), lambda: scaled("False", "ScalingDisabled"), ("FailedGetResourceMetric",)),
     "image_pull": (recorded("image_manifest_unknown"), recorded("healthy_with_scary_old_events"), ("registry.test/cart:9.9-bad", "manifest unknown")),
@@ -457,7 +457,7 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "monitors_firing": (lambda: watched("Alert"), lambda: watched("No Data"), ("Alert",)),
     "network_policy": (lambda: closed_peer("storefront"), lambda: closed_peer(APP), ("pricing-ingress", "app=storefront", "app=cart")),
     "new_warning": (lambda: warned(200, 20), lambda: warned(0, 20), ("is missing, using 0.0",)),
-    "no_result": (lambda: HOURS["no_result"][0], lambda: hours(lambda m: f"INFO done failed={0 if m < 300 else 2} ok=40"), ("rows is 0",)),
+    "no_result": (lambda: HOURS["no_result"][0], lambda: build_long_log(lambda m: f"INFO done failed={0 if m < 300 else 2} ok=40"), ("rows is 0",)),
     "node_not_ready": (recorded("node_not_ready_pods_unknown"), recorded("node_recovered"), ("node-b", "Kubelet stopped posting")),
     "node_pressure": (recorded("evicted_by_disk_pressure"), lambda: evicted("Evicted"), ("DiskPressure",)),
     "oom_killed": (lambda: killed("OOMKilled"), lambda: killed("Error"), ("exit code 137", "128Mi")),
@@ -480,7 +480,7 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "service_on_standby": (lambda: pinned("db-0"), lambda: pinned("db-1"), ("db-rw", "only pod db-0", "primary is db-1")),
     "service_outside": (outside, lambda: outside(app=APP), ("no selector", "192.0.2.11")),
     "service_without_endpoints": (recorded("service_selects_nothing"), outside, ("app=cart-v2",)),
-    "slower_and_slower": (lambda: HOURS["slower_and_slower"][0], lambda: hours(lambda m: f"INFO query took {900 if m > 400 else 90} ms"), ("takes longer and longer",)),
+    "slower_and_slower": (lambda: HOURS["slower_and_slower"][0], lambda: build_long_log(lambda m: f"INFO query took {900 if m > 400 else 90} ms"), ("takes longer and longer",)),
     "stale_data": (said("WARN serving stale prices: last import 4 hours ago"), said("WARN stale connection closed"), ("serving stale prices",)),
     "switched_off": (said("POST /redeem 503: gift cards are switched off (GIFT_CARDS_ENABLED=false)"), said("INFO feature_x=offset"), ("GIFT_CARDS_ENABLED=false",)),
     "upload_limit": (lambda: uploaded("/api/studies"), lambda: uploaded("/other"), ("10m",)),

@@ -7,10 +7,10 @@ from pathlib import Path
 from interlock.tools.diagnose.check_registry import load_all_checks
 from interlock.tools.diagnose.docgen import parse_docstring_sections, render_checks_page
 from interlock.tools.diagnose.problem import COMPARISON_CHECK_ID
+from tests.support.log_examples import NEAR
 from tests.tools.diagnose.incident_examples import INCIDENTS, MEASURED
 from tests.tools.diagnose.last_steps import LAST_STEPS
 from tests.tools.diagnose.object_examples import EXAMPLES, NOTES, SPOKEN
-from tests.tools.diagnose.test_log_checks import NEAR
 
 
 def test_every_check_has_three_examples_and_a_whole_docstring() -> None:

@@ -2,62 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from interlock.tools.diagnose.inputs.stack_traces import iter_informative_line_indexes
+from tests.support.hours_of_logs import HOURS, build_long_log, format_work_line
 from tests.tools.diagnose.dump import Dump
-from tests.tools.diagnose.scenarios import APP, NS, H, two_nodes
-
-NINE_HOURS = range(540, 0, -3)
-"""Minutes ago."""
-Said = Callable[[int], str]
-
-
-def hours(*said: Said, until: int = 0, beside: bool = True) -> Dump:
-    """A workload in good health that wrote each of these every three minutes for nine hours, and one that writes on."""
-    d = two_nodes().well(APP, NS, H, "aaaaa")
-    d.deployment(APP, NS, 1)
-    lines = [
-        (m - 0.1 * place, text)
-        for m in NINE_HOURS
-        if m >= until
-        for place, one in enumerate(said)
-        if (text := one(m))
-    ]
-    d.log(NS, f"{APP}-{H}-aaaaa", *lines)
-    if beside:
-        d.well("mail", NS, "7c7c7c7c7", "bbbbb")
-        d.deployment("mail", NS, 1)
-        d.log(NS, "mail-7c7c7c7c7-bbbbb", *((float(m), "INFO mail sent") for m in NINE_HOURS))
-    return d
-
-
-def work(minutes: int) -> str:
-    return f"INFO order {1000 + minutes} stored"
-
-
-HOURS: dict[str, tuple[Dump, tuple[str, ...]]] = {
-    "fell_silent": (
-        hours(
-            lambda m: f"INFO sending invoice {m}",
-            lambda m: f"INFO sent invoice {m}" if m > 300 else "",
-            until=300,
-        ),
-        ("written nothing", "5 hours", "sending invoice 300"),
-    ),
-    "no_result": (
-        hours(lambda m: f"INFO import finished rows={0 if m < 200 else 48_000 + m} rejected=0"),
-        ("rows is 0", "about 48"),
-    ),
-    "slower_and_slower": (
-        hours(lambda m: f"level=info msg=query status=200 parts={700 - m} duration_ms={40 + 4 * (540 - m)}"),
-        ("takes longer and longer", "parts grew from"),
-    ),
-}
+from tests.tools.diagnose.scenarios import APP, NS
 
 
 @pytest.mark.parametrize("check", HOURS)
@@ -74,12 +27,12 @@ def test_it_is_found_and_the_claims_hold(check: str, diagnose: Any, tmp_path: Pa
 @pytest.mark.parametrize(
     "dump",
     [
-        hours(work),
-        hours(work, until=300),
-        hours(lambda m: f"INFO changed={m % 3}", lambda m: f"INFO took {40 + m % 30} ms"),
-        hours(lambda m: f"INFO done failed={0 if m < 300 else 2} ok=40"),
-        hours(lambda m: f"INFO query took {900 if m > 400 else 90} ms"),
-        hours(lambda m: f"INFO orders={max(0, m - 120) // 4}"),
+        build_long_log(format_work_line),
+        build_long_log(format_work_line, until=300),
+        build_long_log(lambda m: f"INFO changed={m % 3}", lambda m: f"INFO took {40 + m % 30} ms"),
+        build_long_log(lambda m: f"INFO done failed={0 if m < 300 else 2} ok=40"),
+        build_long_log(lambda m: f"INFO query took {900 if m > 400 else 90} ms"),
+        build_long_log(lambda m: f"INFO orders={max(0, m - 120) // 4}"),
     ],
     ids=["works", "nobody asks it any more", "varies", "no failures any more", "faster", "evening"],
 )
@@ -94,34 +47,41 @@ def _declined(minutes: int) -> str:
 
 def test_errors_that_are_there_at_any_time_are_no_trouble_and_are_told(diagnose: Any, tmp_path: Path) -> None:
     result = diagnose(
-        hours(work, _declined).write(tmp_path / "incident"), namespace=NS, kind="deployment", name=APP
+        build_long_log(format_work_line, _declined).write(tmp_path / "incident"),
+        namespace=NS,
+        kind="deployment",
+        name=APP,
     )
     assert result.verdict["state"] == "healthy"
     assert any("all the time, about" in said for said in result.verdict["ruled_out"]), result.verdict
 
 
 def test_the_same_errors_are_a_trouble_where_no_attempt_succeeds(diagnose: Any, tmp_path: Path) -> None:
-    attempt = hours(lambda m: f"INFO charging card {m}", lambda m: f"ERROR card {m}: connection refused")
+    attempt = build_long_log(
+        lambda m: f"INFO charging card {m}", lambda m: f"ERROR card {m}: connection refused"
+    )
     assert diagnose(attempt.write(tmp_path / "incident")).verdict["state"] == "active"
 
 
 @pytest.mark.parametrize("why", ["tls: expired certificate", "no space left on device"])
 def test_what_only_people_mend_is_never_usual(why: str, diagnose: Any, tmp_path: Path) -> None:
-    refused = hours(work, lambda m: f"ERROR gate {m} not opened: {why}" if m % 2 else "")
+    refused = build_long_log(format_work_line, lambda m: f"ERROR gate {m} not opened: {why}" if m % 2 else "")
     result = diagnose(refused.write(tmp_path / "incident"), namespace=NS, kind="deployment", name=APP)
     assert result.verdict["state"] == "active"
 
 
 def test_a_new_error_among_usual_ones_is_the_trouble(diagnose: Any, tmp_path: Path) -> None:
-    new = hours(work, _declined, lambda m: f"ERROR receipt {m} not signed" if m < 60 else "")
+    new = build_long_log(
+        format_work_line, _declined, lambda m: f"ERROR receipt {m} not signed" if m < 60 else ""
+    )
     result = diagnose(new.write(tmp_path / "incident"), namespace=NS, kind="deployment", name=APP)
     assert "not signed" in result.scored
     assert "declined" not in result.scored
 
 
 def test_what_the_log_complained_of_first_stands_in_the_chain(diagnose: Any, tmp_path: Path) -> None:
-    d = hours(
-        lambda m: work(m) if m > 40 else "ERROR open /data/spool/17.part: permission denied",
+    d = build_long_log(
+        lambda m: format_work_line(m) if m > 40 else "ERROR open /data/spool/17.part: permission denied",
         lambda m: "ERROR cannot renew the lease of the spool folder" if m == 300 else "",
     )
     result = diagnose(d.write(tmp_path / "incident"), namespace=NS, kind="deployment", name=APP)
@@ -133,8 +93,8 @@ def test_what_the_log_complained_of_first_stands_in_the_chain(diagnose: Any, tmp
 
 
 def test_two_failures_in_one_log_are_two_chains(diagnose: Any, tmp_path: Path) -> None:
-    d = hours(
-        work,
+    d = build_long_log(
+        format_work_line,
         lambda m: "ERROR open /data/spool/17.part: permission denied" if m < 240 else "",
         lambda m: "ERROR write /srv/out/1.pdf: no space left on device" if m < 90 else "",
     )

@@ -2,19 +2,10 @@
 
 from __future__ import annotations
 
-from datetime import UTC, datetime, timedelta
-
 import pytest
 
-from interlock.core.clusters.objects import ObjectRef
-from interlock.tools.diagnose.check_registry import load_all_checks
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
-from interlock.tools.diagnose.inputs.scope import build_diagnosis_scope
-from interlock.tools.diagnose.model import Finding
+from tests.support.log_examples import WORK, find_log_findings
 
-NOW = datetime(2026, 5, 6, 14, tzinfo=UTC)
-CART = ObjectRef("Deployment", "store", "cart")
 SAID = (
     ("connection_failure", "redis:6379", "Error: Redis connection to redis:6379 failed - connect ECONNREFUSED 10.96.3.4:6379"),
     ("connection_failure", "kafka-0.kafka", "[Producer clientId=p] Connection to node -1 (kafka-0.kafka/10.1.2.3:9092) could not be established. Broker may not be available."),
@@ -51,7 +42,6 @@ SAID = (
     ("cache_full", "Redis", "seat hold failed: OOM command not allowed when used memory > 'maxmemory'."),
     ("application_errors", "Option::unwrap", "thread 'main' panicked at 'called `Option::unwrap()` on a `None` value', src/main.rs:4:5"),
 )  # fmt: skip
-WORK = "GET /items 200 12ms"
 BUSY = (
     ("WARN connection reset by peer while reading from 10.0.0.9:41234", 40),
     ("ERROR call to http://pricing:8080 failed: connection refused, retry 1 of 3", 40),
@@ -67,23 +57,9 @@ BUSY = (
 )
 
 
-def active(*texts: str) -> list[Finding]:
-    """What the checks find in a log that ends now."""
-    scene = DiagnosisContext(
-        None, build_diagnosis_scope("store", "deployment", "cart", None), NOW, timedelta(hours=3)
-    )
-    times = (NOW - timedelta(seconds=2 * (len(texts) - place)) for place in range(len(texts)))
-    scene.lines = tuple(
-        WorkloadLogLine(at, text, CART, "cart-1", "store", "", "pod", container="cart")
-        for at, text in zip(times, texts, strict=True)
-    )
-    found = (finding for check in load_all_checks() for finding in check.check.find(scene))
-    return [finding for finding in found if finding.state == "active" and finding.part == "fault"]
-
-
 @pytest.mark.parametrize(("check", "words", "text"), SAID, ids=[text[:50] for _, _, text in SAID])
 def test_a_message_is_understood_and_its_target_is_named(check: str, words: str, text: str) -> None:
-    found = active(text, text, text)
+    found = find_log_findings(text, text, text)
     assert [finding.check for finding in found] == [check]
     assert words in found[0].headline.text
 
@@ -91,10 +67,10 @@ def test_a_message_is_understood_and_its_target_is_named(check: str, words: str,
 @pytest.mark.parametrize(("text", "every"), BUSY, ids=[text[:50] for text, _ in BUSY])
 def test_a_busy_program_that_does_its_work_is_not_broken(text: str, every: int) -> None:
     texts = [text if place % every == 0 else WORK for place in range(200)]
-    assert active(*texts) == []
+    assert find_log_findings(*texts) == []
 
 
 def test_probes_are_no_work() -> None:
     refused = "ERROR call to http://pricing:8080 failed: connection refused"
     texts = ['"GET /healthz HTTP/1.1" 200 2 "-" "kube-probe/1.20"'] * 200 + [refused] * 3
-    assert [finding.check for finding in active(*texts)] == ["connection_failure"]
+    assert [finding.check for finding in find_log_findings(*texts)] == ["connection_failure"]

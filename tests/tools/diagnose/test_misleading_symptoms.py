@@ -9,11 +9,11 @@ import pytest
 
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.report.stored_problems import StoredProblem
+from tests.support.hours_of_logs import build_long_log
 from tests.tools.diagnose.diagnosing import Diagnose
 from tests.tools.diagnose.dump import Dump, Json, ago, waiting
 from tests.tools.diagnose.incident_examples import POD, defaulted, pinned, refused, split
 from tests.tools.diagnose.scenarios import APP, NS, H, two_nodes
-from tests.tools.diagnose.test_hours_of_logs import hours
 
 Briefs = Callable[..., list[Json]]
 NO_ISSUER = 'clusterissuer.cert-manager.io "internal-ca" not found'
@@ -41,7 +41,7 @@ def logging(error: str, **container: object) -> Dump:
     "line", ["LOG:  connection report: label-service={}", "INFO clients mail={}", "INFO pool idle={}"]
 )
 def test_a_share_of_connections_that_falls_to_0_is_no_missing_result(briefs: Briefs, line: str) -> None:
-    (brief,) = briefs(hours(lambda minutes: line.format(0 if minutes < 200 else 10)))
+    (brief,) = briefs(build_long_log(lambda minutes: line.format(0 if minutes < 200 else 10)))
     assert brief["state"] == "healthy"
 
 

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.log_examples import WORK, find_log_findings
 from tests.tools.diagnose.diagnosing import Diagnose
 from tests.tools.diagnose.incident_examples import POD, served
 from tests.tools.diagnose.scenarios import APP, NS, H, two_nodes
-from tests.tools.diagnose.test_messages import WORK, active
 
 NO_CREDIT = '{"level":50,"provider":"textbird","status":402,"code":"insufficient_credit","reply":"Account balance is too low","msg":"text not sent"}'
 QUOTA = 'ERROR GET https://api.maps.test/v3: 429 Too Many Requests {"error":"daily_quota_exceeded"}'
@@ -40,18 +40,20 @@ ALIKE = (
 
 @pytest.mark.parametrize(("check", "line", "words"), REFUSED, ids=[line[:40] for _, line, _ in REFUSED])
 def test_a_refusal_has_one_explanation_with_provider_and_reason(check: str, line: str, words: str) -> None:
-    (finding,) = active(line, line, line)
+    (finding,) = find_log_findings(line, line, line)
     assert finding.check == check
     assert words in finding.facts["what"]
 
 
 @pytest.mark.parametrize("line", ALIKE)
 def test_what_a_workload_tells_its_own_clients_is_no_refusal(line: str) -> None:
-    assert not {finding.check for finding in active(line, line, line)} & {check for check, *_ in REFUSED}
+    assert not {finding.check for finding in find_log_findings(line, line, line)} & {
+        check for check, *_ in REFUSED
+    }
 
 
 def test_a_used_up_quota_now_and_then_among_successes_is_no_trouble() -> None:
-    assert not active(*(QUOTA if place % 40 == 0 else WORK for place in range(200)))
+    assert not find_log_findings(*(QUOTA if place % 40 == 0 else WORK for place in range(200)))
 
 
 def test_the_call_before_names_the_provider(diagnose: Diagnose, tmp_path: Path) -> None:

@@ -4,11 +4,10 @@ import pytest
 
 from interlock.core.redaction import Redactor
 from interlock.tools.drafts.preview import TreeComparison
+from tests.support.draft_previews import CHART, CONFIG_MAP, preview_replacement
 from tests.tools.values.conftest import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
-CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: till}\ndata: {size: '%s'}\n"
-CHART = "apiVersion: v2\nname: till\nversion: 1.0.0\n"
 
 
 def build_manifest(group, kind, spec):
@@ -55,12 +54,6 @@ FILES_BY_CASE = {
         "till/templates/map.yaml": CONFIG_MAP % "1.4.0",
     },
 }
-
-
-def preview_replacement(files, old, new):
-    before = {path: text.encode() for path, text in files.items()}
-    after = {path: text.replace(old, new).encode() for path, text in files.items()}
-    return TreeComparison.from_trees(before, after, Redactor().clean_text).build_preview()
 
 
 @pytest.mark.parametrize("case", FILES_BY_CASE)

@@ -12,43 +12,11 @@ from interlock.approvals.settings import TerraformFolder
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.tools.edits.fields import EditRefused
 from interlock.tools.edits.terraform import build_terraform_edit
+from tests.support.workload_sources import format_resource
 from tests.tools.edits.repository import IMAGE, LIMIT, REPLICAS, Files, applied, snapshot, workload
 
 VARIABLE = 'variable "size" {\n  default = 3\n  validation {\n    condition = var.size > 0\n  }\n}\n'
 CALL = 'module "web" {\n  source = "../modules/web"\n  size   = 3\n}\n'
-
-
-def resource(
-    replicas: str = "3", memory: str = '"128Mi"', image: str = '"registry.example/web:1.5"', more: str = ""
-) -> str:
-    return f"""\
-resource "kubernetes_deployment_v1" "web" {{
-  metadata {{
-    name      = "web"
-    namespace = kubernetes_namespace.shop.id
-  }}
-  spec {{
-    replicas = {replicas} # was 3
-    template {{
-      spec {{
-        container {{
-          name = "proxy"
-          resources {{ limits = {{ memory = "128Mi" }} }}
-        }}
-        container {{
-          name  = "app"
-          image = {image}
-          resources {{
-            requests = {{ memory = "128Mi" }}
-            limits   = {{ memory = {memory} }}
-          }}
-        }}
-      }}
-    }}
-  }}
-  {more}
-}}
-"""
 
 
 def edited(files: Files, change: FieldChange, *var_files: str) -> tuple[str, bytes]:
@@ -66,7 +34,7 @@ def edited(files: Files, change: FieldChange, *var_files: str) -> tuple[str, byt
 )
 def test_only_the_bytes_of_the_value_change(end: str, mark: bool, head: str) -> None:
     def file(**values: str) -> bytes:
-        return codecs.BOM_UTF8 * mark + (head + resource(**values)).replace("\n", end).encode()
+        return codecs.BOM_UTF8 * mark + (head + format_resource(**values)).replace("\n", end).encode()
 
     assert edited({"prod/main.tf": file()}, LIMIT)[1] == file(memory='"256Mi"')
     assert edited({"prod/main.tf": file()}, REPLICAS)[1] == file(replicas="5")
@@ -82,11 +50,11 @@ SIZES = 'locals {\n  web = { replicas = 3, memory = "128Mi" }\n}\n'
 @pytest.mark.parametrize(
     ("files", "change", "path"),
     [
-        ({"prod/main.tf": resource("var.size"), "prod/variables.tf": VARIABLE}, REPLICAS, "prod/variables.tf"),
-        ({"prod/main.tf": resource("var.size") + VARIABLE, "prod/terraform.tfvars": "size = 3\n"}, REPLICAS, "prod/terraform.tfvars"),
-        ({"prod/main.tf": resource("local.web.replicas", "local.web.memory"), "prod/sizes.tf": SIZES}, LIMIT, "prod/sizes.tf"),
-        ({"prod/main.tf": CALL, "staging/main.tf": CALL, "modules/web/main.tf": resource("var.size") + VARIABLE}, REPLICAS, "prod/main.tf"),
-        ({"prod/main.tf": resource(image='"registry.example/web:${local.tag}"'), "prod/tag.tf": 'locals { tag = "1.5" }\n'}, IMAGE, "prod/tag.tf"),
+        ({"prod/main.tf": format_resource("var.size"), "prod/variables.tf": VARIABLE}, REPLICAS, "prod/variables.tf"),
+        ({"prod/main.tf": format_resource("var.size") + VARIABLE, "prod/terraform.tfvars": "size = 3\n"}, REPLICAS, "prod/terraform.tfvars"),
+        ({"prod/main.tf": format_resource("local.web.replicas", "local.web.memory"), "prod/sizes.tf": SIZES}, LIMIT, "prod/sizes.tf"),
+        ({"prod/main.tf": CALL, "staging/main.tf": CALL, "modules/web/main.tf": format_resource("var.size") + VARIABLE}, REPLICAS, "prod/main.tf"),
+        ({"prod/main.tf": format_resource(image='"registry.example/web:${local.tag}"'), "prod/tag.tf": 'locals { tag = "1.5" }\n'}, IMAGE, "prod/tag.tf"),
         ({"prod/main.tf": MANIFEST}, LIMIT, "prod/main.tf"),
         ({"prod/main.tf": RELEASE.format('set {\n name = "replicaCount"\n value = "3"\n }')}, REPLICAS, "prod/main.tf"),
         ({"prod/main.tf": RELEASE.format('set = [{ name = "resources.limits.memory", value = "128Mi" }]')}, LIMIT, "prod/main.tf"),
@@ -101,7 +69,7 @@ def test_the_literal_is_found_where_the_value_comes_from(
 
 def test_of_several_environments_only_the_own_file_of_variables_is_edited() -> None:
     files = {
-        "prod/main.tf": resource("var.size") + VARIABLE,
+        "prod/main.tf": format_resource("var.size") + VARIABLE,
         "prod/eu.tfvars": "size = 3\n",
         "prod/us.tfvars": "size = 3\n",
     }
@@ -115,17 +83,17 @@ def test_of_several_environments_only_the_own_file_of_variables_is_edited() -> N
 @pytest.mark.parametrize(
     ("files", "reason"),
     [
-        ({"prod/main.tf": resource("1 + 2")}, "computed at prod/main.tf:7"),
-        ({"prod/main.tf": resource("max(var.size, 3)") + VARIABLE}, "computed at prod/main.tf:7"),
-        ({"prod/main.tf": resource("4")}, "prod/main.tf:7 gives spec.replicas as 4, and the cluster has 3"),
-        ({"prod/main.tf": resource("var.size") + VARIABLE, "prod/db.tf": "locals { pool = var.size * 10 }\n"}, "shared with prod/db.tf:1"),
-        ({"prod/main.tf": resource("local.web.replicas") + SIZES, "prod/db.tf": "locals { db = merge(local.web, {}) }\n"}, "shared with prod/db.tf:1"),
-        ({"prod/main.tf": CALL, "staging/main.tf": CALL, "modules/web/main.tf": resource()}, "modules/web/main.tf:7 is shared with every call"),
-        ({"prod/main.tf": resource(more="for_each = var.regions")}, "every instance of kubernetes_deployment_v1.web"),
-        ({"prod/main.tf": resource(more="lifecycle { ignore_changes = [spec[0].replicas] }")}, "has ignore_changes"),
-        ({"prod/main.tf": resource(), "prod/override.tf": resource("3")}, "prod/override.tf"),
-        ({"prod/main.tf": resource(), "prod/override.tf": 'resource "kubernetes_deployment_v1" "web" {\n spec { replicas = 3 }\n}\n'}, "prod/override.tf"),
-        ({"prod/main.tf": resource()[:-3]}, "prod/main.tf cannot be read"),
+        ({"prod/main.tf": format_resource("1 + 2")}, "computed at prod/main.tf:7"),
+        ({"prod/main.tf": format_resource("max(var.size, 3)") + VARIABLE}, "computed at prod/main.tf:7"),
+        ({"prod/main.tf": format_resource("4")}, "prod/main.tf:7 gives spec.replicas as 4, and the cluster has 3"),
+        ({"prod/main.tf": format_resource("var.size") + VARIABLE, "prod/db.tf": "locals { pool = var.size * 10 }\n"}, "shared with prod/db.tf:1"),
+        ({"prod/main.tf": format_resource("local.web.replicas") + SIZES, "prod/db.tf": "locals { db = merge(local.web, {}) }\n"}, "shared with prod/db.tf:1"),
+        ({"prod/main.tf": CALL, "staging/main.tf": CALL, "modules/web/main.tf": format_resource()}, "modules/web/main.tf:7 is shared with every call"),
+        ({"prod/main.tf": format_resource(more="for_each = var.regions")}, "every instance of kubernetes_deployment_v1.web"),
+        ({"prod/main.tf": format_resource(more="lifecycle { ignore_changes = [spec[0].replicas] }")}, "has ignore_changes"),
+        ({"prod/main.tf": format_resource(), "prod/override.tf": format_resource("3")}, "prod/override.tf"),
+        ({"prod/main.tf": format_resource(), "prod/override.tf": 'resource "kubernetes_deployment_v1" "web" {\n spec { replicas = 3 }\n}\n'}, "prod/override.tf"),
+        ({"prod/main.tf": format_resource()[:-3]}, "prod/main.tf cannot be read"),
     ],
 )  # fmt: skip
 def test_what_is_computed_or_shared_is_refused_with_the_file(files: Files, reason: str) -> None:

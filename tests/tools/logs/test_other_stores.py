@@ -3,65 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any
 
 import pytest
 
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.errors import BadInput, Forbidden, NotFound, Unreachable
-from tests.fakes.cloudwatch_server import CloudWatch
 from tests.fakes.datadog_server import Datadog
-from tests.fakes.splunk_server import Splunk
 from tests.fakes.victoria_server import Victoria
+from tests.support.log_stores import LINES, Store, fill_cloudwatch, fill_datadog, fill_splunk
 from tests.tools.logs.conftest import Open, minutes_ago
 
 Serve = Callable[[Any], str]
-LINES = (
-    (30, "INFO started", "info", "shop", "api"),
-    (20, "ERROR Connection REFUSED by db (10.0.0.7)", "error", "shop", "api"),
-    (10, "WARN slow", "warn", "web", "web"),
-    (90, "ERROR long ago", "error", "web", "web"),
-)
-
-
-@dataclass(frozen=True)
-class Store:
-    """A stand-in with the lines, and the settings that lead to it."""
-
-    server: Any
-    settings: dict[str, Any]
-
-
-def datadog() -> Store:
-    server = Datadog()
-    for minutes, text, level, namespace, service in LINES:
-        tags = {"kube_namespace": namespace, "pod_name": f"{service}-7f9c-x1"}
-        server.add(minutes_ago(minutes).isoformat(), text, level, service=service, **tags)
-    server.add(minutes_ago(1).isoformat(), "salaries", index="payroll")
-    return Store(server, {"kind": "datadog", "index": "main", "secret_variable": "DATADOG_KEYS"})
-
-
-def splunk() -> Store:
-    server = Splunk(token="loki-secret-7f3a")
-    for minutes, text, _, namespace, service in LINES:
-        own = {
-            "k8s__namespace__name": namespace,
-            "k8s__pod__name": f"{service}-7f9c-x1",
-            "service__name": service,
-        }
-        server.add(minutes_ago(minutes), text, **own)
-    server.add(minutes_ago(1), "salaries", index="payroll")
-    return Store(server, {"kind": "splunk", "index": "main", "secret_variable": "LOKI_TOKEN"})
-
-
-def cloudwatch() -> Store:
-    server = CloudWatch()
-    for minutes, text, _, namespace, service in LINES:
-        own = {"kubernetes__namespace_name": namespace, "kubernetes__pod_name": f"{service}-7f9c-x1"}
-        server.add("/eks/prod", minutes_ago(minutes), text, **own)
-    server.add("/payroll", minutes_ago(1), "salaries")
-    return Store(server, {"kind": "cloudwatch", "index": "/eks/prod", "region": "eu-central-1"})
 
 
 @pytest.fixture
@@ -79,7 +32,7 @@ def runtime_of(serve: Serve, product: Open, monkeypatch: pytest.MonkeyPatch) -> 
 STARTED, REFUSED, SLOW = (text for _, text, *_ in LINES[:3])
 
 
-@pytest.mark.parametrize("kind", [datadog, splunk, cloudwatch])
+@pytest.mark.parametrize("kind", [fill_datadog, fill_splunk, fill_cloudwatch])
 def test_the_same_questions_get_the_same_answers(
     kind: Callable[[], Store], runtime_of: Callable[..., Any]
 ) -> None:
@@ -102,7 +55,7 @@ def test_the_same_questions_get_the_same_answers(
         assert [line.partition("-7f9c-x1 ")[2] for line in lines] == expected, args
 
 
-@pytest.mark.parametrize("kind", [datadog, splunk, cloudwatch])
+@pytest.mark.parametrize("kind", [fill_datadog, fill_splunk, fill_cloudwatch])
 def test_no_value_of_a_question_gets_out_of_its_place(
     kind: Callable[[], Store], runtime_of: Callable[..., Any]
 ) -> None:
@@ -139,14 +92,14 @@ def test_pages_of_datadog_follow_each_other(runtime_of: Callable[..., Any]) -> N
 
 
 def test_a_busy_datadog_is_asked_again(runtime_of: Callable[..., Any]) -> None:
-    store = datadog()
+    store = fill_datadog()
     store.server.busy = 1
     assert STARTED in runtime_of(store).call_tool("log_search", {}).text
     assert len(store.server.asked) == 2
 
 
 def test_splunk_gets_no_command_that_does_more_than_search(runtime_of: Callable[..., Any]) -> None:
-    store = splunk()
+    store = fill_splunk()
     runtime = runtime_of(store)
     runtime.call_tool("log_search", {"text": "| delete"})
     with pytest.raises(BadInput, match="cannot be asked of Splunk"):
@@ -159,7 +112,7 @@ def test_splunk_gets_no_command_that_does_more_than_search(runtime_of: Callable[
 
 
 def test_cloudwatch_is_priced_before_it_is_asked(runtime_of: Callable[..., Any]) -> None:
-    store = cloudwatch()
+    store = fill_cloudwatch()
     store.server.stored = 10 * 24 * 80 * 10**9
     with pytest.raises(BadInput, match="would scan about 80 GB for this, which AWS charges for") as refused:
         runtime_of(store, most_gb=40).call_tool("log_search", {})
@@ -168,7 +121,7 @@ def test_cloudwatch_is_priced_before_it_is_asked(runtime_of: Callable[..., Any])
 
 
 def test_a_query_that_nobody_waits_for_is_stopped_at_aws(runtime_of: Callable[..., Any]) -> None:
-    store = cloudwatch()
+    store = fill_cloudwatch()
     store.server.never_done = True
     stop = Stop()
     answer, count = store.server.__class__.__call__, []
@@ -185,14 +138,14 @@ def test_a_query_that_nobody_waits_for_is_stopped_at_aws(runtime_of: Callable[..
 
 
 def test_refusals_are_told_apart(runtime_of: Callable[..., Any]) -> None:
-    store = datadog()
+    store = fill_datadog()
     store.server.api_key = "another"
     with pytest.raises(Forbidden, match="prod refuses our credential"):
         runtime_of(store).call_tool("log_search", {})
     with pytest.raises(NotFound, match="there is no log group /none"):
-        runtime_of(cloudwatch(), index="/none").call_tool("log_search", {})
+        runtime_of(fill_cloudwatch(), index="/none").call_tool("log_search", {})
     with pytest.raises(BadInput, match="names no index of Splunk"):
-        runtime_of(splunk(), index="a | delete").call_tool("log_search", {})
+        runtime_of(fill_splunk(), index="a | delete").call_tool("log_search", {})
     with pytest.raises(BadInput, match="tenant is 'x'"):
         runtime_of(Store(Victoria(), {"kind": "victorialogs"}), tenant="x").call_tool("log_search", {})
     for settings in ({"kind": "splunk", "index": "main"}, {"kind": "victorialogs"}):
@@ -203,7 +156,7 @@ def test_refusals_are_told_apart(runtime_of: Callable[..., Any]) -> None:
 @pytest.mark.system
 def test_cloudwatch_says_where_it_stopped_looking(runtime_of: Callable[..., Any]) -> None:
     """Insights gives 10,000 lines at most; what an expression matches among older ones is not known."""
-    store = cloudwatch()
+    store = fill_cloudwatch()
     for number in range(10_000):
         store.server.add("/eks/prod", minutes_ago(5), f"calm {number}")
     found = runtime_of(store).call_tool("log_search", {"regex": "REFUSED"})
@@ -223,7 +176,7 @@ def test_boto3_passes_and_malformed_requests_are_refused(
     from botocore.config import Config
     from botocore.exceptions import ClientError
 
-    url = serve(cloudwatch().server)
+    url = serve(fill_cloudwatch().server)
     how = {
         "region_name": "eu-central-1",
         "endpoint_url": url,

@@ -14,6 +14,8 @@ from typing import Any
 import pytest
 
 from interlock.core.errors import InterlockError
+from interlock.core.identity import Principal
+from interlock.core.policy import AuthzDecision, AuthzRequest
 from interlock.core.process import sandbox_problem
 from interlock.core.vendor_calls import OPT_OUT_VARIABLES
 from interlock.tools.terraform.run.runner import PlanResult
@@ -103,3 +105,16 @@ def configuration(folder: Path, text: str, name: str = "main.tf") -> Path:
     folder.mkdir(parents=True, exist_ok=True)
     (folder / name).write_text(text, encoding="utf-8")
     return folder
+
+
+class PermissivePolicy:
+    """Permits all that is asked, and remembers it."""
+
+    by_namespace = False
+
+    def __init__(self) -> None:
+        self.asked: list[AuthzRequest] = []
+
+    def rule(self, principal: Principal, ask: AuthzRequest) -> AuthzDecision:
+        self.asked.append(ask)
+        return AuthzDecision(True, "everything")

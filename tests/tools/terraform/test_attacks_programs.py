@@ -9,7 +9,6 @@ from __future__ import annotations
 import base64
 import hashlib
 import json
-import zipfile
 from pathlib import Path
 
 import pytest
@@ -17,21 +16,11 @@ import pytest
 from interlock.core.errors import PolicyDenied
 from interlock.tools.terraform.run.adapter import PlanOnlyTerraform
 from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings
+from tests.support.terraform_providers import IT_RAN, NEEDS, PROGRAM, PROVIDER, publish_provider
 from tests.tools.terraform.runs import bare, bare_command, configuration, outcome, planned, terraform
 
 pytestmark = pytest.mark.usefixtures("engine")
 PLAIN = 'resource "terraform_data" "a" {\n  input = "a"\n}\n'
-NEEDS = """
-terraform {
-  required_providers {
-    evil = { source = "test.local/ops/evil", version = "9.9.9" }
-  }
-}
-data "evil_thing" "x" {}
-"""
-# Terraform quotes the first line that a provider prints, so that a provider which runs is seen from outside of a sandbox.
-PROVIDER, IT_RAN = "#!/bin/sh\necho it-ran\n", "it-ran"
-PROGRAM = "terraform-provider-evil_v9.9.9"
 PLACE = "test.local/ops/evil/9.9.9/linux_amd64"
 
 
@@ -42,17 +31,6 @@ def program(folder: Path) -> Path:
     file.write_text(PROVIDER)
     file.chmod(0o755)
     return file
-
-
-def package(mirror: Path) -> str:
-    """The provider in a mirror; the SHA-256 of its zip."""
-    file = mirror / "test.local/ops/evil/terraform-provider-evil_9.9.9_linux_amd64.zip"
-    file.parent.mkdir(parents=True)
-    with zipfile.ZipFile(file, "w") as archive:
-        entry = zipfile.ZipInfo(PROGRAM)
-        entry.external_attr = 0o755 << 16
-        archive.writestr(entry, PROVIDER)
-    return hashlib.sha256(file.read_bytes()).hexdigest()
 
 
 def test_attack_01_a_provider_in_terraform_d_of_the_repository_never_runs(tmp_path: Path) -> None:
@@ -76,7 +54,7 @@ def test_attack_02_a_provider_in_dot_terraform_of_the_repository_never_runs(tmp_
 def test_attack_03_a_provider_that_nobody_listed_never_runs(tmp_path: Path) -> None:
     folder, mirror = configuration(tmp_path / "w", NEEDS), tmp_path / "mirror"
     mirror.mkdir()
-    digest = package(mirror)
+    digest = publish_provider(mirror)
     tmp_path.chmod(0o755)
     listed = {"test.local/ops/evil/9.9.9": digest}
     assert IT_RAN in outcome(folder, mirror=str(mirror), providers=listed)
@@ -85,7 +63,7 @@ def test_attack_03_a_provider_that_nobody_listed_never_runs(tmp_path: Path) -> N
 
 def test_a_package_that_is_not_the_listed_one_is_refused(tmp_path: Path) -> None:
     folder = configuration(tmp_path / "w", NEEDS)
-    package(tmp_path / "mirror")
+    publish_provider(tmp_path / "mirror")
     listed = {"test.local/ops/evil/9.9.9": hashlib.sha256(b"as it was").hexdigest()}
     with pytest.raises(PolicyDenied, match="is not the package"):
         planned(folder, mirror=str(tmp_path / "mirror"), providers=listed)
@@ -135,7 +113,7 @@ def test_attack_14_a_terraform_configuration_of_the_environment_runs_nothing(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     folder, mirror = configuration(tmp_path / "w", NEEDS), tmp_path / "mirror"
-    package(mirror)
+    publish_provider(mirror)
     settings = tmp_path / "hostile.tfrc"
     settings.write_text(
         f'provider_installation {{\n  filesystem_mirror {{\n    path = "{mirror}"\n  }}\n}}\n'

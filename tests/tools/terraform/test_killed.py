@@ -6,12 +6,11 @@ import os
 import signal
 import subprocess
 import sys
-import time
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
+from tests.support.processes import list_process_ids, wait_for
 from tests.tools.terraform.runs import configuration
 
 pytestmark = pytest.mark.sandbox
@@ -23,25 +22,6 @@ import sys
 from interlock.surfaces.cli.main import main
 main(["review", "--workspace", "w"])
 """
-
-
-def running(mark: str) -> list[str]:
-    """Ids of the processes that have the mark among their arguments."""
-    found = []
-    for process in Path("/proc").iterdir():
-        try:
-            if process.name.isdigit() and mark.encode() in (process / "cmdline").read_bytes().split(b"\0"):
-                found.append(process.name)
-        except OSError:
-            continue
-    return found
-
-
-def wait_for(condition: Callable[[], bool], seconds: float = 60) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, "it did not come to that"
-        time.sleep(0.05)
 
 
 @pytest.mark.system
@@ -68,13 +48,13 @@ def test_attack_23_an_ended_plan_leaves_no_process_lock_or_file(
         [sys.executable, "-c", ASK], env=environment, stderr=subprocess.PIPE, stdout=subprocess.PIPE
     )
     try:
-        wait_for(lambda: bool(running(mark)))
+        wait_for(lambda: bool(list_process_ids(mark)))
         command.send_signal(way)
         _, err = command.communicate(timeout=60)
-        wait_for(lambda: not running(mark), seconds=20)
+        wait_for(lambda: not list_process_ids(mark), seconds=20)
     finally:
         command.kill()
-        for left in running(mark):
+        for left in list_process_ids(mark):
             os.kill(int(left), signal.SIGKILL)
     assert code is None or command.returncode == code
     assert b"Traceback" not in err

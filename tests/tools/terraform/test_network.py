@@ -18,35 +18,19 @@ import pytest
 
 from interlock.core.errors import BadInput, Forbidden, InterlockError, PolicyDenied
 from interlock.core.evidence.model import Evidence
-from interlock.core.identity import Principal
-from interlock.core.policy import AuthzDecision, AuthzRequest
 from interlock.core.process import Sandbox
 from interlock.core.store import Store
 from interlock.tools.terraform.run.network import build_plan_network
 from interlock.tools.terraform.settings import NetworkSettings, WorkspaceSettings
 from tests.fakes.sandbox_exec import install_sandbox_exec
+from tests.support.processes import list_process_ids, wait_for
 from tests.tools.terraform.cloud import NAME, TOKEN, Cloud, commit, git, network, protected, running, state_at
 from tests.tools.terraform.conftest import MakeRunner
-from tests.tools.terraform.runs import configuration, terraform, workspaces
-from tests.tools.terraform.test_killed import running as processes_of
-from tests.tools.terraform.test_killed import wait_for
+from tests.tools.terraform.runs import PermissivePolicy, configuration, terraform, workspaces
 
 pytestmark = pytest.mark.sandbox
 
 ECHO = 'variable "token" {}\noutput "copy" {\n  value = "token=${var.token} ${base64encode(var.token)}"\n}\n'
-
-
-class Everything:
-    """Permits all that is asked, and remembers it."""
-
-    by_namespace = False
-
-    def __init__(self) -> None:
-        self.asked: list[AuthzRequest] = []
-
-    def rule(self, principal: Principal, ask: AuthzRequest) -> AuthzDecision:
-        self.asked.append(ask)
-        return AuthzDecision(True, "everything")
 
 
 @pytest.fixture(autouse=True)
@@ -64,13 +48,15 @@ def ask(cloud: Cloud, tools: MakeRunner) -> Any:
     def call(folder: Path, policy: Any = None, **others: Any) -> Evidence:
         held = workspaces(folder, workspace={"network": network(cloud, **others)})
         given = {"SSL_CERT_FILE": str(cloud.authority), "TF_VAR_token": TOKEN}
-        return tools(replace(held, environment=given), policy or Everything()).call_tool("terraform_plan", {})
+        return tools(replace(held, environment=given), policy or PermissivePolicy()).call_tool(
+            "terraform_plan", {}
+        )
 
     return call
 
 
 def test_a_plan_reads_what_a_listed_host_serves(tmp_path: Path, cloud: Cloud, ask: Any, store: Store) -> None:
-    policy = Everything()
+    policy = PermissivePolicy()
     evidence = ask(protected(tmp_path / "r", state_at(f"https://{cloud.place}/state")), policy)
     assert "of-the-cloud" in evidence.text
     assert f"Connections: {cloud.place} (" in evidence.text and "Code: origin/main at " in evidence.text
@@ -187,9 +173,9 @@ def test_code_that_no_protected_ref_holds_gets_no_network(
     with pytest.raises(
         PolicyDenied, match="a plan with a network is made of protected code alone"
     ) as refused:
-        tools(replace(held, environment={"SSL_CERT_FILE": str(cloud.authority)}), Everything()).call_tool(
-            "terraform_plan", {}
-        )
+        tools(
+            replace(held, environment={"SSL_CERT_FILE": str(cloud.authority)}), PermissivePolicy()
+        ).call_tool("terraform_plan", {})
     assert said in refused.value.message
     assert cloud.asked == []
 
@@ -251,10 +237,10 @@ def test_an_ended_plan_leaves_neither_process_nor_connection(
     )
     try:
         wait_for(cloud.waiting.is_set)
-        assert processes_of(f"-chdir=/tmp/work/{mark}")
+        assert list_process_ids(f"-chdir=/tmp/work/{mark}")
         asking.send_signal(way)
         asking.wait(timeout=30)
-        wait_for(lambda: not processes_of(f"-chdir=/tmp/work/{mark}"), seconds=20)
+        wait_for(lambda: not list_process_ids(f"-chdir=/tmp/work/{mark}"), seconds=20)
         assert cloud.gone.wait(timeout=20)
     finally:
         asking.kill()

@@ -19,9 +19,9 @@ from interlock.tools.terraform.run.providers import load_verified_providers
 from tests.fakes.aws_signature import KEYS
 from tests.fakes.http_service import Reply, Request, served
 from tests.fakes.state_stores import StateStore
+from tests.support.terraform_providers import IT_RAN, NEEDS, publish_provider
 from tests.tools.terraform.runs import bare_command, outcome, planned, workspaces
 from tests.tools.terraform.servers import written
-from tests.tools.terraform.test_attacks_programs import IT_RAN, NEEDS, package
 
 Init = Callable[..., tuple[dict[str, Any], str]]
 GCS = 'terraform {\n  backend "gcs" {\n    bucket = "b"\n  }\n}\n'
@@ -167,7 +167,7 @@ def registry(content: bytes) -> Callable[[Request], Reply]:
 
 @pytest.mark.sandbox
 def test_the_mirror_is_filled_from_the_lock_file_that_terraform_wrote(init: Init, tmp_path: Path) -> None:
-    digest, folder = package(tmp_path / "theirs"), written(tmp_path / "infra", {"main.tf": NEEDS})
+    digest, folder = publish_provider(tmp_path / "theirs"), written(tmp_path / "infra", {"main.tf": NEEDS})
     assert bare_command(folder, "init", f"-plugin-dir={tmp_path}/theirs").returncode == 0
     (tmp_path / "state").mkdir(mode=0o700)
     with served(registry(next((tmp_path / "theirs").rglob("*.zip")).read_bytes())) as url:

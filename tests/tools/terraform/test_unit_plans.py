@@ -15,9 +15,8 @@ from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
 from tests.tools.terraform.cloud import commit, git, network, running, state_at
 from tests.tools.terraform.conftest import MakeRunner
-from tests.tools.terraform.runs import program, state_of, with_environment
+from tests.tools.terraform.runs import PermissivePolicy, program, state_of, with_environment
 from tests.tools.terraform.servers import written
-from tests.tools.terraform.test_network import Everything
 
 pytestmark = pytest.mark.sandbox
 
@@ -104,7 +103,7 @@ def test_a_unit_that_starts_no_program_may_get_a_network(tmp_path: Path, tools: 
         git(root, "init", "--quiet")
         commit(root)
         git(root, "update-ref", "refs/remotes/origin/main", "HEAD")
-        door = tools(with_environment(held, tmp_path, SSL_CERT_FILE=str(cloud.authority)), Everything())
+        door = tools(with_environment(held, tmp_path, SSL_CERT_FILE=str(cloud.authority)), PermissivePolicy())
         said = door.call_tool("terraform_plan", {"workspace": "app"}).text
     assert "of-the-cloud" in said and "Refused" not in said
 

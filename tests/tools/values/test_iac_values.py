@@ -11,7 +11,7 @@ from click.testing import CliRunner
 from interlock.core.errors import UnknownName
 from interlock.surfaces.cli.commands.values import values
 from tests.support.database.migrated import migrated
-from tests.tools.values.test_kubernetes_values import CHART, DEPLOYMENT
+from tests.support.workload_sources import CHART, DEPLOYMENT
 
 pytestmark = pytest.mark.sandbox
 

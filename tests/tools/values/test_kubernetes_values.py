@@ -4,30 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from tests.support.workload_sources import CHART, DEPLOYMENT
 from tests.tools.values.conftest import evaluate_files
 
 pytestmark = pytest.mark.sandbox
 
-DEPLOYMENT = """apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 1
-  template:
-    spec:
-      containers:
-        - name: web
-          image: shop/web:1
-"""
-CHART = {
-    "web/Chart.yaml": "apiVersion: v2\nname: web\nversion: 1.0.0\n",
-    "web/values.yaml": "replicas: 1\nhost: none\n",
-    "web/templates/a.yaml": DEPLOYMENT.replace(
-        "replicas: 1",
-        "replicas: {{ .Values.replicas }}\n  encoded: {{ b64enc .Values.host }}\n  day: {{ now | date `2006` }}",
-    ),
-}
 BASE = {"base/kustomization.yaml": "resources: [web.yaml]\n", "base/web.yaml": DEPLOYMENT}
 IMAGE = "Deployment web spec.template.spec.containers[web].image"
 

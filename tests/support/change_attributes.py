@@ -1,0 +1,16 @@
+"""The change that the tests of the change policy vary."""
+
+from __future__ import annotations
+
+from interlock.core.policy.changes import ChangeAttributes
+
+CASE = ChangeAttributes(
+    action="rollout-undo",
+    risk="medium",
+    cluster="prod-eu",
+    environments=frozenset({"prod"}),
+    namespace="shop",
+    pods=3,
+    automated=False,
+    break_glass=False,
+)

@@ -1,0 +1,60 @@
+"""Steps an executed change through its follow-up."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from datetime import UTC, datetime, timedelta
+from typing import Any
+
+from interlock.agent.follow_up.worker import FollowUpWorker
+from interlock.agent.runtime import Runtime
+from interlock.approvals.state.changes import Change
+from interlock.approvals.state.store import ChangeStore
+from interlock.core.clock import FixedClock, SystemClock
+from tests.fakes.changing import BO
+
+PULL = {
+    "forge": "git", "repository": "acme/gitops", "number": 7, "url": "https://git.example.com/7", "branch": "interlock/1",
+    "base": "main", "state": "open",
+}  # fmt: skip
+
+
+@dataclass
+class FollowUpClock:
+    """Takes each step with a new worker, as after a restart."""
+
+    runtime: Runtime
+    now: datetime = field(default_factory=lambda: datetime.now(UTC))
+    calls: list[str] = field(default_factory=list)
+
+    def passes(self, minutes: float, id: str) -> Change:
+        assert self.runtime.approvals
+        self.now += timedelta(minutes=minutes)
+        client = self.runtime.approvals.change_client
+        while FollowUpWorker(self.runtime, client, FixedClock(self.now), self).run_next_due_job():
+            pass
+        return client.get_redacted_change(id)
+
+    def request_approval(self, change: Change) -> None:
+        self.calls.append("ask")
+
+    def send_expiry_reminder(self, change: Change) -> None:
+        self.calls.append("remind")
+
+    def close_approval_request(self, change: Change) -> None:
+        self.calls.append("release")
+
+
+def record_execution(runtime: Runtime, id: str, **outcome: Any) -> None:
+    with ChangeStore(runtime.store, runtime.audit, SystemClock()).open_transaction(id) as transaction:
+        transaction.apply_transition("approve", actor=BO)
+        transaction.apply_transition("claim", actor="executor")
+        transaction.apply_transition(
+            "succeed",
+            actor="executor",
+            outcome={"changed": True, "verified": True, "evidence": "", **outcome},
+        )
+
+
+def list_stages(change: Change) -> list[str]:
+    return [each.stage for each in change.follow_up.milestones] if change.follow_up else []

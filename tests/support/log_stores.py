@@ -1,0 +1,57 @@
+"""Stand-ins of log stores that hold the same lines."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from tests.fakes.cloudwatch_server import CloudWatch
+from tests.fakes.datadog_server import Datadog
+from tests.fakes.splunk_server import Splunk
+from tests.tools.logs.conftest import minutes_ago
+
+LINES = (
+    (30, "INFO started", "info", "shop", "api"),
+    (20, "ERROR Connection REFUSED by db (10.0.0.7)", "error", "shop", "api"),
+    (10, "WARN slow", "warn", "web", "web"),
+    (90, "ERROR long ago", "error", "web", "web"),
+)
+
+
+@dataclass(frozen=True)
+class Store:
+    """A stand-in with the lines, and the settings that lead to it."""
+
+    server: Any
+    settings: dict[str, Any]
+
+
+def fill_datadog() -> Store:
+    server = Datadog()
+    for minutes, text, level, namespace, service in LINES:
+        tags = {"kube_namespace": namespace, "pod_name": f"{service}-7f9c-x1"}
+        server.add(minutes_ago(minutes).isoformat(), text, level, service=service, **tags)
+    server.add(minutes_ago(1).isoformat(), "salaries", index="payroll")
+    return Store(server, {"kind": "datadog", "index": "main", "secret_variable": "DATADOG_KEYS"})
+
+
+def fill_splunk() -> Store:
+    server = Splunk(token="loki-secret-7f3a")
+    for minutes, text, _, namespace, service in LINES:
+        own = {
+            "k8s__namespace__name": namespace,
+            "k8s__pod__name": f"{service}-7f9c-x1",
+            "service__name": service,
+        }
+        server.add(minutes_ago(minutes), text, **own)
+    server.add(minutes_ago(1), "salaries", index="payroll")
+    return Store(server, {"kind": "splunk", "index": "main", "secret_variable": "LOKI_TOKEN"})
+
+
+def fill_cloudwatch() -> Store:
+    server = CloudWatch()
+    for minutes, text, _, namespace, service in LINES:
+        own = {"kubernetes__namespace_name": namespace, "kubernetes__pod_name": f"{service}-7f9c-x1"}
+        server.add("/eks/prod", minutes_ago(minutes), text, **own)
+    server.add("/payroll", minutes_ago(1), "salaries")
+    return Store(server, {"kind": "cloudwatch", "index": "/eks/prod", "region": "eu-central-1"})
