@@ -15,10 +15,14 @@ from interlock.core.assessment.label_sets import (
     describe_terms,
     list_alternatives,
 )
+from interlock.core.clusters.rules.network_policies import (
+    NAMESPACE_NAME_LABEL,
+    covers_port,
+    list_rule_peers,
+    list_rule_ports,
+)
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
-
-_NAME_LABEL = "kubernetes.io/metadata.name"
 
 
 @dataclass(frozen=True)
@@ -73,7 +77,7 @@ class Connection:
         if self.namespaces == build_namespace_terms(own_namespace) and self.pods:
             return pods
         term, *other_terms = self.namespaces
-        if not other_terms and term.key == _NAME_LABEL and term.is_equality:
+        if not other_terms and term.key == NAMESPACE_NAME_LABEL and term.is_equality:
             return f"{pods} in the namespace {min(term.values)}"
         return f"{pods} in namespaces {describe_terms(self.namespaces)}"
 
@@ -109,13 +113,13 @@ def _list_label_keys(connection: Connection) -> list[Hashable]:
 
 
 def build_namespace_terms(namespace: str) -> Terms:
-    return build_equalities({_NAME_LABEL: namespace})
+    return build_equalities({NAMESPACE_NAME_LABEL: namespace})
 
 
 def iter_rule_connections(rule: JsonView, namespace: str) -> Iterator[Connection]:
-    entries = rule.get_children("from") or rule.get_children("to")
+    entries = list_rule_peers(rule)
     peers = [peer for entry in entries for peer in _parse_peers(entry, namespace)]
-    ports = [_format_port(port) for port in rule.get_children("ports")]
+    ports = list_rule_ports(rule)
     for peer in peers if entries else [Connection()]:
         yield from (replace(peer, port=port) for port in ports or [""])
 
@@ -127,27 +131,8 @@ def _parse_peers(peer: JsonView, namespace: str) -> Iterable[Connection]:
         ]
     namespace_choices = [build_namespace_terms(namespace)]
     if peer.get_value("namespaceSelector") is not None:
-        namespace_choices = list_alternatives(peer.get_child("namespaceSelector"), present_key=_NAME_LABEL)
+        namespace_choices = list_alternatives(
+            peer.get_child("namespaceSelector"), present_key=NAMESPACE_NAME_LABEL
+        )
     pod_choices = list_alternatives(peer.get_child("podSelector"))
     return [Connection(namespaces, pods) for namespaces in namespace_choices for pods in pod_choices]
-
-
-def _format_port(port: JsonView) -> str:
-    """Return '' for every port, or a form such as `443`, `8000-8100` or `53/UDP`."""
-    numbers = "-".join(filter(None, (port.get_text("port"), port.get_text("endPort"))))
-    protocol = port.get_text("protocol")
-    return numbers if protocol in ("", "TCP") else f"{numbers or '0-65535'}/{protocol}"
-
-
-def covers_port(port: str, other_port: str) -> bool:
-    if not port or port == other_port:
-        return True
-    (numbers, _, protocol), (other_numbers, _, other_protocol) = (
-        port.partition("/"),
-        other_port.partition("/"),
-    )
-    bounds = numbers.split("-")
-    other_bounds = other_numbers.split("-")
-    if protocol != other_protocol or not all(bound.isdecimal() for bound in bounds + other_bounds):
-        return False
-    return int(bounds[0]) <= int(other_bounds[0]) and int(other_bounds[-1]) <= int(bounds[-1])

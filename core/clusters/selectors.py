@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 
 from interlock.core.formats.json_view import JsonView
 
@@ -50,13 +50,18 @@ def _format_match_expression(expression: JsonView) -> str:
 
 
 def _matches_label_expression(expression: JsonView, labels: Mapping[str, str]) -> bool:
-    key, values = expression.get_text("key"), expression.get_string_list("values")
-    match expression.get_text("operator"):
+    value = labels.get(expression.get_text("key"))
+    return matches_label_value(value, expression.get_text("operator"), expression.get_string_list("values"))
+
+
+def matches_label_value(value: str | None, operator: str, values: Collection[str]) -> bool:
+    """Return whether a label's value, or None for a missing label, meets an expression."""
+    match operator:
         case "In":
-            return labels.get(key) in values
+            return value in values
         case "NotIn":
-            return labels.get(key) not in values
+            return value not in values
         case "DoesNotExist":
-            return key not in labels
+            return value is None
         case _:
-            return key in labels
+            return value is not None

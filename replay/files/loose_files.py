@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
+from interlock.core.clusters.rules.kinds import pluralize_kind
 from interlock.core.formats.text_stream import convert_to_utf8
 from interlock.replay.files.objects import (
     Json,
@@ -86,16 +87,5 @@ def _infer_object_kind(kube_object: Json, file_resource_key: tuple[str, str]) ->
     built_in_kind = _BUILT_IN_BY_GROUP_AND_KIND.get((group, kind_name))
     if built_in_kind:
         return replace(built_in_kind, version=version)
-    plural = (
-        file_resource_key[1]
-        if group and file_resource_key[0] == group
-        else _pluralize_kind_name(kind_name.lower())
-    )
+    plural = file_resource_key[1] if group and file_resource_key[0] == group else pluralize_kind(kind_name)
     return Kind(group, version, kind_name, plural, kind_name.lower(), "namespace" in kube_object["metadata"])
-
-
-def _pluralize_kind_name(singular: str) -> str:
-    """Form the plural in the way that code generators for custom resources do by default."""
-    if singular.endswith("y") and singular[-2:-1] not in "aeiou":
-        return f"{singular[:-1]}ies"
-    return f"{singular}es" if singular.endswith(("s", "x", "z", "ch", "sh")) else f"{singular}s"

@@ -22,6 +22,7 @@ from interlock.core.clusters.revisions import (
     get_last_rollout_activity,
     list_revisions,
 )
+from interlock.core.clusters.rules.kinds import pluralize_kind
 from interlock.core.errors import Forbidden, InterlockError, NotServed
 from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.history.versions import ObjectVersion
@@ -248,14 +249,6 @@ def _name_workload_writers(reader: ChangeReader, changes: Sequence[Change]) -> I
             yield name_workload_writer(change, workload)
         else:
             yield change
-
-
-def pluralize_kind(kind: str) -> str:
-    """Return the plural resource name of a kind, such as `ingresses`."""
-    name = kind.lower()
-    if name.endswith("y") and not name.endswith(("ay", "ey", "oy")):
-        return f"{name[:-1]}ies"
-    return f"{name}es" if name.endswith("s") else f"{name}s"
 
 
 def _find_rollouts(reader: ChangeReader) -> Iterator[Change]:

@@ -12,6 +12,7 @@ from interlock.core.clock import format_time
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_template
+from interlock.core.clusters.rules.kinds import pluralize_kind
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_error_gap, report_gap
 from interlock.core.evidence.model import Locator, ObjectLocator, QueryLocator
@@ -19,7 +20,7 @@ from interlock.core.formats.json_view import JsonView
 from interlock.tools.changes import commits as git
 from interlock.tools.changes import failed_runs
 from interlock.tools.changes.applications import ApplicationReader
-from interlock.tools.changes.finders import ChangeReader, find_changes_in_window, pluralize_kind
+from interlock.tools.changes.finders import ChangeReader, find_changes_in_window
 from interlock.tools.changes.git_entries import GitJoiner, update_entry_origin
 from interlock.tools.changes.lineage_entries import (
     LineageReader,

@@ -10,10 +10,11 @@ from decimal import Decimal
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.reader import ClusterReads
-from interlock.core.clusters.selectors import format_label_selector
+from interlock.core.clusters.rules.placement import format_taint
+from interlock.core.clusters.rules.pod_resources import sum_pod_amount
+from interlock.core.clusters.selectors import format_label_selector, matches_label_selector
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap, report_gap
-from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.columns import Cells
 
 _MAX_VOLUMES = 10
@@ -76,43 +77,17 @@ def _build_node_capacity_cells(node: KubeObject, pods: Sequence[KubeObject] | No
     allocatable = node.get_child("status", "allocatable")
     cells: Cells = {}
     for resource_name, unit_size, unit in (("cpu", Decimal("0.001"), "m"), ("memory", Decimal(2**20), "Mi")):
-        requested_text = (
-            "?"
-            if pods is None
-            else f"{sum(_compute_pod_resource_request(pod, resource_name) for pod in active_pods) / unit_size:.0f}{unit}"
+        requested_amount = sum(
+            sum_pod_amount(pod.get_child("spec"), f"requests.{resource_name}") for pod in active_pods
         )
+        requested_text = "?" if pods is None else f"{requested_amount / unit_size:.0f}{unit}"
         allocatable_amount = parse_quantity(allocatable.get_text(resource_name))
         cells[f"{resource_name} requested/allocatable"] = (
             f"{requested_text}/{'?' if allocatable_amount is None else f'{allocatable_amount / unit_size:.0f}{unit}'}"
         )
     cells["pods"] = f"{'?' if pods is None else len(active_pods)}/{allocatable.get_text('pods') or '?'}"
-    cells["taints"] = [
-        f"{'='.join(filter(None, [taint.get_text('key'), taint.get_text('value')]))}:{taint.get_text('effect')}"
-        for taint in node.get_children("spec", "taints")
-    ]
+    cells["taints"] = [format_taint(taint) for taint in node.get_children("spec", "taints")]
     return cells
-
-
-def _compute_pod_resource_request(pod: KubeObject, resource_name: str) -> Decimal:
-    """Compute a pod's request for one resource in the same way as the scheduler.
-
-    The request is the total of containers and sidecars, or the largest init step if that is larger, plus the
-    pod overhead.
-    """
-
-    def read_container_request(container: JsonView) -> Decimal:
-        return parse_quantity(container.get_text("resources", "requests", resource_name)) or Decimal()
-
-    sidecar_total = init_peak = Decimal()
-    for container in pod.get_children("spec", "initContainers"):
-        init_peak = max(init_peak, sidecar_total + read_container_request(container))
-        sidecar_total += (
-            read_container_request(container) if container.get_text("restartPolicy") == "Always" else 0
-        )
-    running_total = sum(map(read_container_request, pod.get_children("spec", "containers")), sidecar_total)
-    return max(running_total, init_peak) + (
-        parse_quantity(pod.get_text("spec", "overhead", resource_name)) or 0
-    )
 
 
 def _build_volume_claim_cells(claim: KubeObject, volumes: Sequence[KubeObject] | None) -> Cells:
@@ -160,5 +135,5 @@ def _find_claim_volume_mismatches(claim: KubeObject, volume: KubeObject) -> Iter
     modes = volume.get_string_list("spec", "accessModes")
     if not {*claim.get_string_list("spec", "accessModes")} <= {*modes}:
         yield f"modes {','.join(modes)}"
-    if not claim.get_string_map("spec", "selector", "matchLabels").items() <= volume.labels.items():
+    if not matches_label_selector(claim.get_child("spec", "selector"), volume.labels):
         yield f"labels {_format_user_labels(volume) or 'none'}"

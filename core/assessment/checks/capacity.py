@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from interlock.core.assessment.checks.resources import format_amount, get_amount, sum_pod_amount
+from interlock.core.assessment.checks.resources import compute_admitted_amount, format_amount, get_amount
 from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
     ClusterChange,
@@ -19,8 +19,12 @@ from interlock.core.assessment.cluster import (
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.core.clusters.quantities import parse_quantity
+from interlock.core.clusters.rules.placement import (
+    REQUIRED_NODE_AFFINITY_PATH,
+    find_untolerated_taint,
+    is_node_selected,
+)
 from interlock.core.clusters.selectors import matches_label_selector
-from interlock.core.formats.json_view import JsonView
 
 _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 _MIN_KEPT_SHARE = 0.75
@@ -46,8 +50,8 @@ def _restricts_nodes(before: KubeObject, after: KubeObject) -> bool:
     new_labels = (
         new_spec.get_string_map("nodeSelector").items() - old_spec.get_string_map("nodeSelector").items()
     )
-    path = ("affinity", "nodeAffinity", _REQUIRED)
-    return bool(new_labels) or new_spec.get_value(*path) not in (None, old_spec.get_value(*path))
+    old_affinity = old_spec.get_value(*REQUIRED_NODE_AFFINITY_PATH)
+    return bool(new_labels) or new_spec.get_value(*REQUIRED_NODE_AFFINITY_PATH) not in (None, old_affinity)
 
 
 def _list_scheduling_inputs(workload: KubeObject) -> list[object]:
@@ -63,18 +67,14 @@ def _describe_obstacle(state: ClusterState, workload: KubeObject) -> str:
     nodes = list(state.list_objects("Node", "").values())
     if not nodes:
         return ""
-    nodes = [node for node in nodes if _matches_node(spec, node)]
+    nodes = [node for node in nodes if is_node_selected(spec, node)]
     if not nodes:
         return "no node has the labels that its pods require"
-    nodes = [
-        node
-        for node in nodes
-        if all(_tolerates_taint(spec, taint) for taint in node.get_children("spec", "taints"))
-    ]
+    nodes = [node for node in nodes if not find_untolerated_taint(spec, node, ignores_conditions=True)]
     if not nodes:
         return "every matching node has a taint that its pods do not tolerate"
     for resource in ("cpu", "memory"):
-        request = sum_pod_amount(state, workload, f"requests.{resource}")
+        request = compute_admitted_amount(state, workload, f"requests.{resource}")
         nodes = [
             node
             for node in nodes
@@ -89,27 +89,6 @@ def _describe_obstacle(state: ClusterState, workload: KubeObject) -> str:
         if is_own_term and state.count_replicas(workload) > domain_count:
             return f"each replica needs its own {key}, and there are only {domain_count}"
     return ""
-
-
-def _matches_node(spec: JsonView, node: KubeObject) -> bool:
-    terms = spec.get_children("affinity", "nodeAffinity", _REQUIRED, "nodeSelectorTerms")
-    has_affinity = not terms or any(matches_label_selector(term, node.labels) for term in terms)
-    return has_affinity and spec.get_string_map("nodeSelector").items() <= node.labels.items()
-
-
-def _tolerates_taint(spec: JsonView, taint: JsonView) -> bool:
-    if taint.get_text("effect") == "PreferNoSchedule" or taint.get_text("key").startswith(
-        "node.kubernetes.io/"
-    ):
-        return True  # a preference or a passing condition
-    return any(
-        all(toleration.get_text(field) in ("", taint.get_text(field)) for field in ("key", "effect"))
-        and (
-            toleration.get_text("operator") == "Exists"
-            or toleration.get_text("value") == taint.get_text("value")
-        )
-        for toleration in spec.get_children("tolerations")
-    )
 
 
 def check_scaling(change: ClusterChange) -> Iterator[Harm]:

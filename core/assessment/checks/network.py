@@ -25,7 +25,6 @@ from interlock.core.assessment.connections import (
     Connection,
     ConnectionIndex,
     build_namespace_terms,
-    covers_port,
     iter_rule_connections,
 )
 from interlock.core.assessment.label_sets import (
@@ -39,6 +38,7 @@ from interlock.core.assessment.label_sets import (
 )
 from interlock.core.assessment.model import ChangeRule, FindingLevel
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.rules.network_policies import covers_port, is_isolating, isolates_pod
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
@@ -146,8 +146,7 @@ def _find_isolation(state: ClusterState, namespace: str, workload: KubeObject, d
     policy_refs = tuple(
         ref
         for ref, policy in state.list_objects("NetworkPolicy", namespace).items()
-        if is_isolating(policy, direction)
-        and matches_label_selector(policy.get_child("spec", "podSelector"), labels)
+        if isolates_pod(policy, labels, direction)
     )
     return _Isolation(policy_refs, _collect_ports(workload) if direction == "ingress" else frozenset())
 
@@ -192,13 +191,6 @@ def _collect_peer_ports(state: ClusterState, namespace: str, connection: Connect
         if connection.covers_peer(peer, assumes_absence=True)
         for port in _collect_ports(workload)
     )
-
-
-def is_isolating(policy: KubeObject, direction: str) -> bool:
-    """Return whether a policy restricts `ingress` or `egress`, with the API server's defaults."""
-    if policy_types := policy.get_string_list("spec", "policyTypes"):
-        return direction.title() in policy_types
-    return direction == "ingress" or bool(policy.get_children("spec", direction))
 
 
 def _iter_effects(

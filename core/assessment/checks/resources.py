@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from decimal import Decimal
+from functools import partial
 
 from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
@@ -16,6 +17,7 @@ from interlock.core.assessment.cluster import (
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.core.clusters.quantities import parse_quantity
+from interlock.core.clusters.rules.pod_resources import get_container_amount, sum_pod_amount
 from interlock.core.formats.json_view import JsonView
 
 _ZERO = Decimal(0)
@@ -34,28 +36,23 @@ def format_amount(amount: Decimal, resource: str) -> str:
 
 def get_amount(state: ClusterState, namespace: str, container: JsonView, name: str) -> Decimal:
     """Return an amount such as `requests.cpu` with the API server's defaults, or 0 if there is none."""
+    amount = get_container_amount(container, name) or _find_default_amount(state, namespace, name)
+    return parse_quantity(amount) or _ZERO
+
+
+def compute_admitted_amount(state: ClusterState, workload: KubeObject, name: str) -> Decimal:
+    """Return the amount of one pod after LimitRanges have filled in their defaults."""
+    find_default = partial(_find_default_amount, state, workload.namespace, name)
+    return sum_pod_amount(get_pod_spec(workload), name, find_default)
+
+
+def _find_default_amount(state: ClusterState, namespace: str, name: str) -> str:
     section, _, resource = name.partition(".")
-    for source in (section, "limits"):
-        if text := container.get_text("resources", source, resource):
-            return parse_quantity(text) or _ZERO
     for _, bounds in _iter_container_bounds(state, namespace):
         for source in ("defaultRequest", "default") if section == "requests" else ("default",):
             if amount := parse_quantity(bounds.get_value(source, resource)):
-                return amount
-    return _ZERO
-
-
-def sum_pod_amount(state: ClusterState, workload: KubeObject, name: str) -> Decimal:
-    init_containers = get_pod_spec(workload).get_children("initContainers")
-    running_amount = _ZERO
-    startup_amount = _ZERO
-    for container in list_containers(workload):
-        amount = get_amount(state, workload.namespace, container, name)
-        if container in init_containers and container.get_text("restartPolicy") != "Always":
-            startup_amount = max(startup_amount, amount)
-        else:
-            running_amount += amount
-    return max(running_amount, startup_amount)
+                return str(amount)
+    return ""
 
 
 def check_quotas(change: ClusterChange) -> Iterator[Harm]:
@@ -110,7 +107,7 @@ def _sum_demand(state: ClusterState, namespace: str, name: str) -> Decimal:
         elif name == "requests.storage":
             amount = sum(map(get_claim_size, workload.get_children("spec", "volumeClaimTemplates")), _ZERO)
         else:
-            amount = sum_pod_amount(state, workload, name)
+            amount = compute_admitted_amount(state, workload, name)
         total += amount * state.count_replicas(workload)
     return total
 

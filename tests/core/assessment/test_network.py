@@ -178,3 +178,10 @@ def test_dns_needs_udp():
 def test_a_selector_is_said_in_words(selector, words):
     findings = list_findings(build_policy(), build_admission({"podSelector": selector}), WORKLOADS)
     assert findings[0].text == f"Lets {words} reach api on port 8080."
+
+
+def test_every_tcp_port_does_not_include_dns_over_udp():
+    before = build_policy(policyTypes=["Egress"], egress=[{}])
+    assert list_harms(before, build_egress({"protocol": "TCP"}), WORKLOADS) == [
+        f"Cuts api off from DNS{ELSEWHERE}"
+    ]

@@ -14,10 +14,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.formats.json_view import JsonView
+from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.clusters.rules.placement import find_untolerated_taint, is_node_selected
 from interlock.core.text.wording import format_name_list
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.checks.node_label import matches_required_node_labels
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.scheduling import list_unschedulable_pods
@@ -65,17 +65,18 @@ def _find_taint_blocking_device_plugin(
     usable_nodes = [
         node
         for node in nodes
-        if matches_required_node_labels(pod.raw, node) and not _find_untolerated_taint(pod.raw, node)
+        if is_node_selected(pod.spec, node)
+        and not find_untolerated_taint(pod.spec, node, ignores_conditions=True)
     ]
     if not usable_nodes or any(
         node.get_text("status", "allocatable", resource) not in ("", "0") for node in usable_nodes
     ):
         return None
     placements = [
-        (plugin, node, _find_untolerated_taint(plugin.get_child("spec", "template"), node))
+        (plugin, node, find_untolerated_taint(get_pod_spec(plugin), node, ignores_conditions=True))
         for plugin in _list_device_plugin_daemonsets(context, resource)
         for node in usable_nodes
-        if matches_required_node_labels(plugin.get_child("spec", "template"), node)
+        if is_node_selected(get_pod_spec(plugin), node)
     ]
     if not placements or not all(taint for _, _, taint in placements):
         return None
@@ -105,30 +106,6 @@ def _list_device_plugin_daemonsets(context: DiagnosisContext, resource: str) -> 
         for daemonset in daemonsets
         if "device-plugin" in daemonset.name and vendor in daemonset.name
     ]
-
-
-def _find_untolerated_taint(pod: JsonView, node: KubeObject) -> str:
-    """Return the first taint that keeps a pod or a pod template off the node, or an empty string.
-
-    Taints for node conditions do not count.
-    """
-    for taint in node.get_children("spec", "taints"):
-        key, value, effect = taint.get_text("key"), taint.get_text("value"), taint.get_text("effect")
-        is_blocking = effect != "PreferNoSchedule" and not key.startswith("node.kubernetes.io/")
-        if is_blocking and not any(
-            _matches_taint(toleration, taint) for toleration in pod.get_children("spec", "tolerations")
-        ):
-            return f"{key}={value}:{effect}" if value else f"{key}:{effect}"
-    return ""
-
-
-def _matches_taint(toleration: JsonView, taint: JsonView) -> bool:
-    value_matches = toleration.get_text("operator") == "Exists" or toleration.get_text(
-        "value"
-    ) == taint.get_text("value")
-    return value_matches and all(
-        toleration.get_text(field) in ("", taint.get_text(field)) for field in ("key", "effect")
-    )
 
 
 CHECK = Check(

@@ -15,7 +15,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.clusters.selectors import matches_label_selector
+from interlock.core.clusters.rules.network_policies import (
+    NAMESPACE_NAME_LABEL,
+    Access,
+    Peer,
+    isolates_pod,
+    judge_traffic,
+    list_container_ports,
+    list_rule_peers,
+)
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_name_list
@@ -26,8 +34,6 @@ from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.diagnose.report.phrases import format_target_names_suffix
-
-_NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name"
 
 
 @dataclass(frozen=True)
@@ -59,7 +65,7 @@ def find_blocking_network_policies(context: DiagnosisContext) -> Iterator[Findin
                     context, failure.workload, caller_pods[0], peer, peer_pods[0]
                 )
         cluster_only_policy = (
-            _find_policy_blocking_external_egress(context, caller_pods[0])
+            _find_policy_blocking_external_egress(context, caller_pods[0], failure.external_host)
             if caller_pods and failure.external_host
             else None
         )
@@ -72,34 +78,27 @@ def find_blocking_network_policies(context: DiagnosisContext) -> Iterator[Findin
 def _find_policy_blocks_between_pods(
     context: DiagnosisContext, caller: ObjectRef, caller_pod: Pod, peer: ObjectRef, peer_pod: Pod
 ) -> Iterator[Finding]:
-    ingress_block = find_policy_blocking_connection(context, peer_pod, caller_pod, "Ingress")
+    ingress_block = find_policy_blocking_connection(context, peer_pod, caller_pod, "ingress")
     if ingress_block:
         yield _build_blocked_connection_finding(
             ingress_block, caller, peer, f"admits only {ingress_block.wanted} to {peer}", caller_pod
         )
-    egress_block = find_policy_blocking_connection(context, caller_pod, peer_pod, "Egress")
+    egress_block = find_policy_blocking_connection(context, caller_pod, peer_pod, "egress")
     if egress_block:
         yield _build_blocked_connection_finding(
             egress_block, caller, peer, f"lets {caller} reach only {egress_block.wanted}", peer_pod
         )
 
 
-def _find_policy_blocking_external_egress(context: DiagnosisContext, pod: Pod) -> KubeObject | None:
-    """Return the policy that blocks the pod from calling outside the cluster, or None.
-
-    The pod is blocked if its egress rules allow only pods and no IP block.
-    """
-    policies = _list_policies_selecting_pod(context, pod, "Egress")
-    rule_destinations = [
-        (rule, rule.get_children("to"))
-        for policy in policies
-        for rule in policy.get_children("spec", "egress")
-    ]
-    allows_external = any(
-        not destinations or any(destination.get_value("ipBlock") is not None for destination in destinations)
-        for _, destinations in rule_destinations
+def _find_policy_blocking_external_egress(
+    context: DiagnosisContext, pod: Pod, host: str
+) -> KubeObject | None:
+    """Return the policy that blocks the pod from calling a host outside the cluster, or None."""
+    policies = list_isolating_policies(context, pod, "egress")
+    access = judge_traffic(
+        policies, "egress", namespace=pod.raw.namespace, peer=Peer(external_host=host), ports=()
     )
-    return policies[0] if policies and not allows_external else None
+    return policies[0] if access is Access.BLOCKED else None
 
 
 def _build_blocked_external_egress_finding(policy: KubeObject, caller: ObjectRef, host: str) -> Finding:
@@ -139,107 +138,42 @@ def find_policy_blocking_connection(
     """Return the first policy that applies to `pod` in this direction if no such policy allows `other_pod`,
     otherwise None.
     """
-    policies = _list_policies_selecting_pod(context, pod, direction)
-    rules_field, peers_field = ("ingress", "from") if direction == "Ingress" else ("egress", "to")
-    rules = [rule for policy in policies for rule in policy.get_children("spec", rules_field)]
-    called_pod = pod if direction == "Ingress" else other_pod
-    port_matching_rules = (
-        rule for rule in rules if _is_pod_port_allowed(rule.get_children("ports"), called_pod)
-    )
-    if not policies or any(
-        _is_pod_allowed_by_peers(context, rule.get_children(peers_field), pod, other_pod)
-        for rule in port_matching_rules
+    policies = list_isolating_policies(context, pod, direction)
+    rules = [rule for policy in policies for rule in policy.get_children("spec", direction)]
+    entries = [entry for rule in rules for entry in list_rule_peers(rule)]
+    called_pod = pod if direction == "ingress" else other_pod
+    ports = list_container_ports(container.spec for container in called_pod.containers)
+    peer = _build_peer(context, other_pod, entries)
+    if (
+        judge_traffic(policies, direction, namespace=pod.raw.namespace, peer=peer, ports=ports)
+        is not Access.BLOCKED
     ):
         return None
     allowed_selectors = [
-        selector
-        for rule in rules
-        for peer in rule.get_children(peers_field)
-        for selector in _format_label_selector(peer.get_child("podSelector"))
+        selector for entry in entries for selector in _format_label_selector(entry.get_child("podSelector"))
     ]
     if allowed_selectors:
         return BlockedConnection(
             policies[0], f"pods with {' or '.join(dict.fromkeys(allowed_selectors))}", wants_pod_labels=True
         )
     namespaces = dict.fromkeys(
-        namespace
-        for rule in rules
-        for peer in rule.get_children(peers_field)
-        for namespace in _describe_peer_namespaces(peer)
+        namespace for entry in entries for namespace in _describe_peer_namespaces(entry)
     )
     return BlockedConnection(policies[0], format_name_list(list(namespaces), 6) if namespaces else "nothing")
 
 
-def _list_policies_selecting_pod(context: DiagnosisContext, pod: Pod, direction: str) -> list[KubeObject]:
-    """Return the NetworkPolicies that select the pod and apply to this direction."""
+def list_isolating_policies(context: DiagnosisContext, pod: Pod, direction: str) -> list[KubeObject]:
+    """Return the NetworkPolicies that select the pod and apply to `ingress` or `egress`."""
     policies = (context.get_objects_by_name("networkpolicies", pod.raw.namespace) or {}).values()
-    return [
-        policy
-        for policy in policies
-        if direction in read_network_policy_types(policy)
-        and matches_label_selector(policy.get_child("spec", "podSelector"), pod.raw.labels)
-    ]
+    return [policy for policy in policies if isolates_pod(policy, pod.raw.labels, direction)]
 
 
-def _is_pod_port_allowed(rule_ports: Sequence[JsonView], called_pod: Pod) -> bool:
-    """Return whether a rule's ports include a port of the called pod.
-
-    A rule that allows only DNS does not open a service port. The result is also True if the rule or the pod
-    lists no ports.
-    """
-    container_ports = [
-        port for container in called_pod.containers for port in container.spec.get_children("ports")
-    ]
-    pod_ports = {
-        port_id
-        for port in container_ports
-        for port_id in (port.get_text("containerPort"), port.get_text("name"))
-        if port_id
-    }
-    return (
-        not rule_ports or not pod_ports or any(_matches_any_pod_port(port, pod_ports) for port in rule_ports)
-    )
-
-
-def _matches_any_pod_port(rule_port: JsonView, pod_ports: set[str]) -> bool:
-    start_port, end_port = rule_port.get_int("port"), rule_port.get_int("endPort")
-    if start_port is None:
-        return rule_port.get_text("port") in pod_ports or not rule_port.get_text("port")
-    return any(
-        pod_port.isdecimal() and start_port <= int(pod_port) <= (end_port or start_port)
-        for pod_port in pod_ports
-    )
-
-
-def read_network_policy_types(policy: KubeObject) -> Sequence[str]:
-    """Return the directions that the policy applies to (Ingress, Egress).
-
-    The API server fills in `policyTypes`, but a saved object may lack the field. The default is then derived
-    from the rules.
-    """
-    return policy.get_string_list("spec", "policyTypes") or [
-        "Ingress",
-        *(["Egress"] if policy.get_value("spec", "egress") else []),
-    ]
-
-
-def _is_pod_allowed_by_peers(
-    context: DiagnosisContext, peers: Sequence[JsonView], pod: Pod, other_pod: Pod
-) -> bool:
-    return not peers or any(_matches_policy_peer(context, peer, pod, other_pod) for peer in peers)
-
-
-def _matches_policy_peer(context: DiagnosisContext, peer: JsonView, pod: Pod, other_pod: Pod) -> bool:
-    if peer.get_value("ipBlock") is not None:
-        return True
-    if peer.get_value("namespaceSelector") is None:
-        namespace_matches = pod.raw.namespace == other_pod.raw.namespace
-    else:
-        namespace = (context.get_objects_by_name("namespaces", "") or {}).get(other_pod.raw.namespace)
-        namespace_matches = namespace is None or matches_label_selector(
-            peer.get_child("namespaceSelector"), namespace.labels
-        )
-    return namespace_matches and matches_label_selector(peer.get_child("podSelector"), other_pod.raw.labels)
+def _build_peer(context: DiagnosisContext, pod: Pod, entries: Sequence[JsonView]) -> Peer:
+    """Describe a pod as a peer. Namespaces are read only if one of the rules' entries selects by them."""
+    namespace = None
+    if any(entry.get_child("namespaceSelector") for entry in entries):
+        namespace = (context.get_objects_by_name("namespaces", "") or {}).get(pod.raw.namespace)
+    return Peer(pod.raw.namespace, pod.raw.labels, namespace_labels=namespace.labels if namespace else None)
 
 
 def _describe_peer_namespaces(peer: JsonView) -> list[str]:
@@ -247,11 +181,11 @@ def _describe_peer_namespaces(peer: JsonView) -> list[str]:
     selector = peer.get_child("namespaceSelector")
     if peer.get_value("namespaceSelector") is None:
         return ["its own namespace"] if peer.get_value("podSelector") is not None else []
-    namespace_names = [selector.get_string_map("matchLabels").get(_NAMESPACE_NAME_LABEL, "")]
+    namespace_names = [selector.get_string_map("matchLabels").get(NAMESPACE_NAME_LABEL, "")]
     namespace_names += [
         name
         for expression in selector.get_children("matchExpressions")
-        if expression.get_text("key") == _NAMESPACE_NAME_LABEL
+        if expression.get_text("key") == NAMESPACE_NAME_LABEL
         for name in expression.get_string_list("values")
     ]
     return [f"namespace {name}" for name in namespace_names if name] or [

@@ -15,11 +15,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.formats.json_view import JsonView
+from interlock.core.clusters.rules.placement import find_untolerated_taint, is_node_selected
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.diagnose.check import Check, Trait
-from interlock.tools.diagnose.checks.node_label import matches_required_node_labels
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.scheduling import (
     is_control_plane_node,
@@ -73,7 +72,7 @@ def _add_placement_blockers_to_finding(
     the scheduler names.
     """
     nodes = context.list_objects("nodes")
-    allowed_nodes = [node for node in nodes if pod is None or matches_required_node_labels(pod.raw, node)]
+    allowed_nodes = [node for node in nodes if pod is None or is_node_selected(pod.spec, node)]
     workers = [node for node in allowed_nodes if not is_control_plane_node(node)]
     cordoned_nodes = [node for node in workers if node.get_bool("spec", "unschedulable")]
     if cordoned_nodes and "unschedulable" in scheduler_message:
@@ -86,12 +85,13 @@ def _add_placement_blockers_to_finding(
         return _add_cordoned_nodes_to_finding(finding, cordoned_nodes).with_facts(bound=constraint_kind)
     if pod is None or not context.list_nodes_if_complete():
         return finding
-    taints = [_find_untolerated_taint(pod, node) for node in workers]
+    taints = [find_untolerated_taint(pod.spec, node) for node in workers]
     if taints and all(taints):
         node_names = format_name_list([node.name for node in workers])
         problem = f"cannot be scheduled: it does not tolerate the taint {format_name_list(list(dict.fromkeys(taints)), 2)} of {node_names}"
         return replace(finding, brief=Brief(problem, "give it a toleration, or take the taint away"))
-    if allowed_nodes and not workers:
+    # A DaemonSet pins each pod to one node, which may well be in the control plane.
+    if allowed_nodes and not workers and pod.workload.kind != "DaemonSet":
         problem = f"cannot be scheduled: its node selector and affinity allow only the control plane ({allowed_nodes[0].name})"
         return replace(finding, brief=Brief(problem, "correct its node selector or its affinity"))
     if not allowed_nodes:
@@ -104,29 +104,6 @@ def _add_placement_blockers_to_finding(
             list(dict.fromkeys(match[0] for match in _PLACEMENT_RULE_PATTERN.finditer(scheduler_message)))
         )
     )
-
-
-def _find_untolerated_taint(pod: Pod, node: KubeObject) -> str:
-    """Return the first taint that blocks the pod from the node, as `key=value:effect`, or '' if there is
-    none.
-    """
-    for taint in node.get_children("spec", "taints"):
-        blocks_scheduling = taint.get_text("effect") in ("NoSchedule", "NoExecute")
-        if blocks_scheduling and not any(
-            _is_taint_tolerated(toleration, taint)
-            for toleration in pod.raw.get_children("spec", "tolerations")
-        ):
-            value_suffix = f"={taint.get_text('value')}" if taint.get_text("value") else ""
-            return f"{taint.get_text('key')}{value_suffix}:{taint.get_text('effect')}"
-    return ""
-
-
-def _is_taint_tolerated(toleration: JsonView, taint: JsonView) -> bool:
-    if toleration.get_text("effect") not in ("", taint.get_text("effect")):
-        return False
-    if toleration.get_text("operator") == "Exists":
-        return toleration.get_text("key") in ("", taint.get_text("key"))
-    return all(toleration.get_text(field) == taint.get_text(field) for field in ("key", "value"))
 
 
 def _add_cordoned_nodes_to_finding(finding: Finding, nodes: Sequence[KubeObject]) -> Finding:

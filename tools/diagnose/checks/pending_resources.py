@@ -17,12 +17,14 @@ from dataclasses import dataclass, replace
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_status import has_pod_ended
+from interlock.core.clusters.quantities import parse_quantity
+from interlock.core.clusters.rules.placement import is_node_selected
+from interlock.core.clusters.rules.pod_resources import sum_pod_amount
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_name_list
 from interlock.tools.diagnose.check import Check, Trait
-from interlock.tools.diagnose.checks.node_label import matches_required_node_labels
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.names import infer_pod_workload
 from interlock.tools.diagnose.inputs.scheduling import (
@@ -62,7 +64,7 @@ def find_pods_pending_for_resources(context: DiagnosisContext) -> Iterator[Findi
         eligible_nodes = (
             node
             for node in context.list_nodes_if_complete()
-            if pod is None or matches_required_node_labels(pod.raw, node)
+            if pod is None or is_node_selected(pod.spec, node)
         )
         cordoned_names = (
             [] if extended_resource else [node.name for node in eligible_nodes if _is_cordoned_worker(node)]
@@ -201,7 +203,8 @@ def fetch_resource_holders(context: DiagnosisContext, resource: str) -> Resource
         )
     amount_by_workload: Counter[ObjectRef] = Counter()
     for pod in pods:
-        if not has_pod_ended(pod) and (requested_amount := _sum_pod_resource_requests(pod, resource)):
+        requested_amount = int(sum_pod_amount(pod.get_child("spec"), f"requests.{resource}"))
+        if requested_amount and not has_pod_ended(pod):
             amount_by_workload[infer_pod_workload(pod)] += requested_amount
     total = sum(_read_allocatable_amount(node, resource) for node in nodes_with_resource)
     cordoned_names = tuple(
@@ -213,21 +216,4 @@ def fetch_resource_holders(context: DiagnosisContext, resource: str) -> Resource
 
 
 def _read_allocatable_amount(node: KubeObject, resource: str) -> int:
-    return _parse_int_or_zero(node.get_string_map("status", "allocatable").get(resource, ""))
-
-
-def _sum_pod_resource_requests(pod: KubeObject, resource: str) -> int:
-    """Return the total amount of the resource that the pod's containers request.
-
-    For extended resources, the request and the limit are equal.
-    """
-    total = 0
-    for container in pod.get_children("spec", "containers"):
-        resources = container.get_child("resources")
-        amount_text = resources.get_text("limits", resource) or resources.get_text("requests", resource)
-        total += _parse_int_or_zero(amount_text)
-    return total
-
-
-def _parse_int_or_zero(text: str) -> int:
-    return int(text) if text.isdecimal() else 0
+    return int(parse_quantity(node.get_value("status", "allocatable", resource)) or 0)

@@ -15,13 +15,12 @@ from decimal import Decimal
 
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.quantities import format_byte_quantity, parse_quantity
-from interlock.core.formats.json_view import JsonView
+from interlock.core.clusters.rules.placement import is_node_selected
+from interlock.core.clusters.rules.pod_resources import list_pod_amounts, sum_pod_amount
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.checks.node_label import matches_required_node_labels
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.scheduling import list_unschedulable_pods
-from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -30,12 +29,10 @@ def find_pods_larger_than_any_node(context: DiagnosisContext) -> Iterator[Findin
     """Yield findings for unscheduled pods that request more CPU or memory than the largest eligible node has."""
     all_nodes = context.list_nodes_if_complete()
     for pod in list_unschedulable_pods(context) if all_nodes else ():
-        eligible_nodes = [
-            node for node in all_nodes if matches_required_node_labels(pod.raw, node)
-        ] or all_nodes
+        eligible_nodes = [node for node in all_nodes if is_node_selected(pod.spec, node)] or all_nodes
         node_label = "node" if len(eligible_nodes) == len(all_nodes) else "node that it may run on"
         for resource in ("memory", "cpu"):
-            requested_amount, request_text = _sum_container_requests(pod, resource)
+            requested_amount = sum_pod_amount(pod.spec, f"requests.{resource}")
             node_sizes = [
                 (size, node)
                 for node in eligible_nodes
@@ -47,29 +44,11 @@ def find_pods_larger_than_any_node(context: DiagnosisContext) -> Iterator[Findin
                 largest_size = max(node_sizes, key=lambda size_and_node: size_and_node[0])[1].get_text(
                     "status", "allocatable", resource
                 )
+                request_text = " + ".join(list_pod_amounts(pod.spec, f"requests.{resource}"))
                 problem = f"asks for {request_text} of {resource}, and the largest {node_label} has {format_byte_quantity(largest_size)}"
                 next_step = f"lower the {resource} request or add a larger node"
                 yield build_object_finding("request_too_large", pod.ref, problem, next_step, category="resource_exhaustion",
                             workload=pod.workload, since=pod.raw.created_at, key=resource)  # fmt: skip
-
-
-def _sum_container_requests(pod: Pod, resource: str) -> tuple[Decimal, str]:
-    """Return the total that the containers request of the resource, and the terms as text (`1Gi + 2Gi`).
-
-    For a container without a request, its limit counts.
-    """
-    request_texts = [
-        text
-        for container in pod.raw.get_children("spec", "containers")
-        if (text := _read_request_or_limit(container, resource))
-    ]
-    total = sum((parse_quantity(text) or Decimal(0) for text in request_texts), Decimal(0))
-    return total, " + ".join(request_texts)
-
-
-def _read_request_or_limit(container: JsonView, resource: str) -> str:
-    resources = container.get_child("resources")
-    return resources.get_text("requests", resource) or resources.get_text("limits", resource)
 
 
 def _read_allocatable_quantity(node: KubeObject, resource: str) -> Decimal | None:

@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.formats.json_view import JsonView
+from interlock.core.clusters.rules.placement import NodeTerms, list_pod_node_terms, list_volume_node_terms
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -37,13 +37,10 @@ def find_volume_zone_conflicts(context: DiagnosisContext) -> Iterator[Finding]:
             for volume in _iter_pod_persistent_volumes(context, pod)
             if (zones := _read_volume_zones(volume))
         }
-        conflict = (
-            _describe_zone_conflict(
-                zones_by_volume, _read_required_pod_zones(pod), context.list_nodes_if_complete()
-            )
-            if zones_by_volume
-            else None
-        )
+        if not zones_by_volume:
+            continue
+        pod_zones = _collect_term_zones(list_pod_node_terms(pod.spec))
+        conflict = _describe_zone_conflict(zones_by_volume, pod_zones, context.list_nodes_if_complete())
         if conflict:
             problem, next_step = conflict
             yield build_object_finding(
@@ -93,39 +90,22 @@ def _iter_pod_persistent_volumes(context: DiagnosisContext, pod: Pod) -> Iterato
 
 def _read_volume_zones(volume: KubeObject) -> set[str]:
     """Return the zones in the volume's node affinity, or the zones in its labels if the affinity names none."""
-    terms = volume.get_children("spec", "nodeAffinity", "required", "nodeSelectorTerms")
-    return {zone for term in terms for zone in _iter_selector_term_zones(term)} or set(
-        _read_zone_labels(volume)
-    )
+    return _collect_term_zones(list_volume_node_terms(volume)) or set(_read_zone_labels(volume))
 
 
-def _read_required_pod_zones(pod: Pod) -> set[str]:
-    """Return the zones that the pod's node selector or required node affinity allows.
-
-    The set is empty if neither names a zone.
-    """
-    selector_zones = {
-        value
-        for key, value in pod.raw.get_string_map("spec", "nodeSelector").items()
-        if key.endswith(_ZONE_LABEL_SUFFIX)
-    }
-    required_affinity = pod.raw.get_child(
-        "spec", "affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution"
-    )
-    return selector_zones or {
-        zone
-        for term in required_affinity.get_children("nodeSelectorTerms")
-        for zone in _iter_selector_term_zones(term)
-    }
-
-
-def _iter_selector_term_zones(term: JsonView) -> Iterator[str]:
-    for expression in term.get_children("matchExpressions"):
-        if (
-            expression.get_text("key").endswith(_ZONE_LABEL_SUFFIX)
-            and expression.get_text("operator") == "In"
-        ):
-            yield from expression.get_string_list("values")
+def _collect_term_zones(terms: NodeTerms) -> set[str]:
+    """Return the zones that the terms allow. The set is empty if one of them names no zone."""
+    zones: set[str] = set()
+    for term in terms:
+        zone_choices = [
+            requirement.values
+            for requirement in term
+            if requirement.key.endswith(_ZONE_LABEL_SUFFIX) and requirement.operator == "In"
+        ]
+        if not zone_choices:
+            return set()
+        zones.update(zone_choices[0])
+    return zones
 
 
 def _read_zone_labels(kube_object: KubeObject) -> list[str]:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 from interlock.core.clusters.gitops import ARGO_APPLICATIONS, FLUX_NAME_LABELS, is_tracked_by_application
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.rules.kinds import pluralize_kind
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 
 WELL_KNOWN_KINDS = (
@@ -90,11 +91,4 @@ def _iter_custom_owner_kinds(workload: KubeObject) -> Iterator[str]:
     for owner in workload.get_children("metadata", "ownerReferences"):
         group, kind = owner.get_text("apiVersion").rpartition("/")[0], owner.get_text("kind").lower()
         if group not in _BUILTIN_API_GROUPS and kind:
-            yield f"{_pluralize_kind(kind)}.{group}"
-
-
-def _pluralize_kind(kind: str) -> str:
-    """Return the plural of a kind, formed the way code generators form it."""
-    if kind.endswith(("s", "x", "ch", "sh")):
-        return f"{kind}es"
-    return f"{kind[:-1]}ies" if kind.endswith("y") and kind[-2:-1] not in "aeiou" else f"{kind}s"
+            yield f"{pluralize_kind(kind)}.{group}"

@@ -89,6 +89,10 @@ class Pod:
     Most pods of a cluster need no further check.
     """
 
+    @property
+    def spec(self) -> JsonView:
+        return self.raw.get_child("spec")
+
     @cached_property
     def containers(self) -> tuple[Container, ...]:
         """All containers, init containers first."""

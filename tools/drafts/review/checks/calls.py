@@ -134,11 +134,7 @@ def _find_harm(state: ClusterState, ref: ObjectRef, caller: KubeObject, call: _C
     backends = state.select_backends(service)
     if backends and all(backend.get_int("spec", "replicas") == 0 for backend in backends):
         return Harm("broken-call", ref, f"{start}, which would have 0 replicas")
-    policies = [
-        find_blocking_policy(state, caller, backend, port.get_text("targetPort") or port.get_text("port"))
-        for backend in backends
-        for port in ports
-    ]
+    policies = [find_blocking_policy(state, caller, backend, port) for backend in backends for port in ports]
     if policies and all(policies) and caller not in backends:
         return Harm("blocked-call", ref, f"{start}, which {policies[0]} would not allow")
     return None

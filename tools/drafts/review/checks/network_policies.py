@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable
 
-from interlock.core.assessment.checks.network import is_isolating
 from interlock.core.assessment.cluster import (
     ClusterState,
     get_pod_labels,
@@ -12,61 +11,59 @@ from interlock.core.assessment.cluster import (
     map_container_ports,
 )
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.clusters.selectors import matches_label_selector
+from interlock.core.clusters.rules.network_policies import (
+    Access,
+    Peer,
+    format_port,
+    isolates_pod,
+    judge_traffic,
+    list_rule_peers,
+)
 from interlock.core.formats.json_view import JsonView
 
 
 def find_blocking_policy(
-    state: ClusterState, caller: KubeObject, backend: KubeObject, port: str
+    state: ClusterState, caller: KubeObject, backend: KubeObject, service_port: JsonView
 ) -> ObjectRef | None:
-    port_numbers = map_container_ports(list_containers(backend))
-    number = port_numbers.get(port, port)
-    for direction, workload, peer in (("ingress", backend, caller), ("egress", caller, backend)):
-        rules_by_policy = _map_rules(state, workload, direction)
-        is_allowed = any(
-            _allows_port(rule, number, port_numbers) and _allows_peer(state, rule, workload.namespace, peer)
-            for rules in rules_by_policy.values()
-            for rule in rules
+    ports = _list_target_ports(backend, service_port)
+    for direction, workload, other in (("ingress", backend, caller), ("egress", caller, backend)):
+        policies = _map_policies(state, workload, direction)
+        if not policies:
+            continue
+        rules = (rule for policy in policies.values() for rule in policy.get_children("spec", direction))
+        peer = Peer(other.namespace, get_pod_labels(other), _find_namespace_labels(state, rules, other))
+        access = judge_traffic(
+            policies.values(), direction, namespace=workload.namespace, peer=peer, ports=ports
         )
-        if rules_by_policy and not is_allowed:
-            return min(rules_by_policy.keys() & state.changed_refs or rules_by_policy.keys())
+        if access is Access.BLOCKED:
+            return min(policies.keys() & state.changed_refs or policies.keys())
     return None
 
 
-def _map_rules(state: ClusterState, workload: KubeObject, direction: str) -> dict[ObjectRef, list[JsonView]]:
+def _map_policies(state: ClusterState, workload: KubeObject, direction: str) -> dict[ObjectRef, KubeObject]:
     if state.live.list_objects("NetworkPolicy", workload.namespace) is None:
         return {}  # an unread policy could allow anything
-    rules_by_policy = {}
-    for ref, policy in state.list_objects("NetworkPolicy", workload.namespace).items():
-        rules = policy.get_children("spec", direction)
-        if is_isolating(policy, direction) and matches_label_selector(
-            policy.get_child("spec", "podSelector"), get_pod_labels(workload)
-        ):
-            rules_by_policy[ref] = rules
-    return rules_by_policy
+    policies = state.list_objects("NetworkPolicy", workload.namespace)
+    labels = get_pod_labels(workload)
+    return {ref: policy for ref, policy in policies.items() if isolates_pod(policy, labels, direction)}
 
 
-def _allows_port(rule: JsonView, number: str, port_numbers: Mapping[str, str]) -> bool:
-    entries = rule.get_children("ports")
-    for entry in entries:
-        name = entry.get_text("port")
-        if not number.isdecimal() or port_numbers.get(name, name) in ("", number):
-            return True
-        if (entry.get_int("port") or 0) <= int(number) <= (entry.get_int("endPort") or 0):
-            return True
-    return not entries
+def _find_namespace_labels(
+    state: ClusterState, rules: Iterable[JsonView], workload: KubeObject
+) -> dict[str, str] | None:
+    """Read the namespace only if a rule asks for it, because a failed read is reported as a gap."""
+    if not any(entry.get_child("namespaceSelector") for rule in rules for entry in list_rule_peers(rule)):
+        return None
+    namespace = state.find_object(ObjectRef("Namespace", "", workload.namespace))
+    return namespace.labels if namespace else None
 
 
-def _allows_peer(state: ClusterState, rule: JsonView, policy_namespace: str, peer: KubeObject) -> bool:
-    entries = rule.get_children("from") or rule.get_children("to")
-    for entry in entries:
-        is_in_scope = "ipBlock" in entry.raw or peer.namespace == policy_namespace
-        if "namespaceSelector" in entry.raw:
-            namespace = state.find_object(ObjectRef("Namespace", "", peer.namespace))
-            is_in_scope = namespace is None or matches_label_selector(
-                entry.get_child("namespaceSelector"),
-                {"kubernetes.io/metadata.name": peer.namespace, **namespace.labels},
-            )
-        if is_in_scope and matches_label_selector(entry.get_child("podSelector"), get_pod_labels(peer)):
-            return True
-    return not entries
+def _list_target_ports(backend: KubeObject, service_port: JsonView) -> list[str]:
+    """Return the number and the names of the port behind a Service's port, or nothing if it is unknown."""
+    target = service_port.get_text("targetPort") or service_port.get_text("port")
+    numbers = map_container_ports(list_containers(backend))
+    number = numbers.get(target, target)
+    if not number.isdecimal():
+        return []
+    names = [name for name in numbers if numbers[name] == number]
+    return [format_port(port_id, service_port.get_text("protocol")) for port_id in (number, *names)]
