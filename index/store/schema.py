@@ -30,8 +30,9 @@ CREATE TABLE chunks (
 CREATE TABLE vectors (id BLOB PRIMARY KEY, vector BLOB NOT NULL);
 """
 
-_INDEX_PACKAGE_DIR = Path(__file__).parent.parent
-_UNHASHED_SUBPACKAGES = ("store", "embedding")
+_PRODUCT_DIR = Path(__file__).parents[2]
+_HASHED_FOLDERS = ("index", "core/hcl", "core/formats")
+_UNHASHED_FOLDERS = ("index/store/", "index/embedding/")
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,15 +54,16 @@ class Identity:
 
 
 @cache
-def hash_indexing_code(package_dir: Path = _INDEX_PACKAGE_DIR) -> str:
-    """Return a digest of the index package's source code, except its `store` and `embedding` folders.
+def hash_indexing_code(product_dir: Path = _PRODUCT_DIR) -> str:
+    """Return a digest of the source code that reads, parses, splits and counts text.
 
-    This covers the code that reads, splits and counts text. A digest is used because people forget to
-    increase a version number. An unnecessary rebuild takes only seconds, since vectors are copied by content
-    id.
+    A digest is used because people forget to increase a version number. An unnecessary rebuild takes only
+    seconds, since vectors are copied by content id.
     """
     digest = hashlib.sha256()
-    for file in sorted(package_dir.rglob("*.py")):
-        if file.relative_to(package_dir).parts[0] not in _UNHASHED_SUBPACKAGES:
-            digest.update(file.relative_to(package_dir).as_posix().encode() + b"\0" + file.read_bytes())
+    for folder in _HASHED_FOLDERS:
+        for file in sorted((product_dir / folder).rglob("*.py")):
+            path = file.relative_to(product_dir).as_posix()
+            if not path.startswith(_UNHASHED_FOLDERS):
+                digest.update(path.encode() + b"\0" + file.read_bytes())
     return digest.hexdigest()[:16]

@@ -292,15 +292,20 @@ def test_verify_finds_a_changed_byte_and_a_vector_of_nobody(write: Write, ways: 
     assert "is not what was written" in maintenance.verify_source_index(source, ways)[0]
 
 
-def test_a_change_of_any_splitter_is_another_index(tmp_path: Path) -> None:
-    (tmp_path / "readers").mkdir()
-    (tmp_path / "readers" / "x.py").write_text("a = 1")
-    (tmp_path / "store").mkdir()
-    before = hash_indexing_code.__wrapped__(tmp_path)
-    (tmp_path / "store" / "y.py").write_text("b = 1")
-    assert hash_indexing_code.__wrapped__(tmp_path) == before
-    (tmp_path / "readers" / "x.py").write_text("a = 2")
-    assert hash_indexing_code.__wrapped__(tmp_path) != before
+@pytest.mark.parametrize(
+    ("folder", "is_another_index"),
+    [("index/readers", True), ("core/hcl", True), ("core/formats", True), ("index/store", False)],
+)
+def test_a_change_of_any_splitter_or_parser_is_another_index(
+    tmp_path: Path, folder: str, is_another_index: bool
+) -> None:
+    module = tmp_path / folder / "module.py"
+    module.parent.mkdir(parents=True)
+    module.write_text("a = 1")
+    first_digest = hash_indexing_code.__wrapped__(tmp_path)
+    module.write_text("a = 2")
+    second_digest = hash_indexing_code.__wrapped__(tmp_path)
+    assert (first_digest != second_digest) == is_another_index
 
 
 def test_the_lock_is_free_again_when_its_holder_fails(tmp_path: Path) -> None:
