@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from interlock.core.redaction.engine import ByteMatch, compile_re2_pattern
+from interlock.core.redaction.engine import compile_re2_pattern
 from interlock.core.redaction.model import RANK_FORMAT, SecretMatch
 
 ALNUM = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
@@ -29,7 +29,6 @@ class FakeSecret(NamedTuple):
 
 
 Example = tuple[str | FakeSecret, ...]
-MatchHandler = Callable[[bytes, ByteMatch], Iterable[SecretMatch]]
 
 
 @dataclass(frozen=True, slots=True)

@@ -26,7 +26,6 @@ from interlock.index.code.name_matching import (
 _NON_SETTING_BLOCK_KINDS = frozenset(
     {"output", "page", "alert", "jsonnet", "moved", "import", "removed", "dashboard"}
 )
-_VARIABLE_BLOCK_KEYS = frozenset({"default", "type", "description", "sensitive", "nullable", "validation"})
 _REFERENCE_PATTERN = re.compile(r"^(?:var|local|module|data|each|dependency|include)\.|^\$\{|^\{\{")
 _PREPOSITION_PATTERN = re.compile(r" (?:of|for|in|on) (?:the )?")
 _IDENTIFIER_NAME_PATTERN = re.compile(r"(?:default of the variable )?[^\W_]+_\w+")

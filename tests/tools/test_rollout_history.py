@@ -184,7 +184,6 @@ def test_a_workload_made_anew_does_not_inherit_the_revisions_of_its_namesake(
     )
     found = read_revision_history(served(tree.replay()), "shop", "deployment", "api")
     assert [r.number for r in found.revisions] == [2]
-    assert found.diff_with_previous_revision(found.revisions[0]) is None
     assert found.revisions[0].images == ("api:2",)
 
 

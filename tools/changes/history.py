@@ -6,12 +6,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from interlock.core.clusters.object_diff import TextChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.revisions import REVISION_RESOURCES, Revision, list_revisions
 from interlock.core.errors import BadInput, Forbidden, NotServed
-from interlock.tools.changes.template_diffs import diff_pod_templates
 from interlock.tools.kubernetes.names import find_object
 from interlock.tools.kubernetes.owned_objects import list_owned_objects
 
@@ -34,11 +32,6 @@ class RevisionHistory:
     def subject(self) -> str:
         """The workload's kind, namespace and name, in the form that evidence uses."""
         return f"{self.kind} {self.namespace}/{self.name}"
-
-    def diff_with_previous_revision(self, revision: Revision) -> list[TextChange] | None:
-        """Return how this revision changed the pod template, or None if the previous revision is unknown."""
-        index = self.revisions.index(revision)
-        return diff_pod_templates(self.revisions[index - 1].template, revision.template) if index else None
 
 
 def read_revision_history(reader: ClusterReads, namespace: str, kind: str, name: str) -> RevisionHistory:
