@@ -21,8 +21,8 @@ from interlock.core.text.wording import (
 )
 from interlock.tools.changes.fields import describe_field_change, shorten_old_and_new_values
 from interlock.tools.changes.model import Change, FieldChange
-from interlock.tools.diagnose.report import sentences
-from interlock.tools.diagnose.report.sentences import format_name_with_namespace
+from interlock.tools.diagnose import sentences
+from interlock.tools.diagnose.sentences import format_name_with_namespace
 from interlock.tools.logs.message import extract_error_reason, extract_log_message
 
 _MAX_QUOTE_LENGTH, _MAX_NOTE_LENGTH = 170, 70

@@ -46,7 +46,7 @@ from interlock.core.formats.image_names import shorten_image_name
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis
 from interlock.tools.diagnose.inputs.large_cluster import MIN_DEPLOYMENTS_FOR_SELECTED_HISTORY
-from interlock.tools.diagnose.report.sentences import (
+from interlock.tools.diagnose.sentences import (
     describe_problem_cause,
     describe_problem_impact,
     describe_problem_state,

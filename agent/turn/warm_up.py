@@ -8,7 +8,7 @@ from importlib import import_module
 from interlock.agent.llm.access import resolve_model_access
 from interlock.agent.turn.state import TurnServices
 from interlock.core.errors import InterlockError
-from interlock.tools.diagnose.check_registry import load_all_checks
+from interlock.tools.diagnose.checks.registry import load_all_checks
 from interlock.tools.registry import load_all_tools
 
 _LAZY_MODULES_BY_LIBRARY = {

@@ -17,8 +17,8 @@ from interlock.approvals.framework.rollouts import check_rollout_status
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
 from interlock.core.redaction import Redactor
+from interlock.tools.diagnose import sentences
 from interlock.tools.diagnose.problem import parse_problems
-from interlock.tools.diagnose.report import sentences
 
 _ROLLOUT_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 KINDS_BY_CONDITION: dict[Condition, tuple[str, ...]] = {

@@ -55,7 +55,7 @@ OTHER = {
     "surfaces/mcp/local/catalog.py": "our own catalog and cache",
     "surfaces/slack/socket_listener.py": "the pipe of our own program",
     "surfaces/http/pages/style.py": "the style and script that we ship",
-    "tools/diagnose/check_registry.py": "the table of log checks that we ship",
+    "tools/diagnose/checks/registry.py": "the table of log checks that we ship",
     "tools/drafts/editing/repository.py": "exact bytes, which a draft must keep",
     "tools/drafts/review/trees.py": "bytes to compare with Git, which the preview decodes",
     "tools/knowledge/runbook_lint/manuals.py": "our own cache",

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import sys
 
-from interlock.tools.diagnose.check_registry import RegisteredCheck, load_all_checks
+from interlock.tools.diagnose.checks.registry import RegisteredCheck, load_all_checks
 
 _PAGE_HEADER = """# Checks
 

@@ -15,18 +15,18 @@ from interlock.core.text.linear_regex import Pattern, compile_linear
 from interlock.tools.diagnose.causes.explain import apply_cause_rules
 from interlock.tools.diagnose.chains import find_causal_links, find_longest_causal_path, list_upstream_causes
 from interlock.tools.diagnose.check import Trait
-from interlock.tools.diagnose.check_registry import load_all_checks, load_team_check, select_check_ids
-from interlock.tools.diagnose.findings.collapse import merge_duplicate_findings
-from interlock.tools.diagnose.findings.current_harm import is_harm_already_reported, move_old_noise_last
-from interlock.tools.diagnose.findings.last_resort import demote_explained_last_resort, is_last_resort_finding
+from interlock.tools.diagnose.checks.registry import load_all_checks, load_team_check, select_check_ids
 from interlock.tools.diagnose.findings.log_findings import list_upstream_services
-from interlock.tools.diagnose.findings.noise import demote_if_log_noise
-from interlock.tools.diagnose.findings.separate_failures import has_distinct_start_time
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import CausalLink, Chain, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.relations.groups import LOG_CHECKS, UNSPECIFIC_CHECKS
 from interlock.tools.diagnose.relations.peers import find_dependency_between_findings
+from interlock.tools.diagnose.triage.collapse import merge_duplicate_findings
+from interlock.tools.diagnose.triage.current_harm import is_harm_already_reported, move_old_noise_last
+from interlock.tools.diagnose.triage.last_resort import demote_explained_last_resort, is_last_resort_finding
+from interlock.tools.diagnose.triage.noise import demote_if_log_noise
+from interlock.tools.diagnose.triage.separate_failures import has_distinct_start_time
 from interlock.tools.logs.lines import parse_log_line
 
 _MAX_REPORTED_CHAINS = 8

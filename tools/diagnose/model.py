@@ -10,7 +10,7 @@ from typing import Literal
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.changes.model import Change
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.problem import Category as Category  # noqa: PLC0414  re-exported
 from interlock.tools.diagnose.problem import Cause, Remedy, RemedyKind, Symptom
 from interlock.tools.tool import ToolCall

@@ -19,11 +19,11 @@ from interlock.core.evidence.gaps import report_error_gap
 from interlock.tools.changes.gitops_sites import build_gitops_site
 from interlock.tools.changes.signed_changes import SignedChanges
 from interlock.tools.cloud.reader import open_cloud_reader
+from interlock.tools.diagnose.collection.behaviour import compare_behaviour
+from interlock.tools.diagnose.collection.log_collection import collect_diagnosis_logs
+from interlock.tools.diagnose.collection.long_logs import load_log_histories
 from interlock.tools.diagnose.engine import CheckedDiagnosis, run_diagnosis_checks
-from interlock.tools.diagnose.inputs.behaviour import compare_behaviour
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_collection import collect_diagnosis_logs
-from interlock.tools.diagnose.inputs.long_logs import load_log_histories
 from interlock.tools.diagnose.inputs.measures import read_high_workload_metrics
 from interlock.tools.diagnose.inputs.monitors import read_monitors
 from interlock.tools.diagnose.inputs.needed_reads import waive_unrelated_gaps

@@ -18,7 +18,7 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count
 from interlock.tools.diagnose.problem import Problem, parse_problems
 from interlock.tools.diagnose.report.data import DiagnosisReport
-from interlock.tools.diagnose.report.sentences import (
+from interlock.tools.diagnose.sentences import (
     describe_problem_cause,
     describe_problem_state,
     get_problem_start_time,

@@ -45,7 +45,7 @@ from interlock.agent.question.vocabulary import OUTAGE_WORDS, RELEASE_WORDS
 from interlock.agent.question.words import extract_content_words, select_topic_words
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
-from interlock.tools.diagnose.report.sentences import describe_problem_state, format_name_with_namespace
+from interlock.tools.diagnose.sentences import describe_problem_state, format_name_with_namespace
 from interlock.tools.logs.lines import parse_log_line
 
 _RECENT_CHANGE_WINDOW = timedelta(days=2)

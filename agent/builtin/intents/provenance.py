@@ -13,7 +13,7 @@ from interlock.agent.context.calls import Fact
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.tools.changes.model import Change
 from interlock.tools.changes.timeline import MODEL_KIND, TimelineEntry
-from interlock.tools.diagnose.report.sentences import describe_change_provenance
+from interlock.tools.diagnose.sentences import describe_change_provenance
 from interlock.tools.platforms.shapes import AliasSeen, Version
 
 _MINUTES_PER_MONTH = 43_200

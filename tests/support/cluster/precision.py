@@ -27,10 +27,10 @@ from evals.scenarios.kubelet import Kubelets
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject
 from interlock.tools.diagnose.checks.ingress_backend import iter_ingress_backend_services
+from interlock.tools.diagnose.collection.log_collection import collect_diagnosis_logs
 from interlock.tools.diagnose.engine import run_diagnosis_checks
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_collection import collect_diagnosis_logs
 from interlock.tools.diagnose.inputs.scope import build_diagnosis_scope
 from tests.support.cluster.harness import KubeCluster, ServerSaid
 from tests.support.cluster.run import running

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from interlock.tools.diagnose.check_registry import load_all_checks
+from interlock.tools.diagnose.checks.registry import load_all_checks
 from interlock.tools.diagnose.docgen import parse_docstring_sections, render_checks_page
 from interlock.tools.diagnose.problem import COMPARISON_CHECK_ID
 from tests.support.log_examples import NEAR

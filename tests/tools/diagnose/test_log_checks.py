@@ -7,11 +7,11 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.tools.diagnose.check_registry import RegisteredCheck, load_all_checks
+from interlock.tools.diagnose.checks.registry import RegisteredCheck, load_all_checks
 from interlock.tools.diagnose.docgen import parse_docstring_sections
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.scope import build_diagnosis_scope
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Finding
 from tests.support.log_examples import OF_LOGS, list_example_lines
 

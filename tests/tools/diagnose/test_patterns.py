@@ -7,7 +7,6 @@ from importlib import import_module
 import pytest
 
 from interlock.core.text.linear_regex import LinearRegex, LineBlocks
-from interlock.tools.diagnose.check_registry import load_all_checks
 from interlock.tools.diagnose.checks import (
     admission_denied,
     api_forbidden,
@@ -86,6 +85,7 @@ from interlock.tools.diagnose.checks import (
     volume_readonly,
     webhook_service,
 )
+from interlock.tools.diagnose.checks.registry import load_all_checks
 from interlock.tools.diagnose.findings import refusal_check
 from interlock.tools.diagnose.inputs import log_history
 

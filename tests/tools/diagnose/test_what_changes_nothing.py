@@ -14,7 +14,7 @@ import pytest
 
 from interlock.replay.replay_input import unpack_archive
 from interlock.tools.diagnose.problem import parse_problems
-from interlock.tools.diagnose.report.sentences import (
+from interlock.tools.diagnose.sentences import (
     describe_next_step,
     describe_problem_cause,
     describe_problem_impact,

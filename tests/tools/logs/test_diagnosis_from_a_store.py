@@ -20,7 +20,7 @@ from interlock.core.store import open_default_sqlite_store
 from interlock.core.store.evidence import EvidenceStore
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server as serve_replay
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine, drop_duplicate_store_lines
+from interlock.tools.diagnose.log_lines import WorkloadLogLine, drop_duplicate_store_lines
 from interlock.tools.logs.settings import LogsSettings
 from interlock.tools.logs.sources import LogSources
 from interlock.tools.registry import ToolDependencies, ToolRunner

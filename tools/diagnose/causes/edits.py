@@ -17,15 +17,15 @@ from interlock.tools.changes.fields import shorten_old_and_new_values
 from interlock.tools.changes.model import GIT_ACTOR, Change
 from interlock.tools.changes.timeline import is_field_named_in_error
 from interlock.tools.diagnose.causes.case import CLOCK_TOLERANCE, Case, format_change_actor, get_logged_error
-from interlock.tools.diagnose.findings.briefs import get_finding_remedy
 from interlock.tools.diagnose.inputs.references import (
     list_referenced_config_objects,
     list_workload_config_references,
 )
 from interlock.tools.diagnose.model import Chain
 from interlock.tools.diagnose.problem import Cause, Edge, Remedy, RemedyKind, Symptom
-from interlock.tools.diagnose.report.advice import build_finding_remedy
-from interlock.tools.diagnose.report.sentences import format_name_with_namespace
+from interlock.tools.diagnose.sentences import format_name_with_namespace
+from interlock.tools.diagnose.triage.advice import build_finding_remedy
+from interlock.tools.diagnose.triage.briefs import get_finding_remedy
 
 _EFFECT_WINDOW = timedelta(minutes=90)
 """The time for which a cache or a pool may still hold an old value."""

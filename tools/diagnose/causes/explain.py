@@ -28,10 +28,10 @@ from interlock.tools.diagnose.causes.rollouts import explain_by_other_rollouts, 
 from interlock.tools.diagnose.causes.runs import explain_by_failed_run
 from interlock.tools.diagnose.causes.settings import explain_by_invalid_setting, suggest_raising_reached_limit
 from interlock.tools.diagnose.causes.unready_pods import explain_by_unready_pod_log
-from interlock.tools.diagnose.findings.briefs import find_problem_start_time, get_finding_symptom
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import CausalLink, Chain, Finding
 from interlock.tools.diagnose.problem import COMPARISON_CHECK_ID
+from interlock.tools.diagnose.triage.briefs import find_problem_start_time, get_finding_symptom
 
 _CAUSE_RULES: tuple[Callable[[Case, Chain], Chain], ...] = (
     explain_by_earlier_rollout, explain_by_own_rollout, explain_by_unready_pod_log, explain_by_invalid_setting, explain_by_changed_secret, explain_by_edited_config_key, explain_by_preceding_edit, explain_by_git_removal, explain_by_failed_sync,

@@ -10,12 +10,12 @@ from dataclasses import replace
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.wording import format_time_of_day
 from interlock.tools.diagnose.causes.case import CLOCK_TOLERANCE, Case
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.references import list_workload_config_references
 from interlock.tools.diagnose.inputs.related_objects import find_missing_services
 from interlock.tools.diagnose.model import Chain, Statement
 from interlock.tools.diagnose.problem import Cause, Remedy, RemedyKind
-from interlock.tools.diagnose.report.phrases import quote_excerpt
-from interlock.tools.diagnose.report.sentences import format_name_with_namespace
+from interlock.tools.diagnose.sentences import format_name_with_namespace
 
 _MISSING_OBJECT_CHECKS = frozenset({"missing_reference", "wrong_namespace"})
 

@@ -12,12 +12,12 @@ from interlock.core.text.wording import format_time_of_day
 from interlock.tools.changes.edits import find_last_manual_scaling
 from interlock.tools.changes.model import Change
 from interlock.tools.diagnose.causes.case import CLOCK_TOLERANCE, Case, format_change_actor
+from interlock.tools.diagnose.findings.phrases import quote_excerpt, read_note_annotation
 from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Chain, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import Cause, Remedy, RemedyKind, Symptom
-from interlock.tools.diagnose.report.advice import build_finding_remedy
-from interlock.tools.diagnose.report.phrases import quote_excerpt, read_note_annotation
-from interlock.tools.diagnose.report.sentences import format_name_with_namespace
+from interlock.tools.diagnose.sentences import format_name_with_namespace
+from interlock.tools.diagnose.triage.advice import build_finding_remedy
 
 _SCALING_WINDOW, _STARTUP_WINDOW = timedelta(minutes=20), timedelta(minutes=5)
 _CONTENTION_PATTERN = compile_linear(

@@ -20,15 +20,15 @@ from interlock.tools.changes.fields import (
 from interlock.tools.changes.model import Change, FieldChange
 from interlock.tools.changes.timeline import is_cosmetic_field, is_field_named_in_error
 from interlock.tools.diagnose.causes.case import Case, get_logged_error
-from interlock.tools.diagnose.findings.briefs import get_finding_remedy
 from interlock.tools.diagnose.model import Chain, Finding, Statement
 from interlock.tools.diagnose.problem import Cause, Edge, Remedy, RemedyKind, Symptom
 from interlock.tools.diagnose.relations.rollouts import (
     can_field_change_cause_finding,
     is_error_older_than_change,
 )
-from interlock.tools.diagnose.report.advice import build_finding_remedy, build_rollback_remedy
-from interlock.tools.diagnose.report.sentences import format_name_with_namespace
+from interlock.tools.diagnose.sentences import format_name_with_namespace
+from interlock.tools.diagnose.triage.advice import build_finding_remedy, build_rollback_remedy
+from interlock.tools.diagnose.triage.briefs import get_finding_remedy
 
 _WINDOW_BEFORE_ONSET, _WINDOW_AFTER_ONSET = timedelta(minutes=15), timedelta(minutes=2)
 _PEER_ROLLOUT_WINDOW = timedelta(hours=6)

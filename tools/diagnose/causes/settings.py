@@ -10,10 +10,10 @@ from dataclasses import replace
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 from interlock.core.text.linear_regex import compile_linear, contains_whole_name
 from interlock.tools.diagnose.causes.case import Case
-from interlock.tools.diagnose.findings.briefs import get_finding_brief, get_finding_remedy
 from interlock.tools.diagnose.inputs.dependencies import Setting, iter_workload_settings
 from interlock.tools.diagnose.model import Chain, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import Cause, Remedy, RemedyKind, Symptom
+from interlock.tools.diagnose.triage.briefs import get_finding_brief, get_finding_remedy
 
 _BAD_VALUE_SYMPTOMS = frozenset({Symptom.CRASH, Symptom.LOG_ERROR, Symptom.BAD_INPUT, Symptom.MISCONFIGURED})
 _QUOTED_VALUE_PATTERN = compile_linear(r"['\"‘“]([\w.:/-]{2,60})['\"’”]")

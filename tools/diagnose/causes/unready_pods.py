@@ -6,11 +6,11 @@ from dataclasses import replace
 
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.causes.case import Case
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Chain, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 from interlock.tools.logs.message import extract_log_message
 
 _PROGRESS_PATTERN = compile_linear(r"\b\d{1,3}(?:\.\d+)? ?%|\b\d+ of \d+\b|\s\d+/\d+(?:\s|$)")

@@ -14,11 +14,11 @@ from collections.abc import Iterator
 
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
 from interlock.tools.diagnose.findings.signal_findings import build_signal_finding, group_matching_signals
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Category, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix, quote_excerpt
 
 _DENIAL_PATTERN = compile_whole_word_pattern(
     r"admission webhook \\?\"(?P<hook>[^\"\\]+)\\?\" denied|violates PodSecurity|failed calling webhook"

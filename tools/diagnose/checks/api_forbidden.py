@@ -16,10 +16,10 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.bindings import find_misdirected_role_binding
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 
 _QUOTE_REGEX = r'\\?"'
 PATTERN = compile_linear(

@@ -16,7 +16,6 @@ from dataclasses import replace
 
 from interlock.core.text.linear_regex import Match, compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
-from interlock.tools.diagnose.check_registry import list_check_log_patterns
 from interlock.tools.diagnose.checks import (
     api_forbidden,
     cache_full,
@@ -33,6 +32,7 @@ from interlock.tools.diagnose.checks import (
     queue_full,
     volume_readonly,
 )
+from interlock.tools.diagnose.checks.registry import list_check_log_patterns
 from interlock.tools.diagnose.findings.error_reasons import (
     describe_logged_exception,
     find_continuation_line,
@@ -43,16 +43,16 @@ from interlock.tools.diagnose.findings.log_findings import (
     group_error_lines,
     group_matching_log_lines,
 )
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
-from interlock.tools.diagnose.model import Brief, Finding, Statement
-from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import (
+from interlock.tools.diagnose.findings.phrases import (
     excerpt_text_around_match,
     format_target_names_suffix,
     quote_excerpt,
 )
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.model import Brief, Finding, Statement
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _CRASH_PATTERN = compile_linear(
     r"\bpanic: .+|\b(?:[a-z_]+\.)*[A-Z]\w*(?:Error|Exception)\b(?::? .*)?|\bpanicked at .+|\bSIGSEGV\b|segmentation fault|stack overflow|assertion failed"

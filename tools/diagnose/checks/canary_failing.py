@@ -20,16 +20,16 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.findings.usual_errors import is_stray_not_found_request
 from interlock.tools.diagnose.findings.workload_state import is_recent
 from interlock.tools.diagnose.inputs.container_logs import read_container_log
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 
 _CANARY_ANNOTATION = "nginx.ingress.kubernetes.io/canary"
 _STATUS_CODE_PATTERN = compile_linear(

@@ -19,12 +19,12 @@ from interlock.core.text.linear_regex import compile_linear, compile_whole_word_
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
 from interlock.tools.diagnose.findings.old_certificates import find_stale_mounted_certificate
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import is_cluster_internal_host, resolve_host_to_peer
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 from interlock.tools.logs.hosts import extract_called_host_and_port
 
 PATTERN = compile_whole_word_pattern(

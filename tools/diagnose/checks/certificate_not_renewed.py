@@ -20,15 +20,15 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks import certificate_expired
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.container_logs import read_container_log
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.hosts import resolve_host_to_peer
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 
 PATTERN = compile_linear(
     r"\b(?P<kind>(?:cluster)?issuer)\.cert-manager\.io \\?\"(?P<name>[\w.-]+)\\?\" (?:not found|(?:is )?not ready)"

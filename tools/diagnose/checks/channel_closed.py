@@ -18,13 +18,13 @@ from interlock.core.text.linear_regex import compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.findings.workload_state import RECENT_WINDOW, is_recent
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 
 PATTERN = compile_whole_word_pattern(
     r"delivery acknowledgement on channel \d+ timed out|Received remote Channel\.Close|Channel closed by (?:server|broker)"

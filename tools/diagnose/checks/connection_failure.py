@@ -25,20 +25,20 @@ from interlock.tools.diagnose.checks import (
     quota_used_up,
 )
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import (
+    format_object_refs,
+    format_target_names_suffix,
+    quote_excerpt,
+)
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.engines import detect_server_engine, find_engine_server_workloads
 from interlock.tools.diagnose.inputs.hosts import Peer, is_cluster_internal_host, resolve_host_to_peer
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.references import list_workload_config_references
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import (
-    format_object_refs,
-    format_target_names_suffix,
-    quote_excerpt,
-)
 from interlock.tools.logs.hosts import extract_called_host_and_port, iter_hosts_in_text
 
 PATTERN = compile_whole_word_pattern(

@@ -18,6 +18,12 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import truncate_to_whole_words
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.onset import list_pod_onset_moments
+from interlock.tools.diagnose.findings.phrases import (
+    format_count_with_noun,
+    format_since_time,
+    list_pods_with_recorded_status,
+    quote_excerpt,
+)
 from interlock.tools.diagnose.findings.signal_findings import build_signal_finding, group_matching_signals
 from interlock.tools.diagnose.findings.terminations import (
     EXIT_CODE_MEANINGS,
@@ -25,27 +31,21 @@ from interlock.tools.diagnose.findings.terminations import (
     find_last_termination,
     parse_exit_code_and_reason,
 )
+from interlock.tools.diagnose.findings.timeline_entries import (
+    build_condition_timeline_entry,
+    build_container_start_timeline_entry,
+    build_termination_timeline_entry,
+)
 from interlock.tools.diagnose.findings.workload_state import (
     classify_pod_state,
     find_current_template_hash,
     is_container_stable,
 )
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.views import Container, Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Category, Finding, Moment, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import (
-    format_count_with_noun,
-    format_since_time,
-    list_pods_with_recorded_status,
-    quote_excerpt,
-)
-from interlock.tools.diagnose.report.timeline_entries import (
-    build_condition_timeline_entry,
-    build_container_start_timeline_entry,
-    build_termination_timeline_entry,
-)
 from interlock.tools.logs.message import extract_log_message
 
 _BACKOFF_REASON = "CrashLoopBackOff"

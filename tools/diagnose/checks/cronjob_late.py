@@ -18,10 +18,10 @@ from itertools import islice, pairwise
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.diagnose.check import Check, Trait
+from interlock.tools.diagnose.findings.phrases import quote_excerpt, read_note_annotation
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Moment, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt, read_note_annotation
 
 _SCHEDULE_ALIASES = {
     "@hourly": "0 * * * *",

@@ -22,13 +22,13 @@ from interlock.tools.diagnose.findings.object_findings import (
     build_object_finding,
     find_workload_by_similar_name,
 )
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.custom_resources import list_custom_resources, list_managed_workloads
 from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.views import Event
 from interlock.tools.diagnose.model import Finding, Statement, build_list_events_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 
 _READINESS_CONDITION_TYPES = ("Ready", "Available", "Synced", "Healthy")
 _GRACE_PERIOD = timedelta(minutes=5)

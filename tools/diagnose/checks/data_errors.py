@@ -17,16 +17,16 @@ from interlock.core.text.linear_regex import Match, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.checks import service_link
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
-from interlock.tools.diagnose.model import Brief, Finding
-from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import (
+from interlock.tools.diagnose.findings.phrases import (
     excerpt_text_around_match,
     extract_error_text,
     format_target_names_suffix,
     quote_excerpt,
 )
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = compile_whole_word_pattern(
     r"JSONDecodeError|UnicodeDecodeError|JsonParseException|JsonMappingException|unexpected token .{1,20} in JSON|invalid character .{1,20} looking for"

@@ -18,14 +18,14 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.database_clients import is_database_workload
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.engines import detect_server_engine, find_engine_server_workloads
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 
 PATTERN = compile_linear(
     r"\bcolumn [\"'`\\]{0,2}[\w.$-]{1,100}[\"'`\\]{0,2} of relation [\"'`\\]{0,2}[\w.$-]{1,100}[\"'`\\]{0,2} does not exist"

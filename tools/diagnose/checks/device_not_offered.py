@@ -19,8 +19,8 @@ from interlock.core.clusters.rules.placement import find_untolerated_taint, is_n
 from interlock.core.text.wording import format_name_list
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
+from interlock.tools.diagnose.findings.scheduling import list_unschedulable_pods
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.scheduling import list_unschedulable_pods
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom

@@ -21,15 +21,15 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait, cache_findings_per_context
 from interlock.tools.diagnose.findings.forwarders import Forwarder, find_failing_dns_forwarder
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.findings.stopped_errors import has_stopped_logging_errors
 from interlock.tools.diagnose.inputs.container_logs import DNS_WORKLOAD_PREFIXES
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import is_cluster_internal_host, resolve_host_to_peer
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 from interlock.tools.logs.hosts import DNS_LABEL_REGEX, iter_hosts_in_text
 
 _RESOLVER_ERROR_REGEX = (

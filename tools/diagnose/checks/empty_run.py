@@ -16,13 +16,13 @@ from collections.abc import Iterator
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
+from interlock.tools.diagnose.findings.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import build_first_log_timeline_entry
 
 _FAILURE_PATTERN = compile_linear(
     r"\b(?:fail\w*|errors?|refused|denied|not found|unauthorized|timed? ?out|cannot|could not|unable|missing|aborted|skipp\w+)\b"

@@ -23,14 +23,14 @@ from interlock.tools.diagnose.findings.signal_findings import (
     build_signal_finding,
     group_matching_signals,
 )
+from interlock.tools.diagnose.findings.timeline_entries import (
+    build_condition_timeline_entry,
+    build_first_signal_timeline_entry,
+)
 from interlock.tools.diagnose.findings.workload_state import is_recent
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Moment, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.timeline_entries import (
-    build_condition_timeline_entry,
-    build_first_signal_timeline_entry,
-)
 
 _LIMIT_EXCEEDED_PATTERN = compile_linear(
     r"exceeded its local ephemeral storage limit \"(?P<one>\w+)\"|ephemeral local storage usage exceeds the total limit of containers (?P<all>\w+)"

@@ -17,13 +17,13 @@ from datetime import datetime
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check, Trait
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.findings.signal_findings import build_signal_finding, group_matching_signals
+from interlock.tools.diagnose.findings.timeline_entries import build_condition_timeline_entry
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready, is_recent
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Moment, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
-from interlock.tools.diagnose.report.timeline_entries import build_condition_timeline_entry
 
 _EVICTED_PATTERN = compile_linear(r"\bEvicted\b|The node was low on resource", ignore_case=True)
 _SCARCE_RESOURCE_PATTERN = compile_linear(

@@ -16,13 +16,13 @@ from datetime import datetime, timedelta
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.tools.diagnose.check import Check, Trait
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.findings.terminations import find_last_termination
+from interlock.tools.diagnose.findings.timeline_entries import build_condition_timeline_entry
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, Category, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import build_condition_timeline_entry
 
 _MAX_JOB_FAILURE_AGE, _MAX_CRONJOB_FAILURE_AGE = timedelta(hours=12), timedelta(days=8)
 

@@ -16,12 +16,12 @@ from itertools import pairwise
 
 from interlock.core.text.wording import format_duration
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
+from interlock.tools.diagnose.findings.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import LogHistory
 from interlock.tools.diagnose.model import Brief, Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.logs.message import extract_bare_message
 
 _MIN_SIMILAR_LINES, _MIN_SILENCE = 40, timedelta(minutes=15)

@@ -16,13 +16,13 @@ from posixpath import dirname
 from interlock.core.text.linear_regex import Match, compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.views import Container, Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 
 PATTERN = compile_whole_word_pattern(
     r"permission denied|EACCES|AccessDeniedException|access to the path .{1,300} is denied",

@@ -20,11 +20,11 @@ from interlock.tools.diagnose.findings.object_findings import (
     build_object_finding,
     find_workload_by_similar_name,
 )
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 
 _GATEWAY_API_GROUP = "gateway.networking.k8s.io"
 

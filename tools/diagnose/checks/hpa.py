@@ -16,6 +16,11 @@ from datetime import timedelta
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
+from interlock.tools.diagnose.findings.timeline_entries import (
+    build_condition_timeline_entry,
+    build_first_event_timeline_entry,
+)
 from interlock.tools.diagnose.findings.workload_state import is_recent
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import (
@@ -26,11 +31,6 @@ from interlock.tools.diagnose.model import (
     build_list_events_call,
 )
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import (
-    build_condition_timeline_entry,
-    build_first_event_timeline_entry,
-)
 
 _SCALING_LIMITED_PATTERN = compile_linear(
     r"ScalingLimited|TooManyReplicas|more than the maximum replica count"

@@ -17,16 +17,16 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Pattern, compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.event_state import classify_signal_state
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.signals import Signal
-from interlock.tools.diagnose.model import Brief, Category, Finding, Statement, build_get_object_call
-from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import (
+from interlock.tools.diagnose.findings.phrases import (
     excerpt_text_around_match,
     list_pods_with_recorded_status,
     quote_excerpt,
 )
-from interlock.tools.diagnose.report.timeline_entries import build_first_signal_timeline_entry
+from interlock.tools.diagnose.findings.timeline_entries import build_first_signal_timeline_entry
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.signals import Signal
+from interlock.tools.diagnose.model import Brief, Category, Finding, Statement, build_get_object_call
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _WAITING_REASON_PATTERN = compile_linear(
     r"\b(ErrImagePull|ImagePullBackOff|InvalidImageName|ErrImageNeverPull|RegistryUnavailable)\b"

@@ -19,13 +19,13 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.checks import connection_failure
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.findings.workload_state import is_pod_superseded
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.views import Container, Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 
 PATTERN = compile_linear(
     r"(?:\b(?:listen(?:s|ing)?|(?:running|serving|started|starting|ready|bound|binding)\b.{0,40}?\b(?:on|at|to|addr(?:ess)?)"

@@ -17,6 +17,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.pod_template import list_config_references
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait, cache_findings_per_context
+from interlock.tools.diagnose.findings.phrases import list_pods_with_recorded_status
 from interlock.tools.diagnose.findings.signal_findings import build_signal_finding, group_matching_signals
 from interlock.tools.diagnose.findings.workload_state import classify_pod_state
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -24,7 +25,6 @@ from interlock.tools.diagnose.inputs.revisions import find_last_rollout
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import list_pods_with_recorded_status
 
 PATTERN = compile_linear(
     r"\b(?P<kind>configmap|secret|serviceaccount)s? \\?[\"'](?P<name>[^\"'\\]+)\\?[\"'] (is )?not found"

@@ -22,16 +22,16 @@ from interlock.tools.diagnose.findings.changed_secrets import (
     suggest_restart_for_changed_secret,
 )
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
-from interlock.tools.diagnose.model import Brief, Finding
-from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import (
+from interlock.tools.diagnose.findings.phrases import (
     excerpt_text_around_match,
     extract_error_text,
     format_target_names_suffix,
     quote_excerpt,
 )
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = compile_whole_word_pattern(
     r"KeyError: ['\"](?-i:[A-Z][A-Z0-9_]{2,})|environment variable\b.{0,60}\b(not set|missing|required|undefined|empty)"

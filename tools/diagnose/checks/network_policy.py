@@ -29,11 +29,11 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_name_list
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks import connection_failure
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 
 
 @dataclass(frozen=True)

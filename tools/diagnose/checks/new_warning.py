@@ -21,14 +21,14 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.checks import application_errors
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
 from interlock.tools.diagnose.findings.producers import STALE_DATA_PATTERN
 from interlock.tools.diagnose.findings.usual_errors import is_stray_not_found_request
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix, quote_excerpt
 
 PATTERN = compile_linear(r"\bWARN(?:ING)?\b|\blevel=warn\w*", ignore_case=True)
 _VARIABLE_TOKEN_PATTERN = re.compile(r"[0-9a-f]{8,}|[\w.-]*\d[\w.-]*")

@@ -19,12 +19,12 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_numbers import Series, extract_number_series
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
+from interlock.tools.diagnose.findings.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import MessageGroup
 from interlock.tools.diagnose.model import Brief, Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.logs.message import extract_bare_message
 
 _IGNORED_COUNTER_PATTERN = compile_linear(

@@ -17,6 +17,11 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.linear_regex import compile_whole_word_pattern
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.phrases import format_at_time, format_since_time, quote_excerpt
+from interlock.tools.diagnose.findings.timeline_entries import (
+    build_condition_timeline_entry,
+    build_first_event_timeline_entry,
+)
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Event
 from interlock.tools.diagnose.model import (
@@ -27,11 +32,6 @@ from interlock.tools.diagnose.model import (
     build_list_events_call,
 )
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_at_time, format_since_time, quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import (
-    build_condition_timeline_entry,
-    build_first_event_timeline_entry,
-)
 
 _MAX_EVENT_AGE = timedelta(hours=6)
 _RUNTIME_DOWN_PATTERN = compile_whole_word_pattern(

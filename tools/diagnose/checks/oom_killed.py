@@ -17,19 +17,19 @@ from datetime import timedelta
 from interlock.core.text.linear_regex import compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.onset import list_pod_onset_moments
-from interlock.tools.diagnose.findings.terminations import Termination, find_last_termination
-from interlock.tools.diagnose.findings.workload_state import is_container_stable, is_pod_superseded
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.views import Container, Pod
-from interlock.tools.diagnose.model import Brief, Finding, Moment, State, Statement, build_get_object_call
-from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import (
+from interlock.tools.diagnose.findings.phrases import (
     excerpt_text_around_match,
     format_count_with_noun,
     list_pods_with_recorded_status,
     quote_excerpt,
 )
-from interlock.tools.diagnose.report.timeline_entries import build_termination_timeline_entry
+from interlock.tools.diagnose.findings.terminations import Termination, find_last_termination
+from interlock.tools.diagnose.findings.timeline_entries import build_termination_timeline_entry
+from interlock.tools.diagnose.findings.workload_state import is_container_stable, is_pod_superseded
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.views import Container, Pod
+from interlock.tools.diagnose.model import Brief, Finding, Moment, State, Statement, build_get_object_call
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _KERNEL_OOM_PATTERN = compile_whole_word_pattern(
     r"Memory cgroup out of memory|Out of memory: Kill(ed)?|oom-kill|OOMKilled"

@@ -19,16 +19,16 @@ from interlock.core.clusters.rules.placement import find_untolerated_taint, is_n
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.diagnose.check import Check, Trait
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.scheduling import (
+from interlock.tools.diagnose.findings.phrases import quote_excerpt, read_note_annotation
+from interlock.tools.diagnose.findings.scheduling import (
     is_control_plane_node,
     iter_unschedulable_pod_findings,
     summarize_scheduled_pods,
 )
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt, read_note_annotation
 
 PATTERN = compile_linear(
     r"\b(?:node affinity|node selector|MatchNodeSelector|taints?|pod (anti-?)?affinity|topology spread|free ports)\b|\bunschedulable(?:[^\w:]|$)",

@@ -25,13 +25,13 @@ from interlock.core.evidence.gaps import report_gap
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_name_list
 from interlock.tools.diagnose.check import Check, Trait
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.names import infer_pod_workload
-from interlock.tools.diagnose.inputs.scheduling import (
+from interlock.tools.diagnose.findings.scheduling import (
     is_control_plane_node,
     iter_unschedulable_pod_findings,
     summarize_scheduled_pods,
 )
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.names import infer_pod_workload
 from interlock.tools.diagnose.model import Brief, Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 

@@ -13,11 +13,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from interlock.tools.diagnose.check import Check, Trait
+from interlock.tools.diagnose.findings.timeline_entries import build_condition_timeline_entry
 from interlock.tools.diagnose.findings.workload_state import is_pod_superseded
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.timeline_entries import build_condition_timeline_entry
 
 
 def find_not_ready_pods(context: DiagnosisContext) -> Iterator[Finding]:

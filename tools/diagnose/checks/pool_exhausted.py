@@ -15,20 +15,20 @@ from dataclasses import replace
 
 from interlock.core.text.linear_regex import Match, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
-from interlock.tools.diagnose.check_registry import list_check_log_patterns
+from interlock.tools.diagnose.checks.registry import list_check_log_patterns
 from interlock.tools.diagnose.findings.database_clients import (
     ClientGrowth,
     find_database_out_of_connections,
     find_largest_client_growth,
 )
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
-from interlock.tools.diagnose.report.sentences import format_name_with_namespace
+from interlock.tools.diagnose.sentences import format_name_with_namespace
 
 PATTERN = compile_whole_word_pattern(
     r"too many (connections|clients|open files)|remaining connection slots|pool (is )?exhausted|EMFILE"

@@ -16,6 +16,7 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.errors import InterlockError
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check, Trait
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.findings.signal_findings import (
     SignalGroup,
     build_signal_finding,
@@ -26,7 +27,6 @@ from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.names import infer_pod_workload
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 
 PATTERN = compile_linear(r"\bPreempted\b|PreemptionBy(?:Kube)?Scheduler", ignore_case=True)
 _PREEMPTED_BY_PATTERN = compile_linear(

@@ -17,12 +17,12 @@ from interlock.core.text.linear_regex import Match, compile_linear, compile_whol
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.checks import shared_memory
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 
 PATTERN = compile_whole_word_pattern(
     r"No space left on device|ENOSPC|disk (is )?full|disk quota exceeded|out of disk|(not enough|insufficient) (disk |storage )?space"

@@ -15,10 +15,10 @@ from collections.abc import Iterator
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 
 PATTERN = compile_linear(
     r"\b(?:Rejected(?:Execution)?|TaskRejected|BufferExhausted|QueueFull)(?:Exception|Error)\b|\bqueue\.Full\b"

@@ -17,6 +17,7 @@ from dataclasses import replace
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check, Trait
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.findings.signal_findings import (
     SignalGroup,
     build_signal_finding,
@@ -25,7 +26,6 @@ from interlock.tools.diagnose.findings.signal_findings import (
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 
 PATTERN = compile_linear(
     r"\bexceeded quota:? ?(?P<name>[\w.-]*\w)?|failed quota: (?P<failed>[\w.-]*\w)|QuotaExceeded",

@@ -17,16 +17,16 @@ from datetime import timedelta
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.phrases import (
+    excerpt_text_around_match,
+    format_target_names_suffix,
+    quote_excerpt,
+)
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.revisions import RolloutChange, describe_last_rollback, find_last_rollout
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_list_events_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import (
-    excerpt_text_around_match,
-    format_target_names_suffix,
-    quote_excerpt,
-)
 
 _MAX_ROLLOUT_AGE = timedelta(days=7)
 _ROLLBACK_PATTERN = compile_whole_word_pattern(

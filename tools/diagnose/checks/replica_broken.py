@@ -17,12 +17,12 @@ from interlock.core.text.linear_regex import compile_linear, compile_whole_word_
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
 from interlock.tools.diagnose.findings.workload_state import RECENT_WINDOW, is_recent
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix, quote_excerpt
 
 PATTERN = compile_whole_word_pattern(
     r"requested WAL segment \w+ has already been removed|can no longer (?:get changes from|access) replication slot"

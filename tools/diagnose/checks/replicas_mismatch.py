@@ -14,11 +14,11 @@ from collections.abc import Iterator
 from itertools import islice
 
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.timeline_entries import build_condition_timeline_entry
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready, read_ready_and_desired_counts
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.timeline_entries import build_condition_timeline_entry
 
 _MAX_LISTED_WORKLOADS = 4
 

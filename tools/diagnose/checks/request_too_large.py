@@ -19,8 +19,8 @@ from interlock.core.clusters.rules.placement import is_node_selected
 from interlock.core.clusters.rules.pod_resources import list_pod_amounts, sum_pod_amount
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
+from interlock.tools.diagnose.findings.scheduling import list_unschedulable_pods
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.scheduling import list_unschedulable_pods
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 

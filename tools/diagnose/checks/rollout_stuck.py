@@ -18,15 +18,15 @@ from datetime import datetime
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
+from interlock.tools.diagnose.findings.timeline_entries import (
+    build_condition_timeline_entry,
+    build_first_signal_timeline_entry,
+)
 from interlock.tools.diagnose.findings.workload_state import find_current_template_hash, has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, ChainPart, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import (
-    build_condition_timeline_entry,
-    build_first_signal_timeline_entry,
-)
 
 _DEADLINE_EXCEEDED_PATTERN = compile_whole_word_pattern(
     r"ProgressDeadlineExceeded|timed out progressing|exceeded its progress deadline"

@@ -21,17 +21,17 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import build_log_finding
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
+from interlock.tools.diagnose.findings.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.diagnose.findings.workload_state import RECENT_WINDOW, is_recent
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.routes import is_ingress_controller, parse_upstream_name
 from interlock.tools.diagnose.inputs.server_failures import STATUS_PATTERN, ServerFailures
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix, quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.logs.access_lines import (
     COMMON_LOG_PATTERN,
     HTTP_METHOD_PATTERN,

@@ -20,12 +20,12 @@ from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks import database_refuses
 from interlock.tools.diagnose.findings.log_findings import classify_log_error_state, group_matching_log_lines
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
+from interlock.tools.diagnose.findings.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.timeline_entries import build_first_log_timeline_entry
 
 _POD_IDENTITY_LABELS = frozenset({"statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"})
 _READ_ONLY_PATTERN = compile_linear(

@@ -22,17 +22,17 @@ from interlock.core.text.linear_regex import LineBlocks
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.diagnose.check import Check, cache_findings_per_context
 from interlock.tools.diagnose.checks import connection_failure
+from interlock.tools.diagnose.findings.phrases import (
+    format_target_names_suffix,
+    quote_excerpt,
+    read_note_annotation,
+)
 from interlock.tools.diagnose.findings.probes import LISTENING_PORT_PATTERN
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.revisions import find_last_rollout
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Brief, ChainPart, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import (
-    format_target_names_suffix,
-    quote_excerpt,
-    read_note_annotation,
-)
 
 _PUBLIC_SERVICE_TYPES = ("LoadBalancer", "NodePort")
 _DEFAULT_PORT_BY_SCHEME = {"http": "80", "https": "443"}

@@ -18,12 +18,12 @@ from statistics import median
 from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_numbers import Series, extract_number_series
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
+from interlock.tools.diagnose.findings.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import LogHistory, MessageGroup
 from interlock.tools.diagnose.model import Brief, Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.logs.message import extract_bare_message
 
 _MIN_LINES, _MIN_LOG_SPAN = 60, timedelta(hours=1)

@@ -16,17 +16,17 @@ from dataclasses import replace
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.producers import STALE_DATA_PATTERN
-from interlock.tools.diagnose.findings.workload_state import is_recent
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
-from interlock.tools.diagnose.model import Brief, Finding
-from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import (
+from interlock.tools.diagnose.findings.phrases import (
     extract_error_text,
     format_target_names_suffix,
     quote_excerpt,
 )
+from interlock.tools.diagnose.findings.producers import STALE_DATA_PATTERN
+from interlock.tools.diagnose.findings.workload_state import is_recent
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 _NOT_ABOUT_DATA_PATTERN = compile_linear(
     r"\bstale (?:connection|file handle|lock|lease|session|socket|pid|element|peer|branch)|revalidate"

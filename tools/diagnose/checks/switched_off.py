@@ -16,12 +16,12 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix
 
 PATTERN = compile_linear(
     r"\b(?P<name>[A-Za-z][\w.-]{2,80}) ?[=:] ?[\"']?(?P<value>false|off|disabled|no)\b"

@@ -16,12 +16,12 @@ from collections.abc import Iterator
 from interlock.core.clock import format_time
 from interlock.core.text.wording import format_duration
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.findings.usual_errors import iter_rollout_only_errors, iter_usual_errors
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import LogHistory, MessageGroup
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 from interlock.tools.logs.message import extract_bare_message
 
 ALL_THE_TIME_PHRASE = " all the time, about "

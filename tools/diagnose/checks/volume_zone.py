@@ -17,8 +17,8 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.rules.placement import NodeTerms, list_pod_node_terms, list_volume_node_terms
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
+from interlock.tools.diagnose.findings.scheduling import list_unschedulable_pods
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.scheduling import list_unschedulable_pods
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom

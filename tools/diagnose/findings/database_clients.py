@@ -12,6 +12,7 @@ from datetime import datetime, timedelta
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.dependencies import iter_hosts_in_setting, iter_manifest_settings
 from interlock.tools.diagnose.inputs.graph import build_object_ref
@@ -20,7 +21,6 @@ from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.diagnose.inputs.revisions import find_last_rollout
 from interlock.tools.diagnose.inputs.views import Event
 from interlock.tools.diagnose.model import Statement, build_list_events_call
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 from interlock.tools.logs.hosts import extract_called_host_and_port
 
 _SLOTS_EXHAUSTED_PATTERN = compile_whole_word_pattern(

@@ -11,7 +11,7 @@ from datetime import timedelta
 
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine, parse_first_timestamp
+from interlock.tools.diagnose.log_lines import WorkloadLogLine, parse_first_timestamp
 from interlock.tools.logs.message import extract_log_message, parse_json_log_fields
 
 _REASON_FIELDS = (

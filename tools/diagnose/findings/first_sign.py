@@ -6,10 +6,10 @@ from datetime import datetime, timedelta
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import LogHistory, MessageGroup
 from interlock.tools.diagnose.model import Statement
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 from interlock.tools.logs.message import extract_bare_message, extract_error_reason
 
 _MIN_LEAD_TIME, _MIN_BASELINE_DURATION = timedelta(minutes=10), timedelta(hours=1)

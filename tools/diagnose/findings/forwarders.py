@@ -14,11 +14,11 @@ from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.diagnose.findings.changed_secrets import read_last_data_change_time
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Statement, build_get_object_call
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 
 _FORWARD_FAILURE_PATTERN = compile_linear(
     r"plugin/errors: \d+ (?P<name>\S{1,253})\. [A-Z0-9]+: (?:read|write|dial) (?:udp|tcp) (?:\S+->)?(?P<address>\S+):\d+: "

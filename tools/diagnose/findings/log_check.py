@@ -8,11 +8,11 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, Pattern
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Category, Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix, quote_excerpt
 
 CauseFinder = Callable[[DiagnosisContext, ObjectRef], Iterable[Statement]]
 """A function that returns statements about the cause, taken from a workload's objects."""

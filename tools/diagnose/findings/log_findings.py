@@ -13,7 +13,13 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, Pattern, compile_linear
 from interlock.core.text.wording import truncate_to_whole_words
 from interlock.tools.diagnose.findings.first_sign import describe_early_warning_sign
+from interlock.tools.diagnose.findings.phrases import (
+    excerpt_text_around_match,
+    extract_search_text,
+    quote_excerpt,
+)
 from interlock.tools.diagnose.findings.stopped_errors import has_stopped_logging_errors
+from interlock.tools.diagnose.findings.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.diagnose.findings.usual_errors import is_stray_not_found_request, is_usual_error_line
 from interlock.tools.diagnose.findings.workload_state import (
     RECENT_WINDOW,
@@ -28,15 +34,9 @@ from interlock.tools.diagnose.inputs.hosts import resolve_host_to_peer
 from interlock.tools.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
 from interlock.tools.diagnose.inputs.log_history import PERSISTENT_ERROR_PATTERN
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Category, Finding, State, Statement
-from interlock.tools.diagnose.report.phrases import (
-    excerpt_text_around_match,
-    extract_search_text,
-    quote_excerpt,
-)
-from interlock.tools.diagnose.report.timeline_entries import build_first_log_timeline_entry
 
 _SENTENCE_BREAK_PATTERN = compile_linear(r"\. [A-Z]")
 _OBJECT_NAME_PATTERN = compile_linear(r"[a-z][a-z0-9-]{2,62}")

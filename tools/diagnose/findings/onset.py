@@ -7,15 +7,15 @@ used.
 from __future__ import annotations
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.tools.diagnose.findings.readiness import has_never_been_healthy, read_unready_transition_time
-from interlock.tools.diagnose.findings.workload_state import is_pod_superseded
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.views import Pod
-from interlock.tools.diagnose.model import Moment, Statement, build_get_object_call
-from interlock.tools.diagnose.report.timeline_entries import (
+from interlock.tools.diagnose.findings.timeline_entries import (
     build_condition_timeline_entry,
     build_first_event_timeline_entry,
 )
+from interlock.tools.diagnose.findings.workload_state import is_pod_superseded
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.readiness import has_never_been_healthy, read_unready_transition_time
+from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.model import Moment, Statement, build_get_object_call
 
 
 def find_problem_onset(

@@ -15,13 +15,13 @@ from interlock.core.text.linear_regex import LinearRegex, Match, compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts
+from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import HOST_REGEX
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.diagnose.report.phrases import format_target_names_suffix, quote_excerpt
 
 _PROVIDER_FIELD_PATTERN = compile_linear(
     r"\b(?:provider|vendor|gateway|upstream)\"?(?:=\"?|:\s?\")([A-Za-z][\w.-]{1,60})(?:[\"\s,]|$)"

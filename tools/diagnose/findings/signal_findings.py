@@ -13,12 +13,12 @@ from interlock.tools.diagnose.findings.event_state import (
     is_event_resolved,
     is_harmless_event_blip,
 )
+from interlock.tools.diagnose.findings.phrases import excerpt_text_around_match, quote_excerpt
+from interlock.tools.diagnose.findings.timeline_entries import build_first_signal_timeline_entry
 from interlock.tools.diagnose.findings.workload_state import is_pod_superseded
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.signals import Signal
 from interlock.tools.diagnose.model import Category, Finding, Severity, State, Statement
-from interlock.tools.diagnose.report.phrases import excerpt_text_around_match, quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import build_first_signal_timeline_entry
 
 SignalFormatter = Callable[[Signal, Match], str]
 

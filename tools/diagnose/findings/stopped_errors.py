@@ -10,7 +10,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import PERSISTENT_ERROR_PATTERN
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 
 _MIN_SAMPLE_SIZE, _MIN_NORMAL_LINES, _RECENT_ERROR_COUNT = 3, 10, 10
 _OVERDUE_GAP_FACTOR = 5

@@ -8,8 +8,8 @@ from datetime import datetime
 
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.views import Container, Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import build_get_object_call
 from interlock.tools.tool import ToolCall
 

@@ -11,7 +11,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import LogHistory, MessageGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 
 _WINDOW_BEFORE_ROLLOUT, _WINDOW_AFTER_ROLLOUT = timedelta(minutes=1), timedelta(minutes=5)
 """The time window around a rollout. Pods are replaced within minutes."""

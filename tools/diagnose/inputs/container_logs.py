@@ -18,8 +18,8 @@ from interlock.core.evidence.gaps import (
     report_gap,
 )
 from interlock.tools.diagnose.inputs.graph import ObjectGraph
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine, parse_pod_log
 from interlock.tools.diagnose.inputs.views import Container, Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine, parse_pod_log
 
 MAX_PODS_PER_WORKLOAD = 3
 _TAIL_LINES, _LONG_TAIL_LINES = 300, 3_000

@@ -16,10 +16,10 @@ from interlock.core.evidence.gaps import Gap, report_gap
 from interlock.core.text.linear_regex import Pattern
 from interlock.tools.diagnose.inputs.container_logs import ContainerLog, read_cluster_dns_logs
 from interlock.tools.diagnose.inputs.dependencies import Dependency, find_workload_dependencies
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.observations import Observations
 from interlock.tools.diagnose.inputs.signals import Signal, collect_cluster_signals
 from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.logs.backend import LogQuery
 
 if TYPE_CHECKING:

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Pattern, compile_linear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 
 _MAX_LINES = 40
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 
 PROBE_REQUEST_PATTERN = compile_linear(
     r"kube-probe|/(?:healthz?|readyz?|livez?|metrics|ping|status)\b|prometheus", ignore_case=True

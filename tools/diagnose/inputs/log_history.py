@@ -15,7 +15,7 @@ from functools import cached_property
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.logs.message import extract_log_message
 from interlock.tools.logs.patterns.fingerprint import Fingerprints
 from interlock.tools.logs.patterns.tree import group_similar_fingerprints

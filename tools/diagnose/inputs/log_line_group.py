@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 
 
 @dataclass(frozen=True)

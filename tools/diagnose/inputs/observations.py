@@ -12,10 +12,10 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.linear_regex import LineBlocks, Match, Pattern, compile_linear
 from interlock.tools.diagnose.inputs.graph import ObjectGraph, build_object_ref
 from interlock.tools.diagnose.inputs.log_activity import LogActivity, extract_log_activity
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.monitors import MonitorView
 from interlock.tools.diagnose.inputs.routes import Routes
 from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 
 if TYPE_CHECKING:
     from interlock.tools.diagnose.inputs.log_history import LogHistory

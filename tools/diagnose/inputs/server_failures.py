@@ -11,7 +11,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.logs.access_lines import HTTP_METHOD_PATTERN, parse_access_log_line
 
 STATUS_PATTERN = compile_linear(

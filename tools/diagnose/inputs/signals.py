@@ -13,8 +13,8 @@ from datetime import datetime
 from typing import Literal
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.tools.diagnose.findings.readiness import find_pod_unready_since
 from interlock.tools.diagnose.inputs.observations import Observations
+from interlock.tools.diagnose.inputs.readiness import find_pod_unready_since
 from interlock.tools.diagnose.model import build_get_object_call, build_list_events_call
 from interlock.tools.tool import ToolCall
 

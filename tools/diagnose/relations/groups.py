@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import timedelta
 
 from interlock.tools.diagnose.check import Trait
-from interlock.tools.diagnose.check_registry import select_check_ids
+from interlock.tools.diagnose.checks.registry import select_check_ids
 
 CAUSE_TIME_TOLERANCE = timedelta(minutes=5)
 """The maximum time by which a cause may be observed later than its effect."""

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from interlock.tools.diagnose.check_registry import load_all_checks
 from interlock.tools.diagnose.checks import (
     address_wrong,
     certificate_not_renewed,
@@ -19,6 +18,7 @@ from interlock.tools.diagnose.checks import (
     service_on_standby,
     slow_service,
 )
+from interlock.tools.diagnose.checks.registry import load_all_checks
 from interlock.tools.diagnose.findings.producers import explain_producer_consumer_link
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding

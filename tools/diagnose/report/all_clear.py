@@ -9,11 +9,11 @@ from interlock.core.evidence.good_news import Unproven, conclude_good_news
 from interlock.core.text.wording import capitalize_sentence, truncate_words_with_ellipsis
 from interlock.tools.compare.headline import describe_difference
 from interlock.tools.compare.model import Difference
-from interlock.tools.diagnose.findings.current_harm import is_background_problem
-from interlock.tools.diagnose.inputs.alert_status import is_heartbeat_alert
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Chain, Moment, Statement
+from interlock.tools.diagnose.report.alert_status import is_heartbeat_alert
 from interlock.tools.diagnose.report.verdict import Diagnosis
+from interlock.tools.diagnose.triage.current_harm import is_background_problem
 
 _MAX_GAP_LENGTH = 200
 

@@ -26,6 +26,7 @@ from interlock.core.evidence.model import Evidence, QueryLocator
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.causes.rollouts import build_coincidence_statement
 from interlock.tools.diagnose.engine import CheckedDiagnosis
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Chain, Claim, Finding, Moment
 from interlock.tools.diagnose.problem import Problem
@@ -36,16 +37,7 @@ from interlock.tools.diagnose.report.changes import (
 )
 from interlock.tools.diagnose.report.code_owner import build_terraform_owner_claims
 from interlock.tools.diagnose.report.data import DiagnosisReport, ReportClaim, ReportMoment, ReportVerdict
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 from interlock.tools.diagnose.report.problems import build_brief_facts_json, list_harmless_log_errors
-from interlock.tools.diagnose.report.sentences import (
-    build_diagnosis_brief,
-    describe_cause_origin,
-    describe_next_step,
-    describe_problem_cause,
-    describe_problem_impact,
-    describe_problem_state,
-)
 from interlock.tools.diagnose.report.suggest import suggest_search_queries
 from interlock.tools.diagnose.report.verbatim import (
     has_all_names_in_evidence,
@@ -53,6 +45,14 @@ from interlock.tools.diagnose.report.verbatim import (
     mentions_field_change,
 )
 from interlock.tools.diagnose.report.verdict import Diagnosis
+from interlock.tools.diagnose.sentences import (
+    build_diagnosis_brief,
+    describe_cause_origin,
+    describe_next_step,
+    describe_problem_cause,
+    describe_problem_impact,
+    describe_problem_state,
+)
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.pages import get_excerpt_path
 from interlock.tools.tool import Context, ToolCall

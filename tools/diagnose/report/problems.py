@@ -15,14 +15,8 @@ from interlock.tools.changes.fields import format_field_change_briefly
 from interlock.tools.diagnose.causes.rollouts import format_rollout_summary
 from interlock.tools.diagnose.chains import find_probable_downstream_links, list_certain_effects
 from interlock.tools.diagnose.checks.usual_errors import DURING_ROLLOUT_PHRASE, format_usual_error_rate
-from interlock.tools.diagnose.findings.briefs import (
-    find_problem_start_time,
-    get_finding_brief,
-    get_finding_symptom,
-    get_observed_start_time,
-)
 from interlock.tools.diagnose.findings.log_findings import list_upstream_services
-from interlock.tools.diagnose.findings.recovered_problems import find_underlying_fault, format_time_range
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.findings.stopped_errors import (
     compute_next_error_deadline,
     is_pause_between_errors,
@@ -35,13 +29,19 @@ from interlock.tools.diagnose.findings.workload_state import (
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import CausalLink, Chain, Finding, Statement, VerdictState
 from interlock.tools.diagnose.problem import Cause, Noise, Problem, Remedy, RemedyKind, Support, Symptom
-from interlock.tools.diagnose.report.advice import build_finding_remedy, choose_chain_remedies
-from interlock.tools.diagnose.report.phrases import quote_excerpt
-from interlock.tools.diagnose.report.sentences import (
+from interlock.tools.diagnose.sentences import (
     describe_problem_cause,
     format_name_with_namespace,
     format_remedy_steps,
 )
+from interlock.tools.diagnose.triage.advice import build_finding_remedy, choose_chain_remedies
+from interlock.tools.diagnose.triage.briefs import (
+    find_problem_start_time,
+    get_finding_brief,
+    get_finding_symptom,
+    get_observed_start_time,
+)
+from interlock.tools.diagnose.triage.recovered_problems import find_underlying_fault, format_time_range
 from interlock.tools.logs.message import extract_log_message
 
 # Kinds that are reported as the subject. Pods, ReplicaSets and monitors are reported as their workload.

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from datetime import timedelta
 
 from interlock.tools.diagnose.engine import CheckedDiagnosis, is_finding_about_targets
+from interlock.tools.diagnose.findings.phrases import list_pods_with_recorded_status
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Container
 from interlock.tools.diagnose.model import Statement
-from interlock.tools.diagnose.report.phrases import list_pods_with_recorded_status
 
 _RESTART_WINDOW = timedelta(minutes=60)
 _CHECK_ORDER = (

@@ -14,7 +14,7 @@ from interlock.core.text.wording import (
     format_time_with_age,
     parse_time_or_none,
 )
-from interlock.tools.diagnose.report.sentences import format_name_with_namespace
+from interlock.tools.diagnose.sentences import format_name_with_namespace
 
 _CHANGE_PATTERN = re.compile(r"^(.*?) (\(not set\)|\S+) -> (.*)$")
 _CHECKSUM_PREFIX = "checksum of "

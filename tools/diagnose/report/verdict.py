@@ -12,7 +12,7 @@ from interlock.tools.diagnose.causes.rollouts import build_coincidence_statement
 from interlock.tools.diagnose.chains import find_probable_downstream_links
 from interlock.tools.diagnose.engine import CheckedDiagnosis, list_unrelated_node_faults
 from interlock.tools.diagnose.findings.onset import find_problem_onset
-from interlock.tools.diagnose.findings.recovered_problems import find_pod_recovery_moment
+from interlock.tools.diagnose.findings.phrases import format_at_time, quote_excerpt
 from interlock.tools.diagnose.findings.workload_state import (
     has_all_pods_ready,
     is_recent,
@@ -20,9 +20,8 @@ from interlock.tools.diagnose.findings.workload_state import (
     read_last_job_success_time,
     read_ready_and_desired_counts,
 )
-from interlock.tools.diagnose.inputs.alert_status import describe_alert_status, is_heartbeat_alert
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import (
     Category,
     CausalLink,
@@ -37,7 +36,7 @@ from interlock.tools.diagnose.model import (
     build_list_events_call,
 )
 from interlock.tools.diagnose.problem import Problem
-from interlock.tools.diagnose.report.phrases import format_at_time, quote_excerpt
+from interlock.tools.diagnose.report.alert_status import describe_alert_status, is_heartbeat_alert
 from interlock.tools.diagnose.report.problems import (
     build_healthy_workload_summaries,
     build_problem_from_chain,
@@ -45,6 +44,7 @@ from interlock.tools.diagnose.report.problems import (
     build_recovered_problem,
 )
 from interlock.tools.diagnose.report.ruled_out import list_ruled_out_causes
+from interlock.tools.diagnose.triage.recovered_problems import find_pod_recovery_moment
 
 Confidence = Literal["high", "medium", "low"]
 _MAX_RECOVERED_AGE = timedelta(hours=24)

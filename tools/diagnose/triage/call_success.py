@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.inputs.log_activity import extract_log_activity
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 
 _URL_PATTERN = compile_linear(r"https?://[\w.:-]+[\w./-]*")
 _ATTEMPT_PATTERN = compile_linear(r"(?i)\b(?:attempt|retry|retrying)\b")

@@ -32,8 +32,8 @@ from interlock.tools.diagnose.findings.workload_state import RECENT_WINDOW
 from interlock.tools.diagnose.inputs.behaviour_summary import Behaviour, BehaviourCoverage, StoppedWork
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.server_failures import ServerFailures, find_server_failures
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.logs.backend import LogLine
 from interlock.tools.logs.records import redact_log_lines
 from interlock.tools.tool import Context

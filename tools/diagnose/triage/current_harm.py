@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
-from interlock.tools.diagnose.findings.briefs import find_problem_start_time
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Chain, Finding
 from interlock.tools.diagnose.problem import COMPARISON_CHECK_ID
+from interlock.tools.diagnose.triage.briefs import find_problem_start_time
 
 _MIN_LEAD = timedelta(minutes=3)
 """A problem that began at least this long before the harm did not start with it."""

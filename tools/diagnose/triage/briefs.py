@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from interlock.tools.diagnose.check_registry import get_check_by_id
+from interlock.tools.diagnose.checks.registry import get_check_by_id
 from interlock.tools.diagnose.findings.onset import find_problem_onset
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Chain, Finding

@@ -11,12 +11,12 @@ from datetime import datetime
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.findings.terminations import Termination
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine, strip_leading_timestamp
 from interlock.tools.diagnose.inputs.signals import Signal
 from interlock.tools.diagnose.inputs.views import Container, Event
+from interlock.tools.diagnose.log_lines import WorkloadLogLine, strip_leading_timestamp
 from interlock.tools.diagnose.model import Moment, Statement, build_get_object_call, build_list_events_call
-from interlock.tools.diagnose.report.phrases import quote_excerpt
 
 _COMBINED_EVENT_PREFIX = "(combined from similar events)"
 """Marks an event for which Kubernetes keeps the first time and the last message.

@@ -16,14 +16,14 @@ from itertools import pairwise
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Trait
-from interlock.tools.diagnose.check_registry import select_check_ids
-from interlock.tools.diagnose.findings.annotation_notes import find_annotation_excusing_error
-from interlock.tools.diagnose.findings.call_success import find_called_url, has_call_succeeded
+from interlock.tools.diagnose.checks.registry import select_check_ids
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_history import PERSISTENT_ERROR_PATTERN
 from interlock.tools.diagnose.model import Finding
-from interlock.tools.diagnose.report.phrases import quote_excerpt
+from interlock.tools.diagnose.triage.annotation_notes import find_annotation_excusing_error
+from interlock.tools.diagnose.triage.call_success import find_called_url, has_call_succeeded
 from interlock.tools.logs.telemetry import is_telemetry_backend, is_telemetry_export_line
 
 _SQL_STATEMENT_ERROR_PATTERN = compile_linear(r"(?:^|\[\d+\](?::? \S+){0,3}? ?)ERROR:  ")

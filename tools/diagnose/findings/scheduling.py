@@ -10,6 +10,11 @@ from collections.abc import Iterator
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.linear_regex import Pattern, compile_linear
 from interlock.tools.diagnose.findings.event_state import classify_signal_state, is_event_resolved
+from interlock.tools.diagnose.findings.phrases import format_count_with_noun, quote_excerpt
+from interlock.tools.diagnose.findings.timeline_entries import (
+    build_condition_timeline_entry,
+    build_first_signal_timeline_entry,
+)
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.signals import Signal
 from interlock.tools.diagnose.inputs.views import Pod
@@ -19,11 +24,6 @@ from interlock.tools.diagnose.model import (
     Statement,
     build_get_object_call,
     build_list_events_call,
-)
-from interlock.tools.diagnose.report.phrases import format_count_with_noun, quote_excerpt
-from interlock.tools.diagnose.report.timeline_entries import (
-    build_condition_timeline_entry,
-    build_first_signal_timeline_entry,
 )
 
 _SCHEDULER_MESSAGE_PATTERN = compile_linear(

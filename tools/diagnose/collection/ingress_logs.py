@@ -20,10 +20,10 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.checks import loopback_only
 from interlock.tools.diagnose.inputs.container_logs import ContainerLog, parse_container_log, try_read_log
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.names import infer_deployment_name
 from interlock.tools.diagnose.inputs.routes import Routes
 from interlock.tools.diagnose.inputs.views import Container, Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 
 _CONTROLLER_LABEL_SELECTOR = "app.kubernetes.io/name in (ingress-nginx,ingress-nginx-controller,rke2-ingress-nginx,nginx-ingress,nginx-ingress-controller)"
 _DEFAULT_CONTROLLER_NAMESPACE = "ingress-nginx"

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.cloud.model import ALERT_RESOURCE_LABEL
+from interlock.tools.diagnose.findings.phrases import format_since_time
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Statement, VerdictState
-from interlock.tools.diagnose.report.phrases import format_since_time
 from interlock.tools.metrics.heartbeats import HEARTBEAT_NAMES_REGEX
 
 _ALWAYS_FIRING_PATTERN = compile_linear(

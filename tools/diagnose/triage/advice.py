@@ -10,14 +10,14 @@ from pydantic import JsonValue
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Trait
-from interlock.tools.diagnose.check_registry import select_check_ids
-from interlock.tools.diagnose.findings.briefs import get_finding_brief, get_finding_remedy
+from interlock.tools.diagnose.checks.registry import select_check_ids
 from interlock.tools.diagnose.findings.workload_state import read_desired_pod_count
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.references import list_workload_config_references
 from interlock.tools.diagnose.model import Chain, Finding
 from interlock.tools.diagnose.problem import Remedy, RemedyKind
 from interlock.tools.diagnose.relations.rollouts import can_field_change_cause_finding
+from interlock.tools.diagnose.triage.briefs import get_finding_brief, get_finding_remedy
 
 CHECKSUM_ANNOTATION = ".annotations.checksum"
 """Part of the path of the annotation that by convention holds a ConfigMap's or Secret's checksum.

@@ -14,7 +14,7 @@ from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
-from interlock.tools.diagnose.inputs.stack_traces import iter_informative_line_indexes
+from interlock.tools.diagnose.stack_traces import iter_informative_line_indexes
 from interlock.tools.kubernetes.podlogs import parse_log_lines
 from interlock.tools.logs.levels import build_level_marker_regex, normalise_level_name
 from interlock.tools.tool import ToolCall

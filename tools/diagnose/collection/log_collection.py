@@ -15,23 +15,23 @@ from interlock.core.evidence.gaps import report_error_gap, report_gap
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.checks import dns_failure, pvc_filling
-from interlock.tools.diagnose.inputs.container_logs import SYSTEM_NAMESPACE
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.dependencies import iter_referenced_services
-from interlock.tools.diagnose.inputs.ingress_logs import (
+from interlock.tools.diagnose.collection.ingress_logs import (
     read_ingress_controller_logs,
     read_listen_address_lines,
 )
-from interlock.tools.diagnose.inputs.log_lines import (
+from interlock.tools.diagnose.collection.pod_logs import read_relevant_pod_logs
+from interlock.tools.diagnose.inputs.container_logs import SYSTEM_NAMESPACE
+from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.dependencies import iter_referenced_services
+from interlock.tools.diagnose.inputs.missing_target import report_missing_target
+from interlock.tools.diagnose.inputs.names import extract_possible_object_names
+from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.log_lines import (
     MAX_LINE_LENGTH,
     WorkloadLogLine,
     drop_duplicate_store_lines,
 )
-from interlock.tools.diagnose.inputs.missing_target import report_missing_target
-from interlock.tools.diagnose.inputs.names import extract_possible_object_names
-from interlock.tools.diagnose.inputs.pod_logs import read_relevant_pod_logs
-from interlock.tools.diagnose.inputs.stack_traces import iter_informative_line_indexes
-from interlock.tools.diagnose.inputs.views import Pod
+from interlock.tools.diagnose.stack_traces import iter_informative_line_indexes
 from interlock.tools.logs.backend import LogBackend, LogLine, LogQuery
 from interlock.tools.logs.budget import ScanBudget
 from interlock.tools.logs.names import read_concept_value

@@ -21,8 +21,8 @@ from interlock.tools.diagnose.inputs.container_logs import (
     read_container_log,
 )
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.inputs.views import Container, Pod
+from interlock.tools.diagnose.log_lines import WorkloadLogLine
 
 _MAX_PODS = 24
 _MAX_HEALTHY_PODS = 40

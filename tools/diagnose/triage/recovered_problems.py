@@ -8,9 +8,9 @@ from datetime import datetime, timedelta
 
 from interlock.core.text.wording import format_duration, format_time_of_day
 from interlock.tools.diagnose.chains import list_upstream_causes
+from interlock.tools.diagnose.findings.timeline_entries import build_condition_timeline_entry
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import CausalLink, Finding, Moment
-from interlock.tools.diagnose.report.timeline_entries import build_condition_timeline_entry
 
 _MAX_READY_DELAY = timedelta(minutes=15)
 """Longest time between a pod's last event and its recovery.
