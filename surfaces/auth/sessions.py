@@ -20,9 +20,9 @@ from pathlib import Path
 from interlock.core.clock import Clock
 from interlock.core.errors import BadInput, Unauthenticated
 from interlock.core.identity.oidc import Claims
-from interlock.core.principal import Principal
 from interlock.core.identity.supplied_tokens import SuppliedToken
 from interlock.core.key_files import GENERATE_KEY_HINT, read_key_file
+from interlock.core.principal import Principal
 
 SESSION_COOKIE = "interlock_session"
 _AUDIENCE = "interlock-session"
