@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
-from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -38,16 +37,7 @@ def test_an_unknown_name_is_refused_with_the_nearest(tmp_path: Path) -> None:
 
 @pytest.mark.system
 def test_every_entry_has_its_target(repo_root: Path) -> None:
-    program = "from tests.evals.test_command import check_targets; check_targets()"
-    subprocess.run([sys.executable, "-c", program], cwd=repo_root, check=True)
-
-
-def check_targets() -> None:
-    """In a process of its own, because the entries import much that the other tests do not need."""
-    for entry in ENTRIES.values():
-        paths = [word for word in (entry.target, *entry.arguments) if word.startswith("tests/")]
-        assert all(Path(path).exists() for path in paths), entry.name
-        assert paths or callable(import_module(entry.target).main), entry.name
+    subprocess.run([sys.executable, "-m", "tests.support.eval_targets"], cwd=repo_root, check=True)
 
 
 def test_a_suite_writes_its_counts_and_who_judged_them(tmp_path: Path, repo_root: Path) -> None:
