@@ -2,17 +2,11 @@
 
 from __future__ import annotations
 
-import base64
 import json
-import os
 import re
 import secrets
-import subprocess  # noqa: TID251
-import threading
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -114,37 +108,7 @@ def git_server(company: Company) -> Iterator[None]:
     lab, token = company.lab, secrets.token_hex(16)
     lab.variables |= {"GIT_TOKEN": token, "RUNBOOK": RUNBOOK}
     lab.shell(_REPOSITORY)
-    with ThreadingHTTPServer(("127.0.0.1", 0), _git_handler(lab.home / "git", token)) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            company.publish("git", server.server_address[1])
-            yield
-        finally:
-            server.shutdown()
-
-
-def _git_handler(root: Path, token: str) -> type[BaseHTTPRequestHandler]:
-    class Handler(BaseHTTPRequestHandler):
-        """Passes requests to `git http-backend`, which speaks CGI."""
-
-        def do_GET(self) -> None:
-            if not base64.b64decode(self.headers.get("Authorization", "")[6:]).endswith(f":{token}".encode()):
-                self.wfile.write(b'HTTP/1.0 401 Unauthorized\r\nWWW-Authenticate: Basic realm="git"\r\n\r\n')
-                return
-            url = urlsplit(self.path)
-            variables = {
-                "PATH": os.environ["PATH"],
-                "GIT_PROJECT_ROOT": str(root),
-                "GIT_HTTP_EXPORT_ALL": "1",
-                "REQUEST_METHOD": self.command,
-                "PATH_INFO": url.path,
-                "QUERY_STRING": url.query,
-                "CONTENT_TYPE": self.headers.get("Content-Type", ""),
-            }
-            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            output = subprocess.check_output(["git", "http-backend"], input=body, env=variables)
-            self.wfile.write(b"HTTP/1.0 200 OK\r\n" + output)
-
-        do_POST = do_GET
-
-    return Handler
+    server = of_tests("fakes.git_server").GitServer(lab.home / "git", token)
+    with of_tests("fakes.http_service").served(server, keep_alive=False) as url:
+        company.publish("git", int(url.rpartition(":")[2]))
+        yield

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import json
-import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import closing, contextmanager
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
@@ -24,6 +21,7 @@ from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
 from interlock.core.store import open_default_sqlite_store
 from tests.fakes.changing import sections
+from tests.fakes.http_service import Reply, Request, served
 from tests.support.acting.stage import Around
 from tests.support.database.migrated import migrated
 
@@ -111,28 +109,10 @@ def test_an_alertmanager_is_read_and_changed_with_its_own_token_and_nobody_elses
 def alertmanager() -> Iterator[str]:
     """One that answers only to its token."""
 
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            self._answer([{"id": "one"}])
+    def answer_request(request: Request) -> Reply:
+        if request.headers.get("authorization") != f"Bearer {TOKEN}":
+            return Reply.of({"message": "who are you?"}, 401)
+        return Reply.of([{"id": "one"}] if request.method == "GET" else {"id": "one"})
 
-        def do_POST(self) -> None:
-            self.rfile.read(int(self.headers["content-length"]))
-            self._answer({"id": "one"})
-
-        def _answer(self, said: list[Mapping[str, str]] | Mapping[str, str]) -> None:
-            let = self.headers.get("authorization") == f"Bearer {TOKEN}"
-            body = json.dumps(said if let else {"message": "who are you?"}).encode()
-            self.send_response(200 if let else 401)
-            self.send_header("content-length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        def log_message(self, format: str, *args: Any) -> None:
-            """Quiet."""
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02), daemon=True)
-        thread.start()
-        yield f"http://127.0.0.1:{server.server_address[1]}"
-        server.shutdown()
-        thread.join()
+    with served(answer_request, methods=("GET", "POST"), keep_alive=False) as url:
+        yield url

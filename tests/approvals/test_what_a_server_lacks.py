@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import json
-import threading
 from collections.abc import Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from datetime import UTC, datetime
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any
 
 import pytest
 
@@ -24,7 +21,8 @@ from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.clusters.http import Endpoint
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.formats.canonical_json import Digest
-from tests.fakes.kube_api import KubeApi, Served
+from tests.fakes.http_service import Reply, served
+from tests.fakes.kube_api import KubeApi, serve_kube_api
 from tests.fakes.scripted_api import discovered, scripted
 from tests.support.acting.stage import Around
 
@@ -87,7 +85,7 @@ def no_history() -> KubeApi:
 @contextmanager
 def seen(api: KubeApi) -> Iterator[ActionContext]:
     """What the approvals side sees of it."""
-    with Served(api) as url, closing(build_cluster_reader_from_url("old", url)) as reads:
+    with serve_kube_api(api) as url, closing(build_cluster_reader_from_url("old", url)) as reads:
         yield ActionContext(SystemClock(), Around(), reads, AlertmanagerReads(url))
 
 
@@ -131,7 +129,7 @@ def test_a_budget_of_other_pods_is_not_shown() -> None:
 
 def test_an_eviction_is_not_sent_where_the_server_does_not_say_which_it_takes() -> None:
     api = old_server()
-    with Served(api) as url, closing(ClusterPreviewer(Endpoint(url))) as previewer:
+    with serve_kube_api(api) as url, closing(ClusterPreviewer(Endpoint(url))) as previewer:
         with pytest.raises(NotSent, match="serves no evictions"):
             previewer.evict("shop", "web-1-a", uid="u1", resource_version="5")
         api.refuses("/api/v1", "not any more")
@@ -183,7 +181,7 @@ def test_a_rollback_is_not_verified_before_a_revision_holds_the_template() -> No
 
 def test_what_does_not_speak_as_an_alertmanager_is_not_taken_for_an_empty_one() -> None:
     api = KubeApi(answers={"/api/v2/silences": (200, b"<html>sign in</html>")})
-    with Served(api) as url, pytest.raises(Unreachable, match="does not answer as an Alertmanager"):
+    with serve_kube_api(api) as url, pytest.raises(Unreachable, match="does not answer as an Alertmanager"):
         AlertmanagerReads(url).list_silences()
 
 
@@ -218,21 +216,5 @@ def test_an_answer_without_end_leaves_the_outcome_unknown(long: bool) -> None:
 def answering(body: bytes) -> Iterator[str]:
     """A server that answers every POST so."""
 
-    class Handler(BaseHTTPRequestHandler):
-        def do_POST(self) -> None:
-            self.rfile.read(int(self.headers["content-length"]))
-            self.send_response(200)
-            self.send_header("content-length", str(len(body)))
-            self.end_headers()
-            with suppress(OSError):  # a client that has read enough is gone
-                self.wfile.write(body)
-
-        def log_message(self, format: str, *args: Any) -> None:
-            """Quiet."""
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02), daemon=True)
-        thread.start()
-        yield f"http://127.0.0.1:{server.server_address[1]}"
-        server.shutdown()
-        thread.join()
+    with served(lambda _: Reply(body=body), methods=("POST",), keep_alive=False) as url:
+        yield url

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-import http.server
 import json
-import threading
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -18,51 +16,31 @@ from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
 from interlock.core.errors import BadInput, PolicyDenied, UnknownName, Unreachable
 from interlock.core.identity import Principal
 from tests.fakes.certificates import Authority
+from tests.fakes.http_service import Reply, Request, Service
 from tests.fakes.who_api import WhoApi
 
 ANA = Principal("oidc:ana", groups=("sre", "payments"))
 
 
-class Recording(http.server.BaseHTTPRequestHandler):
-    """Remembers what was asked; answers from the server's script, the last answer again and again."""
+class Recording(Service):
+    """Remembers what was asked; answers from `script`, the last answer again and again."""
 
-    protocol_version = "HTTP/1.1"
+    methods = ("GET",)
 
-    def do_GET(self) -> None:
-        self.server.asked.append((self.path, list(self.headers.items())))  # type: ignore[attr-defined]
-        script = self.server.script  # type: ignore[attr-defined]
-        status, headers, body = script.pop(0) if len(script) > 1 else script[0]
-        raw = json.dumps(body).encode()
-        self.send_response(status)
-        for name, value in headers.items():
-            self.send_header(name, value)
-        self.send_header("content-length", str(len(raw)))
-        self.end_headers()
-        self.wfile.write(raw)
+    def __init__(self) -> None:
+        self.asked: list[Request] = []
+        self.script = [(200, {}, {"gitVersion": "v1.30.0"})]
 
-    def log_message(self, *_: object) -> None:
-        pass
+    def answer_request(self, request: Request) -> Reply:
+        self.asked.append(request)
+        status, headers, document = self.script.pop(0) if len(self.script) > 1 else self.script[0]
+        return Reply.of(document, status, **headers)
 
 
 @pytest.fixture
-def server() -> Iterator[http.server.ThreadingHTTPServer]:
-    listening = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recording)
-    listening.asked = []  # type: ignore[attr-defined]
-    listening.script = [(200, {}, {"gitVersion": "v1.30.0"})]  # type: ignore[attr-defined]
-    thread = threading.Thread(target=listening.serve_forever, args=(0.02,), daemon=True)
-    thread.start()
-    yield listening
-    listening.shutdown()
-    listening.server_close()
-    thread.join()
-
-
-def url_of(server: http.server.ThreadingHTTPServer) -> str:
-    return f"http://127.0.0.1:{server.server_port}"
-
-
-def headers_of(server: http.server.ThreadingHTTPServer) -> list[tuple[str, str]]:
-    return [(name.lower(), value) for name, value in server.asked[-1][1]]  # type: ignore[attr-defined]
+def server() -> Iterator[Recording]:
+    with Recording() as service:
+        yield service
 
 
 def opened(
@@ -100,23 +78,23 @@ def plugin(folder: Path, name: str, body: str) -> dict[str, str]:
     return {"apiVersion": "client.authentication.k8s.io/v1", "command": name, "interactiveMode": "Never"}
 
 
-def test_a_read_is_made_as_the_asking_person(server: http.server.ThreadingHTTPServer) -> None:
-    one = ClusterSettings(url=url_of(server), impersonate=True, users={"oidc:ana": "ana@example.com"})
+def test_a_read_is_made_as_the_asking_person(server: Recording) -> None:
+    one = ClusterSettings(url=server.url, impersonate=True, users={"oidc:ana": "ana@example.com"})
     with opened(one) as reader:
         reader.version()
-    sent = headers_of(server)
+    sent = server.asked[-1].header_lines
     assert ("impersonate-user", "ana@example.com") in sent
     assert [v for k, v in sent if k == "impersonate-group"] == ["sre", "payments"]
 
 
 def test_the_asking_person_comes_before_the_one_that_the_kubeconfig_impersonates(
-    server: http.server.ThreadingHTTPServer, tmp_path: Path
+    server: Recording, tmp_path: Path
 ) -> None:
     user = {"as": "robot", "as-groups": ["robots"], "as-uid": "7"}
-    config = kubeconfig(tmp_path, url_of(server), user)
+    config = kubeconfig(tmp_path, server.url, user)
     with opened(ClusterSettings(kubeconfig=config, impersonate=True, users={"oidc:ana": "ana"})) as reader:
         reader.version()
-    sent = [(key, value) for key, value in headers_of(server) if key.startswith("impersonate")]
+    sent = [(key, value) for key, value in server.asked[-1].header_lines if key.startswith("impersonate")]
     assert sent == [
         ("impersonate-user", "ana"),
         ("impersonate-group", "sre"),
@@ -125,19 +103,19 @@ def test_the_asking_person_comes_before_the_one_that_the_kubeconfig_impersonates
 
 
 def test_without_impersonation_no_header_claims_to_be_somebody(
-    server: http.server.ThreadingHTTPServer,
+    server: Recording,
 ) -> None:
-    with opened(ClusterSettings(url=url_of(server))) as reader:
+    with opened(ClusterSettings(url=server.url)) as reader:
         reader.version()
-    assert not [k for k, _ in headers_of(server) if k.startswith("impersonate")]
+    assert not [k for k, _ in server.asked[-1].header_lines if k.startswith("impersonate")]
 
 
 def test_somebody_who_is_not_mapped_is_refused_before_anything_is_sent(
-    server: http.server.ThreadingHTTPServer,
+    server: Recording,
 ) -> None:
     with pytest.raises(PolicyDenied, match="not mapped"):
-        opened(ClusterSettings(url=url_of(server), impersonate=True, users={"oidc:bo": "bo"}))
-    assert server.asked == []  # type: ignore[attr-defined]
+        opened(ClusterSettings(url=server.url, impersonate=True, users={"oidc:bo": "bo"}))
+    assert server.asked == []
 
 
 @pytest.mark.parametrize(
@@ -226,29 +204,29 @@ def test_without_settings_the_current_context_is_the_cluster(tmp_path: Path) -> 
     assert get_configured_clusters(ClustersSettings(), {"KUBECONFIG": "/dev/null"}) == {}
 
 
-def test_a_busy_server_is_asked_again_when_it_says(server: http.server.ThreadingHTTPServer) -> None:
-    server.script = [(429, {"retry-after": "0"}, {}), (200, {}, {"gitVersion": "v1.30.0"})]  # type: ignore[attr-defined]
-    with opened(ClusterSettings(url=url_of(server))) as reader:
+def test_a_busy_server_is_asked_again_when_it_says(server: Recording) -> None:
+    server.script = [(429, {"retry-after": "0"}, {}), (200, {}, {"gitVersion": "v1.30.0"})]
+    with opened(ClusterSettings(url=server.url)) as reader:
         assert reader.version() == "v1.30.0"
 
 
-def test_a_server_that_stays_busy_is_unreachable(server: http.server.ThreadingHTTPServer) -> None:
-    server.script = [(429, {"retry-after": "0"}, {})]  # type: ignore[attr-defined]
-    with opened(ClusterSettings(url=url_of(server))) as reader, pytest.raises(Unreachable, match="429"):
+def test_a_server_that_stays_busy_is_unreachable(server: Recording) -> None:
+    server.script = [(429, {"retry-after": "0"}, {})]
+    with opened(ClusterSettings(url=server.url)) as reader, pytest.raises(Unreachable, match="429"):
         reader.version()
 
 
-def test_a_list_that_expired_between_two_pages_is_read_again(server: http.server.ThreadingHTTPServer) -> None:
+def test_a_list_that_expired_between_two_pages_is_read_again(server: Recording) -> None:
     kinds = {"resources": [{"name": "pods", "kind": "Pod", "namespaced": True}]}
     pod = {"metadata": {"name": "a", "namespace": "n"}}
-    server.script = [  # type: ignore[attr-defined]
+    server.script = [
         (200, {}, {"kind": "APIVersions", "versions": ["v1"]}),
         (200, {}, kinds),
         (200, {}, {"metadata": {"continue": "t"}, "items": [pod]}),
         (410, {}, {"kind": "Status", "code": 410, "message": "too old"}),
         (200, {}, {"metadata": {}, "items": [pod, pod]}),
     ]
-    with opened(ClusterSettings(url=url_of(server))) as reader:
+    with opened(ClusterSettings(url=server.url)) as reader:
         listed = reader.list_objects("pods")
     assert listed.complete
     assert len(listed.objects) == 2

@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-import http.server
 import json
-import threading
-from collections.abc import Iterator
 
 import pytest
 from hypothesis import given
@@ -15,6 +12,7 @@ from hypothesis import strategies as st
 from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.clusters.transport import encode_path_segment, require_read_request
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, Unreachable
+from tests.fakes.http_service import Reply, served
 
 
 @pytest.mark.parametrize(
@@ -112,33 +110,6 @@ def test_a_name_never_becomes_more_than_one_segment(name: str, free: bool) -> No
     require_read_request("GET", f"/api/v1/namespaces/{made}")
 
 
-class Scripted(http.server.BaseHTTPRequestHandler):
-    """Answers every GET with what the test put on the server."""
-
-    protocol_version = "HTTP/1.1"
-
-    def do_GET(self) -> None:
-        status, body = self.server.answer  # type: ignore[attr-defined]
-        self.send_response(status)
-        self.send_header("content-length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_: object) -> None:
-        pass
-
-
-@pytest.fixture
-def server() -> Iterator[http.server.ThreadingHTTPServer]:
-    listening = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Scripted)
-    thread = threading.Thread(target=listening.serve_forever, args=(0.02,), daemon=True)
-    thread.start()
-    yield listening
-    listening.shutdown()
-    listening.server_close()
-    thread.join()
-
-
 def status(code: int, message: str, **details: str) -> bytes:
     return json.dumps({"kind": "Status", "code": code, "message": message, "details": details}).encode()
 
@@ -157,16 +128,13 @@ def status(code: int, message: str, **details: str) -> bytes:
     ],
 )
 def test_an_answer_becomes_the_error_it_is(
-    server: http.server.ThreadingHTTPServer,
     answer: tuple[int, bytes],
     error: type[InterlockError],
     words: str,
 ) -> None:
-    server.answer = answer  # type: ignore[attr-defined]
     with (
-        contextlib.closing(
-            build_cluster_reader_from_url("test", f"http://127.0.0.1:{server.server_port}")
-        ) as reader,
+        served(lambda _: Reply(*answer)) as url,
+        contextlib.closing(build_cluster_reader_from_url("test", url)) as reader,
         pytest.raises(error, match=words),
     ):
         reader.version()

@@ -6,14 +6,13 @@ RFC 7396 merge patches; `dryRun=All` answers and keeps nothing; another resource
 from __future__ import annotations
 
 import copy
-import json
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
-from urllib.parse import parse_qsl, urlsplit
+
+from tests.fakes.http_service import Reply, Request, served
 
 Json = dict[str, Any]
 APPS = "/apis/apps/v1"
@@ -146,42 +145,15 @@ def changing_kube() -> Iterator[ChangingKube]:
     api.add("shop", "web", note="before")
     api.answers.set()
 
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            self._end(*api.got(urlsplit(self.path).path))
+    def answer_request(request: Request) -> Reply:
+        path = request.quoted_path
+        if request.method == "GET":
+            return Reply.from_document(*api.got(path))
+        if request.method == "PATCH":
+            return Reply.from_document(*api.patched(path, request.query, request.json))
+        if path == REVIEWS:
+            return Reply.from_document(*api.reviewed(request.json))
+        return Reply.of(_status(404, "NotFound", "nothing is made here", name=""), 404)
 
-        def do_PATCH(self) -> None:
-            parts = urlsplit(self.path)
-            self._end(*api.patched(parts.path, dict(parse_qsl(parts.query)), self._body()))
-
-        def do_POST(self) -> None:
-            if urlsplit(self.path).path != REVIEWS:
-                self._body()
-                self._end(404, _status(404, "NotFound", "nothing is made here", name=""))
-                return
-            self._end(*api.reviewed(self._body()))
-
-        def _body(self) -> Json:
-            read: Json = json.loads(self.rfile.read(int(self.headers["content-length"])))
-            return read
-
-        def _end(self, code: int, said: Json) -> None:
-            body = json.dumps(said).encode()
-            self.send_response(code)
-            self.send_header("content-type", "application/json")
-            self.send_header("content-length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        def log_message(self, format: str, *args: object) -> None:
-            """Quiet."""
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        api.url = f"http://127.0.0.1:{server.server_port}"
-        thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02))
-        thread.start()
-        try:
-            yield api
-        finally:
-            server.shutdown()
-            thread.join()
+    with served(answer_request, methods=("GET", "PATCH", "POST"), keep_alive=False) as api.url:
+        yield api

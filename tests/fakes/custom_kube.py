@@ -7,16 +7,14 @@ the generation, as an API server does for custom resources.
 from __future__ import annotations
 
 import copy
-import json
-import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
-from urllib.parse import parse_qsl, urlsplit
 
 import jsonschema
+
+from tests.fakes.http_service import Reply, Request, served
 
 Json = dict[str, Any]
 
@@ -157,32 +155,10 @@ def custom_kube(*definitions: Definition) -> Iterator[CustomKube]:
     """A running one."""
     api = CustomKube(definitions)
 
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            self._end(*api.got(urlsplit(self.path).path))
+    def answer_request(request: Request) -> Reply:
+        if request.method == "GET":
+            return Reply.from_document(*api.got(request.quoted_path))
+        return Reply.from_document(*api.patched(request.quoted_path, request.query, request.json))
 
-        def do_PATCH(self) -> None:
-            parts = urlsplit(self.path)
-            body = json.loads(self.rfile.read(int(self.headers["content-length"])))
-            self._end(*api.patched(parts.path, dict(parse_qsl(parts.query)), body))
-
-        def _end(self, code: int, said: Json) -> None:
-            body = json.dumps(said).encode()
-            self.send_response(code)
-            self.send_header("content-type", "application/json")
-            self.send_header("content-length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        def log_message(self, format: str, *args: object) -> None:
-            """Quiet."""
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        api.url = f"http://127.0.0.1:{server.server_port}"
-        thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02))
-        thread.start()
-        try:
-            yield api
-        finally:
-            server.shutdown()
-            thread.join()
+    with served(answer_request, methods=("GET", "PATCH"), keep_alive=False) as api.url:
+        yield api

@@ -6,14 +6,12 @@ answer that reaches the wrong person shows.
 
 from __future__ import annotations
 
-import json
 import threading
 from collections import Counter
 from collections.abc import Mapping
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from types import TracebackType
 from typing import Any
-from urllib.parse import urlsplit
+
+from tests.fakes.http_service import Reply, Request, Service
 
 Json = dict[str, Any]
 NAMESPACE = "shared"
@@ -64,59 +62,23 @@ def _pod(name: str, user: str, groups: tuple[str, ...]) -> Json:
     }
 
 
-class EchoApi:
+class EchoApi(Service):
     """A running server: `with EchoApi() as api`, then `api.url`. `asked` counts requests by user."""
+
+    methods = ("GET",)
 
     def __init__(self, pods: int = 2) -> None:
         self.asked: Counter[str] = Counter()
-        self.headers: list[list[tuple[str, str]]] = []
-        lock = threading.Lock()
-        echo = self
+        self._pod_count = pods
+        self._lock = threading.Lock()
 
-        class Handler(BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-
-            def do_GET(self) -> None:
-                user = self.headers.get("impersonate-user", NOBODY)
-                groups = tuple(self.headers.get_all("impersonate-group") or ())
-                with lock:
-                    echo.asked[user] += 1
-                    echo.headers.append([(key.lower(), value) for key, value in self.headers.items()])
-                status, said = reply(urlsplit(self.path).path, user, groups, pods)
-                body = said.encode() if isinstance(said, str) else json.dumps(said).encode()
-                self.send_response(status)
-                self.send_header("content-length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-
-            def log_message(self, format: str, *args: object) -> None:
-                """Quiet."""
-
-        class Server(ThreadingHTTPServer):
-            daemon_threads = True
-            request_queue_size = 128
-
-        self._http = Server(("127.0.0.1", 0), Handler)
-        self._thread = threading.Thread(
-            target=lambda: self._http.serve_forever(poll_interval=0.02), daemon=True
-        )
-
-    @property
-    def url(self) -> str:
-        """Where it listens."""
-        return f"http://127.0.0.1:{self._http.server_port}"
+    def answer_request(self, request: Request) -> Reply:
+        user = request.headers.get("impersonate-user", NOBODY)
+        groups = tuple(value for name, value in request.header_lines if name == "impersonate-group")
+        with self._lock:
+            self.asked[user] += 1
+        return Reply.from_document(*reply(request.quoted_path, user, groups, self._pod_count))
 
     def settings(self, users: Mapping[str, str], **more: Any) -> Json:
         """The settings of a cluster that asks it as these users: canonical id -> user."""
         return {"url": self.url, "impersonate": True, "users": dict(users), **more}
-
-    def __enter__(self) -> EchoApi:
-        self._thread.start()
-        return self
-
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        self._http.shutdown()
-        self._thread.join()
-        self._http.server_close()

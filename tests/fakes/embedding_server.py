@@ -5,14 +5,13 @@ Strict about paths, keys and bodies, and about how much one request may hold; `r
 
 from __future__ import annotations
 
-import json
 import re
-import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
+
+from tests.fakes.http_service import Reply, Request, served
 
 from .embedders import Words
 
@@ -105,43 +104,16 @@ def serving_embeddings() -> Iterator[FakeEmbeddings]:
     """Serve until the block ends."""
     fake = FakeEmbeddings("")
 
-    class Handler(BaseHTTPRequestHandler):
-        protocol_version = "HTTP/1.1"
+    def answer_request(request: Request) -> Reply:
+        if fake.refuse:
+            status, headers = fake.refuse.pop(0)
+            return Reply.of({"error": {"message": "the test says so"}}, status, **headers)
+        if fake.answer is not None:
+            return Reply.of(fake.answer)
+        return Reply.from_document(*fake.answered(request.target, dict(request.headers), request.json))
 
-        def do_POST(self) -> None:
-            body = json.loads(self.rfile.read(int(self.headers.get("Content-Length") or 0)))
-            headers = {name.lower(): value for name, value in self.headers.items()}
-            extra: dict[str, str] = {}
-            if fake.refuse:
-                status, extra = fake.refuse.pop(0)
-                document: Json = {"error": {"message": "the test says so"}}
-            elif fake.answer is not None:
-                status, document = 200, fake.answer
-            else:
-                status, document = fake.answered(self.path, headers, body)
-            raw = json.dumps(document).encode()
-            self.send_response(status)
-            for name, value in extra.items():
-                self.send_header(name, value)
-            self.send_header("Content-Type", "application/json")
-            self.send_header("Content-Length", str(len(raw)))
-            self.end_headers()
-            self.wfile.write(raw)
-
-        def log_message(self, format: str, *args: object) -> None:
-            pass
-
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    server.daemon_threads = True
-    fake.url = f"http://127.0.0.1:{server.server_address[1]}"
-    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True)
-    thread.start()
-    try:
+    with served(answer_request, methods=("POST",)) as fake.url:
         yield fake
-    finally:
-        server.shutdown()
-        server.server_close()
-        thread.join()
 
 
 def _bad(status: int = 400) -> tuple[int, Json]:

@@ -8,19 +8,16 @@ from __future__ import annotations
 
 import base64
 import hashlib
-import json
 import secrets
-import threading
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
 from functools import cache
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
-from urllib.parse import parse_qs, urlencode, urlsplit
+from urllib.parse import urlencode
 
 from joserfc import jwt
 from joserfc.jwk import RSAKey
+
+from tests.fakes.http_service import Reply, Request, Service
 
 
 @cache
@@ -29,11 +26,13 @@ def _key(name: str) -> RSAKey:
     return RSAKey.generate_key(2048, {"kid": name, "use": "sig"})
 
 
-class Provider(ThreadingHTTPServer):
+class Provider(Service):
     """Serves a discovery document, a JWKS and SCIM lists."""
 
+    methods = ("GET", "POST")
+    keep_alive = False
+
     def __init__(self, now: int | None = None) -> None:
-        super().__init__(("127.0.0.1", 0), _Handler)
         self.now = now
         self.keys = [_key("k1")]
         self.other_keys: list[Any] = []
@@ -47,7 +46,7 @@ class Provider(ThreadingHTTPServer):
 
     @property
     def issuer(self) -> str:
-        return f"http://127.0.0.1:{self.server_port}"
+        return self.url
 
     def authorize(self, query: dict[str, str]) -> str:
         """What the person's click at the provider does: a code for the browser to take back."""
@@ -84,86 +83,63 @@ class Provider(ThreadingHTTPServer):
             algorithms=["RS256", "PS256"],
         )
 
+    def answer_request(self, request: Request) -> Reply:
+        if request.method == "POST":
+            return self._exchange_code(request)
+        self.asked.append(request.path)
+        if self.down:
+            return Reply(503)
+        if request.path.endswith("/authorize"):
+            return self._sign_in(request.query)
+        if "oauth-authorization-server" in request.path:
+            return Reply(404)
+        return Reply.of(self._build_document(request.path, request.query))
 
-class _Handler(BaseHTTPRequestHandler):
-    server: Provider
+    def _sign_in(self, query: dict[str, str]) -> Reply:
+        """A browser is let through at once, as whom `claims` say."""
+        return build_redirect(query, code=self.authorize(query))
 
-    def do_GET(self) -> None:
-        parts = urlsplit(self.path)
-        self.server.asked.append(parts.path)
-        if self.server.down:
-            self.send_error(503)
-            return
-        if parts.path == "/authorize":
-            self._sent_back({k: v[0] for k, v in parse_qs(parts.query).items()})
-            return
-        if "oauth-authorization-server" in parts.path:
-            self.send_error(404)
-            return
-        query = {k: int(v[0]) for k, v in parse_qs(parts.query).items()}
-        self._end(200, self._answer(parts.path, query))
-
-    def do_POST(self) -> None:
-        form = {
-            k: v[0]
-            for k, v in parse_qs(self.rfile.read(int(self.headers["content-length"])).decode()).items()
-        }
-        begun = self.server.codes.pop(form.get("code", ""), None)
+    def _redeem_code(self, form: dict[str, str]) -> dict[str, str] | None:
+        """Return the query that the code was issued for, if the form has the verifier of its challenge."""
+        begun = self.codes.pop(form.get("code", ""), None)
         proof = base64.urlsafe_b64encode(hashlib.sha256(form.get("code_verifier", "").encode()).digest())
         if begun is None or begun["code_challenge"] != proof.rstrip(b"=").decode():
-            self._end(400, {"error": "invalid_grant"})
-            return
+            return None
+        return begun
+
+    def _exchange_code(self, request: Request) -> Reply:
+        begun = self._redeem_code(request.form)
+        if begun is None:
+            return Reply.of({"error": "invalid_grant"}, 400)
         if "nonce" not in begun:  # plain OAuth, as an MCP client uses it
-            access_token = self.server.token(scope=begun["scope"], **self.server.claims)
-            self._end(200, {"access_token": access_token, "token_type": "Bearer", "expires_in": 600})
-            return
-        claims = {"nonce": begun["nonce"], "aud": begun["client_id"], **self.server.claims}
-        self._end(200, {"id_token": self.server.token(**claims), "token_type": "Bearer"})
+            access_token = self.token(scope=begun["scope"], **self.claims)
+            return Reply.of({"access_token": access_token, "token_type": "Bearer", "expires_in": 600})
+        claims = {"nonce": begun["nonce"], "aud": begun["client_id"], **self.claims}
+        return Reply.of({"id_token": self.token(**claims), "token_type": "Bearer"})
 
-    def _sent_back(self, query: dict[str, str]) -> None:
-        """A browser is let through at once, as whom `claims` say."""
-        self.send_response(302)
-        back = urlencode({"state": query["state"], "code": self.server.authorize(query)})
-        self.send_header("location", f"{query['redirect_uri']}?{back}")
-        self.send_header("content-length", "0")
-        self.end_headers()
-
-    def _end(self, code: int, said: Any) -> None:
-        body = json.dumps(said).encode()
-        self.send_response(code)
-        self.send_header("content-length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def _answer(self, path: str, query: dict[str, int]) -> Any:
-        server = self.server
+    def _build_document(self, path: str, query: dict[str, str]) -> Any:
         if path.endswith("openid-configuration"):
             return {
-                "issuer": server.issuer,
-                "jwks_uri": f"{server.issuer}/keys",
-                "authorization_endpoint": f"{server.issuer}/authorize",
-                "token_endpoint": f"{server.issuer}/token",
+                "issuer": self.issuer,
+                "jwks_uri": f"{self.issuer}/keys",
+                "authorization_endpoint": f"{self.issuer}/authorize",
+                "token_endpoint": f"{self.issuer}/token",
                 "response_types_supported": ["code"],
                 "code_challenge_methods_supported": ["S256"],
             }
         if path == "/keys":
-            return {"keys": [*server.other_keys, *server.published()]}
-        items = server.users if path.endswith("/Users") else server.groups
-        start = query["startIndex"] - 1
-        return {"totalResults": len(items), "Resources": items[start : start + min(query["count"], 3)]}
-
-    def log_message(self, format: str, *args: object) -> None:
-        return
+            return {"keys": [*self.other_keys, *self.published()]}
+        items = self.users if path.endswith("/Users") else self.groups
+        start = int(query["startIndex"]) - 1
+        return {"totalResults": len(items), "Resources": items[start : start + min(int(query["count"]), 3)]}
 
 
-@contextmanager
-def running_provider(now: int | None = None) -> Iterator[Provider]:
-    """A running provider; `now` is the time on its tokens, by default the machine's."""
-    with Provider(now) as server:
-        thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02))
-        thread.start()
-        try:
-            yield server
-        finally:
-            server.shutdown()
-            thread.join()
+def build_redirect(query: dict[str, str], **outcome: str) -> Reply:
+    """Send the browser back to the client that made an authorization request."""
+    parameters = urlencode({"state": query["state"], **outcome})
+    return Reply(302, headers={"location": f"{query['redirect_uri']}?{parameters}"})
+
+
+def running_provider(now: int | None = None) -> Provider:
+    """A provider for a `with` block; `now` is the time on its tokens, by default the machine's."""
+    return Provider(now)

@@ -9,17 +9,15 @@ secret takes `client_secret_basic` (OpenID Connect Discovery 1.0, section 3).
 from __future__ import annotations
 
 import base64
-import hashlib
-import threading
-from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any
-from urllib.parse import parse_qs, unquote_plus, urlencode, urlsplit
+from urllib.parse import unquote_plus
 
 from joserfc.jwk import RSAKey
 
-from .identity_provider import Provider, _Handler
+from tests.fakes.http_service import Reply, Request
+
+from .identity_provider import Provider, build_redirect
 
 CLIENT, SECRET = "interlock", "s3cret~with:signs+and space"
 POST, BASIC = "client_secret_post", "client_secret_basic"
@@ -105,7 +103,6 @@ class VendorServer(Provider):
 
     def __init__(self, vendor: Vendor) -> None:
         super().__init__()
-        self.RequestHandlerClass = _Strict
         self.vendor = vendor
         self.named = vendor.names_its_key
         self.claims = dict(vendor.claims)
@@ -115,60 +112,37 @@ class VendorServer(Provider):
     def issuer(self) -> str:
         return f"{super().issuer}{self.vendor.path}"
 
-
-class _Strict(_Handler):
-    server: VendorServer
-
-    def do_GET(self) -> None:
-        parts = urlsplit(self.path)
-        if not parts.path.endswith("/authorize"):
-            super().do_GET()
-            return
-        query = {k: v[0] for k, v in parse_qs(parts.query).items()}
-        vendor = self.server.vendor
-        unknown = set(query["scope"].split()) - set(vendor.allowed or vendor.scopes)
+    def _sign_in(self, query: dict[str, str]) -> Reply:
+        unknown = set(query["scope"].split()) - set(self.vendor.allowed or self.vendor.scopes)
         if not unknown:
-            self._sent_back(query)
-            return
-        self.server.refused.append(query["scope"])
-        back = {"error": vendor.unknown_scope, "error_description": f"{unknown}", "state": query["state"]}
-        self.send_response(302)
-        self.send_header("location", f"{query['redirect_uri']}?{urlencode(back)}")
-        self.send_header("content-length", "0")
-        self.end_headers()
+            return super()._sign_in(query)
+        self.refused.append(query["scope"])
+        return build_redirect(query, error=self.vendor.unknown_scope, error_description=f"{unknown}")
 
-    def do_POST(self) -> None:
-        raw = self.rfile.read(int(self.headers["content-length"])).decode()
-        form = {k: v[0] for k, v in parse_qs(raw).items()}
-        vendor, proofs = self.server.vendor, self._proofs(form)
+    def _exchange_code(self, request: Request) -> Reply:
+        vendor, proofs = self.vendor, self._collect_proofs(request)
         if len(proofs) != 1 or proofs.keys() - vendor.takes or {*proofs.values()} != {(CLIENT, SECRET)}:
-            self.server.refused.append(f"secret by {sorted(proofs)}")
-            self._end(401, {"error": vendor.wrong_secret})
-            return
-        begun = self.server.codes.pop(form["code"], None)
-        proof = base64.urlsafe_b64encode(hashlib.sha256(form["code_verifier"].encode()).digest())
-        if (
-            begun is None
-            or begun["code_challenge"] != proof.rstrip(b"=").decode()
-            or begun["redirect_uri"] != form["redirect_uri"]
-        ):
-            self._end(400, {"error": "invalid_grant"})
-            return
+            self.refused.append(f"secret by {sorted(proofs)}")
+            return Reply.of({"error": vendor.wrong_secret}, 401)
+        begun = self._redeem_code(request.form)
+        if begun is None or begun["redirect_uri"] != request.form["redirect_uri"]:
+            return Reply.of({"error": "invalid_grant"}, 400)
         header = {} if vendor.names_its_key else {"kid": None}
-        claims = {"nonce": begun["nonce"], "aud": CLIENT, "groups": None, **self.server.claims}
-        self._end(200, {"id_token": self.server.token(header=header, **claims), "token_type": "Bearer"})
+        claims = {"nonce": begun["nonce"], "aud": CLIENT, "groups": None, **self.claims}
+        return Reply.of({"id_token": self.token(header=header, **claims), "token_type": "Bearer"})
 
-    def _proofs(self, form: dict[str, str]) -> dict[str, tuple[str, str]]:
+    def _collect_proofs(self, request: Request) -> dict[str, tuple[str, str]]:
         """Each way by which the client named its secret; RFC 6749 allows one."""
+        form = request.form
         found = {POST: (form.get("client_id", ""), form["client_secret"])} if "client_secret" in form else {}
-        scheme, _, pair = self.headers.get("authorization", "").partition(" ")
+        scheme, _, pair = request.headers.get("authorization", "").partition(" ")
         if scheme == "Basic":
             client, _, secret = base64.b64decode(pair).decode().partition(":")
             found[BASIC] = unquote_plus(client), unquote_plus(secret)
         return found
 
-    def _answer(self, path: str, query: dict[str, int]) -> Any:
-        vendor, issuer = self.server.vendor, self.server.issuer
+    def _build_document(self, path: str, query: dict[str, str]) -> Any:
+        vendor, issuer = self.vendor, self.issuer
         if path == f"{vendor.path}/.well-known/openid-configuration":
             said: dict[str, Any] = {
                 "issuer": issuer,
@@ -181,17 +155,4 @@ class _Strict(_Handler):
                 {"token_endpoint_auth_methods_supported": vendor.methods} if vendor.methods else {}
             )
         assert path == f"{vendor.path}/keys", path
-        return {"keys": [*vendor.other_keys, *self.server.published()]}
-
-
-@contextmanager
-def running_vendor(vendor: Vendor) -> Iterator[VendorServer]:
-    """It, running."""
-    with VendorServer(vendor) as server:
-        thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02))
-        thread.start()
-        try:
-            yield server
-        finally:
-            server.shutdown()
-            thread.join()
+        return {"keys": [*vendor.other_keys, *self.published()]}

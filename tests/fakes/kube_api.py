@@ -6,13 +6,12 @@ It speaks the wire format and nothing else: lists, objects, discovery, Status er
 from __future__ import annotations
 
 import json
-import threading
 from collections.abc import Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from types import TracebackType
 from typing import Any
-from urllib.parse import parse_qsl, urlsplit
+
+from tests.fakes.http_service import Reply, Request, served
 
 Json = dict[str, Any]
 
@@ -83,34 +82,10 @@ def _log(content: bytes, query: Mapping[str, str]) -> bytes:
     return content[: int(query["limitBytes"])] if "limitBytes" in query else content
 
 
-class Served:
-    """A running API: `with Served(api) as url`."""
+def serve_kube_api(api: KubeApi) -> AbstractContextManager[str]:
+    """Serve it within a `with` block, which gets the URL."""
 
-    def __init__(self, api: KubeApi) -> None:
-        class Handler(BaseHTTPRequestHandler):
-            def do_GET(self) -> None:
-                url = urlsplit(self.path)
-                status, body = api.answer(url.path, dict(parse_qsl(url.query)))
-                self.send_response(status)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
+    def answer_request(request: Request) -> Reply:
+        return Reply(*api.answer(request.quoted_path, request.query))
 
-            def log_message(self, format: str, *args: object) -> None:
-                """Quiet."""
-
-        self._http = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self._thread = threading.Thread(
-            target=lambda: self._http.serve_forever(poll_interval=0.02), daemon=True
-        )
-
-    def __enter__(self) -> str:
-        self._thread.start()
-        return f"http://127.0.0.1:{self._http.server_address[1]}"
-
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        self._http.shutdown()
-        self._thread.join()
-        self._http.server_close()
+    return served(answer_request, methods=("GET",), keep_alive=False)

@@ -9,13 +9,12 @@ import threading
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from urllib.parse import parse_qsl, urlsplit
 
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
+from tests.fakes.http_service import Reply, Service
 from tests.support.database.migrated import migrated
 from tests.tools.diagnose.dump import NOW, Dump
 
@@ -31,7 +30,7 @@ PATH_PATTERN = re.compile(r"/(?:api|apis/[^/]+)/v1(?:/namespaces/([^/]+))?/([a-z
 
 
 @dataclass
-class MemoryKube:
+class MemoryKube(Service):
     """Serves a `Dump`. Requests whose path contains `hangs_on` get no response until the server stops."""
 
     dump: Dump
@@ -39,22 +38,19 @@ class MemoryKube:
     delay_seconds: float = 0
     ignores_field_selectors: bool = False
     requests: list = field(default_factory=list)
-    url: str = ""
+    methods = ("GET",)
 
     def __enter__(self):
         self._stopping = threading.Event()
         self._objects = group_objects_by_plural(self.dump)
-        self._server = ThreadingHTTPServer(("127.0.0.1", 0), _Handler)
-        self._server.api = self
-        self._server.handle_error = lambda *_: None
-        self.url = f"http://127.0.0.1:{self._server.server_port}"
-        threading.Thread(target=self._server.serve_forever, args=(0.02,), daemon=True).start()
-        return self
+        return super().__enter__()
 
     def __exit__(self, *_):
         self._stopping.set()
-        self._server.shutdown()
-        self._server.server_close()
+        super().__exit__()
+
+    def answer_request(self, request):
+        return Reply.from_document(*self.respond(request.quoted_path, request.query))
 
     def respond(self, path, query):
         self.requests.append((path, query))
@@ -99,22 +95,6 @@ class MemoryKube:
         if end < len(objects):
             metadata |= {"continue": str(end), "remainingItemCount": len(objects) - end}
         return {"kind": "List", "metadata": metadata, "items": objects[start:end]}
-
-
-class _Handler(BaseHTTPRequestHandler):
-    protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
-
-    def do_GET(self):
-        url = urlsplit(self.path)
-        status, document = self.server.api.respond(url.path, dict(parse_qsl(url.query)))
-        body = (document if isinstance(document, str) else json.dumps(document)).encode()
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
 
 
 def parse_selector(selector):

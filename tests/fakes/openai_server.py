@@ -7,15 +7,15 @@ does, and keeps what it was asked. A malformed request gets 400 with the API's e
 from __future__ import annotations
 
 import json
-import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import cache
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 import jsonschema
+
+from tests.fakes import http_service
 
 Json = dict[str, Any]
 ROLES = {"system", "developer", "user", "assistant", "tool"}
@@ -62,57 +62,24 @@ def serving(script: Script) -> Iterator[FakeOpenAI]:
     """Serve `script` until the block ends."""
     fake = FakeOpenAI("")
 
-    class Handler(BaseHTTPRequestHandler):
-        protocol_version = "HTTP/1.1"
+    def answer_request(http_request: http_service.Request) -> http_service.Reply:
+        authorization = http_request.headers.get("authorization", "")
+        problem, request = checked(http_request.target, authorization, http_request.body)
+        if problem:
+            fake.refused.append(problem)
+            return http_service.Reply.of(error(problem), 400)
+        fake.requests.append(request)
+        reply = script(request)
+        if reply.status != 200:
+            return http_service.Reply.of(error("the script says so"), reply.status)
+        if not request.get("stream"):
+            return http_service.Reply.of(completion(request, reply, len(fake.requests)))
+        events = [*map(json.dumps, chunks(request, reply, len(fake.requests))), "[DONE]"]
+        return http_service.Reply.from_events(events)
 
-        def do_POST(self) -> None:
-            body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
-            problem, request = checked(self.path, self.headers.get("Authorization") or "", body)
-            if problem:
-                fake.refused.append(problem)
-                self._send(400, error(problem))
-                return
-            fake.requests.append(request)
-            reply = script(request)
-            if reply.status != 200:
-                self._send(reply.status, error("the script says so"))
-            elif request.get("stream"):
-                self._stream(request, reply, len(fake.requests))
-            else:
-                self._send(200, completion(request, reply, len(fake.requests)))
-
-        def _send(self, status: int, document: Json) -> None:
-            raw = json.dumps(document).encode()
-            self.send_response(status)
-            self.send_header("Content-Type", "application/json")
-            self.send_header("Content-Length", str(len(raw)))
-            self.end_headers()
-            self.wfile.write(raw)
-
-        def _stream(self, request: Json, reply: Reply, number: int) -> None:
-            self.send_response(200)
-            self.send_header("Content-Type", "text/event-stream")
-            self.send_header("Connection", "close")
-            self.end_headers()
-            for chunk in chunks(request, reply, number):
-                self.wfile.write(f"data: {json.dumps(chunk)}\n\n".encode())
-            self.wfile.write(b"data: [DONE]\n\n")
-            self.close_connection = True
-
-        def log_message(self, format: str, *args: object) -> None:
-            pass
-
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    server.daemon_threads = True
-    fake.url = f"http://127.0.0.1:{server.server_address[1]}/v1"
-    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True)
-    thread.start()
-    try:
+    with http_service.served(answer_request, methods=("POST",)) as url:
+        fake.url = f"{url}/v1"
         yield fake
-    finally:
-        server.shutdown()
-        server.server_close()
-        thread.join()
 
 
 def error(message: str) -> Json:

@@ -7,17 +7,16 @@ do it. Files are replaced at once, as the kubelet does it.
 from __future__ import annotations
 
 import json
-import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from datetime import UTC, datetime, timedelta
 from http.client import HTTPConnection
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
 from tests.fakes.certificates import Authority
+from tests.fakes.http_service import Reply, Request, Service
 
 KINDS = ("file", "plugin", "inline")
 """Where a context's user has its token: in a token file, from a credential plugin, in the kubeconfig itself."""
@@ -25,8 +24,10 @@ PLUGIN = "rotating-login"
 _V1 = "client.authentication.k8s.io/v1"
 
 
-class RotatingApi:
+class RotatingApi(Service):
     """The running cluster: `kubeconfig` has a context for each of `KINDS`. `refused` counts answers with 401."""
+
+    methods = ("GET", "POST", "PATCH")
 
     def __init__(self, folder: Path, upstream: str) -> None:
         self.folder = folder
@@ -34,17 +35,25 @@ class RotatingApi:
         self.refused = self.answered = self.number = 0
         self._accepted: frozenset[str] = frozenset()
         self._authority = Authority(folder)
-        self._server = ThreadingHTTPServer(("127.0.0.1", 0), _handler(self, upstream))
-        self._server.daemon_threads = True
-        tls = self._authority.server("cluster", ["127.0.0.1"])
-        self._server.socket = tls.wrap_socket(
-            self._server.socket, server_side=True, do_handshake_on_connect=False
-        )
+        self._upstream = upstream
+        self.tls = self._authority.server("cluster", ["127.0.0.1"])
         program = folder / "bin" / PLUGIN
         program.parent.mkdir()
         program.write_text(f"#!/bin/sh\necho run >> {folder}/runs\ncat {folder}/credential\n")
         program.chmod(0o755)
-        self.rotate()
+
+    def answer_request(self, request: Request) -> Reply:
+        if not self.accepts(request.headers.get("authorization", "")):
+            self.refused += 1
+            status = {"kind": "Status", "code": 401, "message": "Unauthorized", "reason": "Unauthorized"}
+            return Reply.of(status, 401)
+        self.answered += 1
+        headers = {name: value for name, value in request.header_lines if name in ("accept", "content-type")}
+        with closing(HTTPConnection(urlsplit(self._upstream).netloc, timeout=30)) as connection:
+            connection.request(request.method, request.target, request.body or None, headers)
+            response = connection.getresponse()
+            content_type = response.getheader("content-type", "application/json")
+            return Reply(response.status, response.read(), {"content-type": content_type})
 
     def rotate(self, lasts: timedelta = timedelta(hours=1)) -> None:
         """Issue a new token, and refuse the last one."""
@@ -75,8 +84,7 @@ class RotatingApi:
         new.replace(self.folder / name)
 
     def _config(self, token: str) -> dict[str, Any]:
-        port = self._server.server_port
-        cluster = {"server": f"https://127.0.0.1:{port}", "certificate-authority": str(self._authority.file)}
+        cluster = {"server": self.url, "certificate-authority": str(self._authority.file)}
         plugin = {"apiVersion": _V1, "command": PLUGIN, "interactiveMode": "Never"}
         users = {"file": {"tokenFile": "token"}, "plugin": {"exec": plugin}, "inline": {"token": token}}
         return {
@@ -90,44 +98,6 @@ class RotatingApi:
 @contextmanager
 def rotating_api(folder: Path, upstream: str) -> Iterator[RotatingApi]:
     """A cluster in front of the API at `upstream`, with its files in `folder`."""
-    api = RotatingApi(folder, upstream)
-    thread = threading.Thread(target=lambda: api._server.serve_forever(poll_interval=0.02), daemon=True)
-    thread.start()
-    yield api
-    api._server.shutdown()
-    thread.join()
-    api._server.server_close()
-
-
-def _handler(api: RotatingApi, upstream: str) -> type[BaseHTTPRequestHandler]:
-    class Handler(BaseHTTPRequestHandler):
-        protocol_version = "HTTP/1.1"
-
-        def do_GET(self) -> None:
-            body = self.rfile.read(int(self.headers.get("content-length", "0"))) or None
-            if not api.accepts(self.headers.get("authorization", "")):
-                api.refused += 1
-                status = {"kind": "Status", "code": 401, "message": "Unauthorized", "reason": "Unauthorized"}
-                self._answer(401, "application/json", json.dumps(status).encode())
-                return
-            api.answered += 1
-            onward = HTTPConnection(urlsplit(upstream).netloc, timeout=30)
-            headers = {key: self.headers[key] for key in ("accept", "content-type") if key in self.headers}
-            onward.request(self.command, self.path, body, headers)
-            got = onward.getresponse()
-            self._answer(got.status, got.getheader("content-type", "application/json"), got.read())
-            onward.close()
-
-        do_POST = do_PATCH = do_GET
-
-        def _answer(self, status: int, kind: str, body: bytes) -> None:
-            self.send_response(status)
-            self.send_header("content-type", kind)
-            self.send_header("content-length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        def log_message(self, format: str, *args: object) -> None:
-            """Quiet."""
-
-    return Handler
+    with RotatingApi(folder, upstream) as api:
+        api.rotate()
+        yield api

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import json
-import threading
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
-from urllib.parse import parse_qsl, urlsplit
+
+from tests.fakes import http_service
 
 Json = dict[str, Any]
 AGGREGATED = "APIGroupDiscoveryList"
@@ -38,33 +37,16 @@ def scripted(answer: Callable[[Request], Answer]) -> Iterator[tuple[str, list[Re
     """Its URL, and every request so far."""
     asked: list[Request] = []
 
-    class Handler(BaseHTTPRequestHandler):
-        protocol_version = "HTTP/1.1"
+    def answer_request(http_request: http_service.Request) -> http_service.Reply:
+        request = Request(
+            http_request.quoted_path, http_request.query, http_request.headers.get("accept", "")
+        )
+        asked.append(request)
+        response = answer(request)
+        return http_service.Reply(response.status, json.dumps(response.body).encode(), response.headers)
 
-        def do_GET(self) -> None:
-            url = urlsplit(self.path)
-            asked.append(Request(url.path, dict(parse_qsl(url.query)), self.headers.get("accept", "")))
-            said = answer(asked[-1])
-            body = json.dumps(said.body).encode()
-            self.send_response(said.status)
-            for name, value in said.headers.items():
-                self.send_header(name, value)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        def log_message(self, format: str, *args: object) -> None:
-            """Quiet."""
-
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02), daemon=True)
-    thread.start()
-    try:
-        yield f"http://127.0.0.1:{server.server_address[1]}", asked
-    finally:
-        server.shutdown()
-        thread.join()
-        server.server_close()
+    with http_service.served(answer_request, methods=("GET",)) as url:
+        yield url, asked
 
 
 def discovered(documents: Mapping[str, Json], *, aggregated: bool) -> Callable[[Request], Answer]:

@@ -6,10 +6,9 @@ A watch delivers the changes after its resource version and then ends, so a test
 import copy
 import json
 import re
-import threading
 from datetime import UTC, datetime
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from urllib.parse import parse_qsl, urlsplit
+
+from tests.fakes.http_service import Reply, Service
 
 KINDS_BY_GROUP = {
     "": "Pod Service Event ConfigMap Secret Namespace Node",
@@ -24,27 +23,22 @@ def format_now():
     return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-class WatchedKube:
+class WatchedKube(Service):
     """`logs` is keyed by (pod, previous). `namespaces_by_user` limits what an impersonated user may read."""
+
+    methods = ("GET", "POST")
 
     def __init__(self):
         self.objects, self.changes, self.logs, self.requests = {}, [], {}, []
         self.namespaces_by_user = {}
         self.resource_version = self.oldest_resource_version = 1
 
-    def __enter__(self):
-        self._server = ThreadingHTTPServer(("127.0.0.1", 0), _Handler, bind_and_activate=False)
-        self._server.request_queue_size = 64
-        self._server.server_bind()
-        self._server.server_activate()
-        self._server.api, self._server.handle_error = self, lambda *_: None
-        self.url = f"http://127.0.0.1:{self._server.server_port}"
-        threading.Thread(target=self._server.serve_forever, args=(0.01,), daemon=True).start()
-        return self
-
-    def __exit__(self, *_):
-        self._server.shutdown()
-        self._server.server_close()
+    def answer_request(self, request):
+        user = request.headers.get("impersonate-user")
+        if request.method == "GET":
+            return Reply.from_document(*self.respond(request.quoted_path, request.query, user))
+        namespace = request.json["spec"]["resourceAttributes"]["namespace"]
+        return Reply.of({"status": {"allowed": self.is_allowed(user, namespace)}}, 201)
 
     def put(self, kind, namespace, name, *, metadata=None, **fields):
         """Create or replace an object."""
@@ -172,34 +166,3 @@ def _build_discovery_document(*, is_core):
         if is_core == (not group)
     ]
     return {"kind": "APIGroupDiscoveryList", "items": groups}
-
-
-class _Handler(BaseHTTPRequestHandler):
-    protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
-
-    def do_GET(self):
-        url = urlsplit(self.path)
-        user = self.headers.get("Impersonate-User")
-        self._reply(*self.server.api.respond(url.path, dict(parse_qsl(url.query)), user))
-
-    def do_POST(self):
-        review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        namespace = review["spec"]["resourceAttributes"]["namespace"]
-        self._reply(
-            201,
-            {
-                "status": {
-                    "allowed": self.server.api.is_allowed(self.headers.get("Impersonate-User"), namespace)
-                }
-            },
-        )
-
-    def _reply(self, status, document):
-        body = (document if isinstance(document, str) else json.dumps(document)).encode()
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass

@@ -21,7 +21,7 @@ from interlock.core.store.evidence import EvidenceStore
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
 from interlock.tools.registry import ToolDependencies, ToolRunner
-from tests.fakes.kube_api import KubeApi, Served
+from tests.fakes.kube_api import KubeApi, serve_kube_api
 from tests.fakes.replays import NOW, Json, Make, MakeCalls, Serve, Tree
 from tests.support.database.migrated import migrated
 
@@ -73,7 +73,7 @@ def served() -> Iterator[Serve]:
         def start(what: Replay | KubeApi) -> ClusterReads:
             fake = isinstance(what, KubeApi)
             url = (
-                stack.enter_context(Served(what))
+                stack.enter_context(serve_kube_api(what))
                 if fake
                 else stack.enter_context(create_replay_server(what)).url
             )

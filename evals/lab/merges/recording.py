@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import json
-import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from dataclasses import dataclass, field, replace
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from urllib.parse import parse_qsl, quote, urlsplit
+from urllib.parse import quote
 
 from pydantic import JsonValue
 
@@ -22,6 +20,7 @@ from interlock.core.settings import Settings
 from interlock.replay.manifest import Replay
 from interlock.replay.replay_input import unpack_archive
 from interlock.replay.server import create_replay_server
+from tests.fakes import http_service
 
 Answers = dict[str, tuple[int, str]]
 """Status and body, by `key_of` a request."""
@@ -75,34 +74,19 @@ def served(name: str, scratch: Path) -> Iterator[Recorded]:
     recorded = Recorded(scratch / name, scratch / "state")
     answers: Answers = json.loads((recorded.folder / "gitea.json").read_text(encoding="utf-8"))
 
-    class Gitea(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            url = urlsplit(self.path)
-            key = key_of(url.path.split("/", 6)[-1], dict(parse_qsl(url.query)))
-            recorded.requests.append(key)
-            recorded.before_answer()
-            status, body = answers.get(key, (400, f"not recorded: {key}"))
-            with suppress(ConnectionError):  # who asked may have gone
-                self.send_response(status)
-                self.end_headers()
-                self.wfile.write(body.encode())
-
-        def log_message(self, *_: object) -> None:
-            """Write no log."""
-
-    class Server(ThreadingHTTPServer):
-        request_queue_size = 64
+    def answer_request(request: http_service.Request) -> http_service.Reply:
+        key = key_of(request.quoted_path.split("/", 6)[-1], request.query)
+        recorded.requests.append(key)
+        recorded.before_answer()
+        status, body = answers.get(key, (400, f"not recorded: {key}"))
+        return http_service.Reply(status, body.encode())
 
     with (
         create_replay_server(Replay.load(recorded.folder)) as cluster,
-        Server(("127.0.0.1", 0), Gitea) as gitea,
+        http_service.served(answer_request, methods=("GET",), keep_alive=False) as recorded.gitea_url,
     ):
-        threading.Thread(target=gitea.serve_forever, args=(0.02,), daemon=True).start()
-        recorded.cluster_url, recorded.gitea_url = cluster.url, f"http://127.0.0.1:{gitea.server_port}"
-        try:
-            yield recorded
-        finally:
-            gitea.shutdown()
+        recorded.cluster_url = cluster.url
+        yield recorded
 
 
 def _requests(gitops: GitOps, answers: Answers) -> Iterator[tuple[str, dict[str, str]]]:

@@ -20,7 +20,7 @@ from interlock.core.clock import FixedClock
 from interlock.core.errors import Unreachable
 from interlock.core.http.outbound import OutboundClient
 from interlock.core.store import Store
-from tests.fakes.s3 import serving_bucket
+from tests.fakes.s3 import Bucket
 
 pytestmark = pytest.mark.skipif(
     find_spec("boto3") is None, reason="not run: boto3 is not installed (the aws extra)"
@@ -31,7 +31,7 @@ pytestmark = pytest.mark.skipif(
 def bucket(monkeypatch: pytest.MonkeyPatch) -> Iterator[str]:
     """Where the bucket is, as boto3's environment."""
     named = os.environ.get("INTERLOCK_TEST_S3_URL")
-    with serving_bucket() as server:
+    with Bucket() as server:
         settings = {
             "AWS_ENDPOINT_URL": named or server.url,
             "AWS_ACCESS_KEY_ID": "testing",

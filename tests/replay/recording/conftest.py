@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from threading import Thread
 from typing import ClassVar
 
 import pytest
@@ -19,6 +16,7 @@ from interlock.core.redaction import Redactor
 from interlock.replay.manifest import Replay
 from interlock.replay.recording.recorder import Recording, record_cluster
 from interlock.replay.server import create_replay_server
+from tests.fakes.http_service import Reply, Request, Service
 from tests.support.cluster.harness import KubeCluster
 
 Recorder = Callable[..., Recording]
@@ -62,10 +60,10 @@ def recorder(tmp_path: Path) -> Recorder:
     return run
 
 
-class Flaky(BaseHTTPRequestHandler):
+class Flaky(Service):
     """A tiny API server: two kinds; listing the first fails, and after that everything does when `dies` is set."""
 
-    dies = False
+    keep_alive = False
     failed = False
     documents: ClassVar[dict[str, object]] = {
         "/version": {"gitVersion": "v1.20.2"},
@@ -83,29 +81,22 @@ class Flaky(BaseHTTPRequestHandler):
         "/api/v1/namespaces/shop/pods": {"kind": "PodList", "apiVersion": "v1", "items": []},
     }
 
-    def do_GET(self) -> None:
-        known = self.documents.get(self.path.partition("?")[0])
-        dead = type(self).dies and type(self).failed
-        type(self).failed = type(self).failed or known is None
-        self.send_response(200 if known and not dead else 503)
-        self.send_header("Content-Type", "application/json")
-        self.end_headers()
-        self.wfile.write(json.dumps(known if not dead else {}).encode())
+    def __init__(self, *, dies: bool) -> None:
+        self.dies = dies
 
-    def log_message(self, *_: object) -> None:
-        """Quiet."""
+    def answer_request(self, request: Request) -> Reply:
+        if self.dies and self.failed:
+            return Reply.of({}, 503)
+        if request.path in self.documents:
+            return Reply.of(self.documents[request.path])
+        self.failed = True
+        return Reply.of(None, 503)
 
 
 @pytest.fixture(params=[False, True], ids=["one kind fails", "the server dies"])
 def flaky_reader(request: pytest.FixtureRequest) -> Iterator[tuple[ClusterReader, bool]]:
     """A reader of such a server, and whether the server dies at the first failure."""
-    handler = type("Handler", (Flaky,), {"dies": request.param, "failed": False})
-    server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
-    thread = Thread(target=server.serve_forever, args=(0.02,))
-    thread.start()
-    reader = build_cluster_reader_from_url("flaky", f"http://127.0.0.1:{server.server_port}")
-    yield reader, request.param
-    reader.close()
-    server.shutdown()
-    thread.join()
-    server.server_close()
+    with Flaky(dies=request.param) as server:
+        reader = build_cluster_reader_from_url("flaky", server.url)
+        yield reader, request.param
+        reader.close()

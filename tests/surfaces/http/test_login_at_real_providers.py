@@ -19,7 +19,6 @@ from tests.fakes.identity_vendors import (
     SECRET,
     Vendor,
     VendorServer,
-    running_vendor,
 )
 
 Serve = Callable[..., Any]
@@ -31,7 +30,7 @@ def signed_in(serve: Serve) -> Callable[..., tuple[httpx.Response, str, VendorSe
     """Signs in as a browser does, following every redirect; the last answer, who we are then, and the provider."""
 
     def walk(vendor: Vendor, claims: dict[str, Any] | None = None, **more: Any) -> Any:
-        with running_vendor(vendor) as provider:
+        with VendorServer(vendor) as provider:
             provider.claims |= claims or {}
             oidc = {
                 "issuer": provider.issuer,

@@ -33,7 +33,7 @@ from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
 from interlock.surfaces.service.server import build_service_uvicorn_config
 from tests.fakes.identity_provider import Provider, running_provider
-from tests.fakes.kube_api import KubeApi, Served
+from tests.fakes.kube_api import KubeApi, serve_kube_api
 
 DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"
 ERAS = ("legacy", "2026-07-28")
@@ -143,7 +143,7 @@ def kube() -> Iterator[tuple[KubeApi, str]]:
     api = KubeApi().serves(
         "", "v1", ("pods", "Pod", True), ("events", "Event", True), ("secrets", "Secret", True)
     )
-    with Served(api) as url:
+    with serve_kube_api(api) as url:
         yield api, url
 
 

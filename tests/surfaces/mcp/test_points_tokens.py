@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import json
-import threading
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 import pytest
@@ -14,6 +12,7 @@ import pytest
 from interlock.core.clock import SystemClock
 from interlock.core.identity.tokens import Tokens
 from interlock.tools.registry import load_all_tools
+from tests.fakes.http_service import Reply, Request, Service
 
 LIST = {"kind": "pods", "namespace": "checkout"}
 CALL = {"name": "kubernetes_list", "arguments": LIST}
@@ -89,43 +88,22 @@ def test_point_05_a_token_without_our_scopes_is_403(serve: Any, wire: Any, provi
         assert client.post("/mcp", **wire.modern("tools/list", **bearer(metrics))).status_code == 403
 
 
-class Heard:
+class Heard(Service):
     """A cluster that writes down the headers it got."""
 
     def __init__(self) -> None:
         self.headers: list[dict[str, str]] = []
-        heard = self.headers
 
-        class Handler(BaseHTTPRequestHandler):
-            def do_GET(self) -> None:
-                heard.append(
-                    {name.lower(): value for name, value in self.headers.items()} | {":path": self.path}
-                )
-                body = json.dumps(
-                    {"kind": "Status", "code": 403, "reason": "Forbidden", "message": "no"}
-                ).encode()
-                self.send_response(403)
-                self.send_header("content-length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-
-            def log_message(self, format: str, *args: object) -> None:
-                """Quiet."""
-
-        self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server.server_port}"
+    def answer_request(self, request: Request) -> Reply:
+        self.headers.append({**request.headers, ":path": request.target})
+        return Reply.of({"kind": "Status", "code": 403, "reason": "Forbidden", "message": "no"}, 403)
 
 
 @pytest.fixture
 def heard() -> Any:
     """A cluster that writes down what it is sent."""
-    made = Heard()
-    thread = threading.Thread(target=lambda: made.server.serve_forever(poll_interval=0.02))
-    thread.start()
-    yield made
-    made.server.shutdown()
-    thread.join()
-    made.server.server_close()
+    with Heard() as cluster:
+        yield cluster
 
 
 def test_point_06_the_callers_token_goes_no_further(serve: Any, wire: Any, provider: Any, heard: Any) -> None:

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import json
-import threading
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
-from urllib.parse import parse_qs
+
+from tests.fakes import http_service
 
 Answer = Callable[[str, Mapping[str, str], Mapping[str, str]], tuple[int, Any]]
 """Path, headers in small letters and form to status and JSON."""
@@ -39,28 +37,9 @@ def slow(path: str, headers: Mapping[str, str], form: Mapping[str, str]) -> tupl
 def served(answer: Answer) -> Iterator[str]:
     """The URL at which it answers."""
 
-    class Handler(BaseHTTPRequestHandler):
-        def _any(self) -> None:
-            body = self.rfile.read(int(self.headers.get("content-length") or 0)).decode()
-            form = {name: values[0] for name, values in parse_qs(body).items()}
-            status, said = answer(self.path, {k.lower(): v for k, v in self.headers.items()}, form)
-            reply = json.dumps(said).encode()
-            self.send_response(status)
-            self.send_header("content-length", str(len(reply)))
-            self.end_headers()
-            self.wfile.write(reply)
+    def answer_request(request: http_service.Request) -> http_service.Reply:
+        status, document = answer(request.target, request.headers, request.form)
+        return http_service.Reply.of(document, status)
 
-        do_GET = do_POST = _any
-
-        def log_message(self, *_: object) -> None:
-            """Quiet."""
-
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    thread = threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True)
-    thread.start()
-    try:
-        yield f"http://127.0.0.1:{server.server_port}"
-    finally:
-        server.shutdown()
-        server.server_close()
-        thread.join()
+    with http_service.served(answer_request, methods=("GET", "POST"), keep_alive=False) as url:
+        yield url

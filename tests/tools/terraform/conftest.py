@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import http.server
 import os
-import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -19,6 +17,7 @@ from interlock.core.store import Store, open_default_sqlite_store
 from interlock.core.store.evidence import EvidenceStore
 from interlock.tools.registry import ToolDependencies, ToolRunner
 from interlock.tools.terraform.workspaces import Workspaces
+from tests.fakes.http_service import Reply, Request, served
 from tests.support.database.migrated import migrated
 from tests.tools.terraform.runs import program
 
@@ -69,17 +68,9 @@ def listener() -> Iterator[tuple[str, list[str]]]:
     """A server on loopback, and what it was asked for."""
     asked: list[str] = []
 
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            asked.append(self.path)
-            self.send_response(404)
-            self.end_headers()
+    def answer_request(request: Request) -> Reply:
+        asked.append(request.target)
+        return Reply(404)
 
-        def log_message(self, format: str, *args: object) -> None:
-            pass
-
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
-    yield f"http://127.0.0.1:{server.server_port}", asked
-    server.shutdown()
-    server.server_close()
+    with served(answer_request, keep_alive=False) as url:
+        yield url, asked

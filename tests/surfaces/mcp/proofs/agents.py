@@ -28,7 +28,7 @@ from evals.bench.node import install, node
 from evals.bench.report import Figure, report
 from tests.fakes.identity_provider import running_provider
 from tests.surfaces.mcp.proofs.conftest import served
-from tests.surfaces.mcp.proofs.scripted_model import Json, serve_scripted_model
+from tests.surfaces.mcp.proofs.scripted_model import Json, ScriptedModel
 from tests.surfaces.mcp.sample_workspace import create_workspace
 
 _LOCK_FOLDER = Path(__file__).parent / "npm/agents"
@@ -111,7 +111,7 @@ def _run_client(
 ) -> Iterator[Figure]:
     (home / f".{client}").mkdir(parents=True)
     folders = [node().parent, install(_LOCK_FOLDER) / ".bin", Path(_INTERLOCK).parent, os.environ["PATH"]]
-    with serve_scripted_model({tool: args for tool, (args, _) in steps.items()}) as model:
+    with ScriptedModel({tool: args for tool, (args, _) in steps.items()}) as model:
         environment = {
             "HOME": str(home),
             "PATH": os.pathsep.join(map(str, folders)),

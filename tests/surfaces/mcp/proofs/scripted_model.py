@@ -3,24 +3,32 @@
 from __future__ import annotations
 
 import json
-import threading
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from collections.abc import Mapping
 from typing import Any
+
+from tests.fakes.http_service import Reply, Request, Service
 
 Json = dict[str, Any]
 
 
-class ScriptedModel(ThreadingHTTPServer):
+class ScriptedModel(Service):
     """`first_tools` are Interlock's tools in the first request. `outputs` are the results as the model gets them."""
 
+    methods = ("POST",)
+
     def __init__(self, calls: Mapping[str, Json]) -> None:
-        super().__init__(("127.0.0.1", 0), _Handler)
-        self.url = f"http://127.0.0.1:{self.server_port}"
         self.first_tools: set[str] | None = None
         self.outputs: dict[str, str] = {}
         self._calls = calls
+
+    def answer_request(self, request: Request) -> Reply:
+        if request.path.endswith("/responses"):
+            events = self.answer_codex(request.json)
+        elif "streamGenerateContent" in request.path:
+            events = self.answer_gemini(request.json)
+        else:
+            return Reply(404)
+        return Reply.from_events([json.dumps(event) for event in events])
 
     def answer_codex(self, request: Json) -> list[Json]:
         groups = [tool for tool in request["tools"] if "interlock" in tool.get("name", "")]
@@ -63,34 +71,3 @@ class ScriptedModel(ThreadingHTTPServer):
         self.outputs = dict(zip(self._calls, map(str, outputs), strict=False))
         name = [*self._calls, ""][len(self.outputs)]
         return name if name in tools else ""
-
-
-class _Handler(BaseHTTPRequestHandler):
-    server: ScriptedModel
-
-    def do_POST(self) -> None:
-        request = json.loads(self.rfile.read(int(self.headers["content-length"])))
-        if self.path.endswith("/responses"):
-            events = self.server.answer_codex(request)
-        elif "streamGenerateContent" in self.path:
-            events = self.server.answer_gemini(request)
-        else:
-            self.send_error(404)
-            return
-        self.send_response(200)
-        self.send_header("content-type", "text/event-stream")
-        self.end_headers()
-        self.wfile.write("".join(f"data: {json.dumps(event)}\n\n" for event in events).encode())
-
-    def log_message(self, format: str, *args: object) -> None:
-        return
-
-
-@contextmanager
-def serve_scripted_model(calls: Mapping[str, Json]) -> Iterator[ScriptedModel]:
-    with ScriptedModel(calls) as model:
-        threading.Thread(target=model.serve_forever).start()
-        try:
-            yield model
-        finally:
-            model.shutdown()
