@@ -4,11 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import decode_text
-from interlock.core.hcl.parser import find_body_node, parse_hcl, read_block_type_and_labels, read_node_text
+from interlock.core.hcl.parser import (
+    find_body_node,
+    iter_descendants,
+    parse_hcl,
+    read_block_type_and_labels,
+    read_node_text,
+)
 
 if TYPE_CHECKING:
     from tree_sitter import Node
@@ -36,6 +43,20 @@ class Block:
     def find_nested_blocks(self, kind: str) -> tuple[Block, ...]:
         """Return the directly nested blocks of one kind."""
         return tuple(block for block in self.blocks if block.kind == kind)
+
+    @cached_property
+    def function_calls(self) -> list[tuple[str, Node]]:
+        """The name and node of every function call in the block."""
+        expressions = [attribute.expression for attribute in self.attributes.values()]
+        calls = [
+            node
+            for expression in expressions
+            if b"(" in (expression.text or b"")
+            for node in iter_descendants(expression)
+            if node.type == "function_call"
+        ]
+        nested_calls = [call for block in self.blocks for call in block.function_calls]
+        return [(read_node_text(call.named_children[0]), call) for call in calls] + nested_calls
 
 
 def parse_hcl_file(raw: bytes, name: str) -> Block | None:

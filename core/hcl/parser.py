@@ -8,6 +8,7 @@ braces are balanced. Guarantee: a file takes at most a few seconds.
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from functools import cache
 from typing import TYPE_CHECKING
 
@@ -49,6 +50,15 @@ def read_block_type_and_labels(block: Node) -> tuple[str, list[str]]:
 def read_node_text(node: Node) -> str:
     """Return the source text of a node."""
     return (node.text or b"").decode("utf-8", "replace")
+
+
+def iter_descendants(node: Node) -> Iterator[Node]:
+    """Yield a node and all named nodes inside it."""
+    pending_nodes = [node]
+    while pending_nodes:
+        node = pending_nodes.pop()
+        pending_nodes += node.named_children
+        yield node
 
 
 @cache

@@ -17,6 +17,7 @@ from pathlib import Path
 import yaml
 
 from evals.bench.report import Figure, report
+from interlock.core.hcl.parser import parse_hcl
 from interlock.index import folder as folders
 from interlock.index.code.codebase import Codebase, parse_code_file, select_parser_for_path
 from interlock.index.code.graph import Edge, ReferenceGraph, build_reference_graph
@@ -147,7 +148,7 @@ def main() -> int:
     parser.add_argument("--repos", type=Path, required=True, help="the folder with the four checkouts")
     repos = parser.parse_args().repos
     all_files = list(files(repos))
-    hcl.parse_hcl("")  # the parser's own import is not the files' cost
+    parse_hcl("")  # the parser's own import is not the files' cost
     began = time.process_time()
     read = {file.path: facts for file in all_files if (facts := parse_code_file(file.path, file.text))}
     seconds = time.process_time() - began

@@ -17,7 +17,7 @@ from interlock.tools.rendering.terraform.variables import parse_hcl
 if TYPE_CHECKING:
     from tree_sitter import Node
 
-_LOCAL_SOURCE_PATTERN = re.compile(rb'(?m)^[^#\n]*?\bsource\s*=\s*"(\.\.?(?:/[^"]*)?)"')
+_LOCAL_SOURCE_PATTERN = re.compile(rb'source(?<!\wsource)\s*=\s*"(\.\.?(?:/[^"]*)?)"')
 _SKIPPED_BLOCKS = frozenset({"lifecycle", "provisioner", "connection", "precondition"})
 _SKIPPED_ARGUMENTS = frozenset({"depends_on", "provider", "providers"})
 
@@ -75,13 +75,19 @@ def collect_module_files(files: Files, folder: str) -> frozenset[str]:
         current_folder = pending_folders.pop()
         for path in list_module_code_files(files, current_folder):
             paths.add(path)
-            sources = _LOCAL_SOURCE_PATTERN.findall(files[path])
             called_folders = {
-                join_repository_path(current_folder, source.decode(errors="replace")) for source in sources
+                join_repository_path(current_folder, source) for source in _iter_local_sources(files[path])
             }
             pending_folders += called_folders - visited_folders
             visited_folders |= called_folders
     return frozenset(paths)
+
+
+def _iter_local_sources(content: bytes) -> Iterator[str]:
+    for match in _LOCAL_SOURCE_PATTERN.finditer(content):
+        line_start = content.rfind(b"\n", 0, match.start()) + 1
+        if content.find(b"#", line_start, match.start()) < 0:
+            yield match[1].decode(errors="replace")
 
 
 def _iter_arguments(

@@ -8,11 +8,11 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
-from posixpath import basename, commonpath, dirname
+from posixpath import basename, dirname
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
-from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, list_variable_files
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, VARIABLE_FILE_SUFFIXES, list_variable_files
 from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
     SHARED_NAMES,
@@ -22,11 +22,12 @@ from interlock.tools.rendering.basis.environments import (
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.terraform.module import evaluate_root_module
 from interlock.tools.rendering.terraform.module_code import collect_module_files
-from interlock.tools.rendering.terraform.variables import parse_variable_file
+from interlock.tools.rendering.terraform.variables import parse_hcl, parse_variable_file
 
 _DECLARATION_PATTERN = re.compile(rb'(?m)^[ \t]*variable\s+"?([\w-]+)')
 _CONTENT_PATTERN = re.compile(rb"(?m)^[ \t]*(?:resource|module|data|locals|output)\s")
 _LIBRARY_FOLDERS = frozenset({"modules", "examples", "vendor"})
+_BACKEND_KEYS = frozenset({"key", "bucket", "storage_account_name", "prefix"})
 _PIPELINE_NOTE = (
     "variable files were paired by their paths; -var, TF_VAR_ and workspace variables are not read"
 )
@@ -44,13 +45,13 @@ class TerraformRoot(Target):
 
 
 def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | None]) -> list[TerraformRoot]:
-    code_files = {path: content for path, content in files.items() if path.endswith(CODE_FILE_SUFFIXES)}
+    code_files = {path: files[path] for path in files if path.endswith(CODE_FILE_SUFFIXES)}
     folders = {
         dirname(path)
         for path, content in code_files.items()
         if _CONTENT_PATTERN.search(content) or path.endswith(".json")
     }
-    module_files = {folder: collect_module_files(code_files, folder) for folder in sorted(folders)}
+    module_files = {folder: collect_module_files(files, folder) for folder in sorted(folders)}
     called_folders = {
         dirname(path)
         for folder, paths in module_files.items()
@@ -66,9 +67,10 @@ def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | No
         )
     automatic_files = {folder: list_variable_files(files, folder) for folder in folders}
     named_files: dict[str, list[str]] = {folder: [] for folder in declared_names}
-    for path in sorted(files):
-        if path.endswith((".tfvars", ".tfvars.json")) and path not in automatic_files.get(dirname(path), ()):
-            for folder in _select_roots(files, path, declared_names):
+    root_index = _RootIndex(declared_names)
+    for path in sorted(path for path in files if path.endswith(VARIABLE_FILE_SUFFIXES)):
+        if path not in automatic_files.get(dirname(path), ()):
+            for folder in root_index.select_roots(path, _read_variable_names(path, files[path])):
                 named_files[folder].append(path)
     return [
         TerraformRoot(
@@ -85,36 +87,56 @@ def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | No
     ]
 
 
-def _select_roots(files: Files, path: str, declared_names: Mapping[str, set[str]]) -> list[str]:
-    """Return the roots of a variable file: the one around it, the one it names, or the nearest that fit."""
+def _read_variable_names(path: str, content: bytes) -> set[str]:
     try:
-        names = {value.name for value in parse_variable_file(path, files[path])}
+        if path.endswith(".json"):
+            return {value.name for value in parse_variable_file(path, content)}
+        return set(parse_hcl(path, content).attributes)
     except BadInput:  # the evaluation of its root reports this
-        names = set()
-    if re.search(r"(?<![a-z])backend", basename(path)) and names & {
-        "key",
-        "bucket",
-        "storage_account_name",
-        "prefix",
-    }:
+        return set()
+
+
+class _RootIndex:
+    """The root modules with the variables that they declare, by each folder above them."""
+
+    def __init__(self, declared_names: Mapping[str, set[str]]) -> None:
+        self._declared_names = declared_names
+        self._root_names = {basename(folder) for folder in declared_names if folder}
+        self._roots_below: dict[str, list[str]] = {}
+        for folder in declared_names:
+            for parent in _iter_parent_folders(f"{folder}/"):
+                self._roots_below.setdefault(parent, []).append(folder)
+
+    def select_roots(self, path: str, names: set[str]) -> list[str]:
+        """Return the roots of a variable file: the one around it, the one it names, or the nearest that fit."""
+        if re.search(r"(?<![a-z])backend", basename(path)) and names & _BACKEND_KEYS:
+            return []
+        parents = list(_iter_parent_folders(path))
+        for parent in parents:
+            if parent and parent in self._declared_names:
+                return [parent] if not names or names & self._declared_names[parent] else []
+        named_roots = self._root_names & {*dirname(path).split("/"), _get_stem(path)}
+        for parent in parents:
+            candidates = self._roots_below.get(parent, ())
+            if roots := [root for root in candidates if self._fits_root(root, path, names, named_roots)]:
+                return roots
         return []
-    roots = [folder for folder, declared in declared_names.items() if not names or names & declared]
-    if enclosing_roots := [folder for folder in declared_names if path.startswith(f"{folder}/")]:
-        return [folder for folder in roots if folder == max(enclosing_roots, key=len)]
-    stem = _get_stem(path)
-    words = {*dirname(path).split("/"), stem}
-    if any(basename(folder) in words for folder in declared_names if folder):
-        roots = [folder for folder in roots if basename(folder) in words]
-    else:
-        roots = [folder for folder in roots if names and _LIBRARY_FOLDERS.isdisjoint(folder.split("/"))]
-        if stem not in SHARED_NAMES:
-            roots = [
-                folder
-                for folder in roots
-                if 2 * len(names & declared_names[folder]) > min(len(names), len(declared_names[folder]))
-            ]
-    closeness = {folder: len(commonpath([folder, path])) for folder in roots}
-    return [folder for folder in roots if closeness[folder] == max(closeness.values())]
+
+    def _fits_root(self, root: str, path: str, names: set[str], named_roots: set[str]) -> bool:
+        declared_names = self._declared_names[root]
+        if named_roots:
+            return basename(root) in named_roots and not (names and names.isdisjoint(declared_names))
+        shared_count = len(names & declared_names)
+        if not shared_count or not _LIBRARY_FOLDERS.isdisjoint(root.split("/")):
+            return False
+        return _get_stem(path) in SHARED_NAMES or 2 * shared_count > min(len(names), len(declared_names))
+
+
+def _iter_parent_folders(path: str) -> Iterator[str]:
+    """Yield the folders above a path, from the nearest to the root of the repository."""
+    while path:
+        path = path.rpartition("/")[0]
+        yield path
 
 
 def _iter_environments(folder: str, paths: list[str]) -> Iterator[tuple[str, list[str]]]:

@@ -15,7 +15,7 @@ from interlock.core.hcl.expressions import (
     iter_object_entries,
 )
 from interlock.core.hcl.parser import read_node_text
-from interlock.tools.rendering.basis.manifests import FieldPath
+from interlock.tools.rendering.basis.yaml_dialects import FieldPath
 from interlock.tools.rendering.basis.unknowns import COMPUTED
 
 if TYPE_CHECKING:

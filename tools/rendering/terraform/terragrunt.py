@@ -5,20 +5,22 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import cache, partial
+from posixpath import basename
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files
+from interlock.core.formats.file_tree import Files, list_direct_files
+from interlock.core.hcl.blocks import Block
 from interlock.core.hcl.expressions import (
     evaluate_call_arguments,
     evaluate_expression,
     list_argument_nodes,
 )
-from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, list_module_code_files, list_variable_files
+from interlock.core.hcl.module_files import list_module_code_files, list_variable_files
 from interlock.core.hcl.parser import read_node_text
-from interlock.tools.rendering.basis.environments import split_environment
 from interlock.tools.rendering.basis.model import Evaluation, Setting, Target
 from interlock.tools.rendering.basis.unknowns import COMPUTED
 from interlock.tools.rendering.terraform.module import evaluate_root_module
@@ -26,10 +28,12 @@ from interlock.tools.rendering.terraform.module_code import collect_module_files
 from interlock.tools.rendering.terraform.syntax import map_nested_expressions, unwrap_expression
 from interlock.tools.rendering.terraform.terragrunt_scope import (
     ENVIRONMENT_VARIABLE_PATTERN,
+    collect_config_files,
     compute_expressions,
     find_local_expression,
     open_configs,
     resolve_file_argument,
+    split_unit_environment,
 )
 from interlock.tools.rendering.terraform.variables import (
     ANY_VARIABLE,
@@ -63,14 +67,16 @@ class TerragruntUnit(Target):
 
 
 def find_terragrunt_targets(files: Files) -> list[TerragruntUnit]:
-    code_files = {path: content for path, content in files.items() if path.endswith(CODE_FILE_SUFFIXES)}
+    collect_called_files = cache(partial(collect_module_files, files))
     targets = []
     for unit in read_terragrunt_units(files, open_configs(files)):
-        environment, name = split_environment(unit.path)
-        folder = _find_module_folder(code_files, unit)
-        paths = {layer.file for layer in unit.layers}
+        environment, name = split_unit_environment(unit.path)
+        folder = _find_module_folder(files, unit)
+        paths = collect_config_files(files, unit)
+        paths.update(list_module_code_files(files, unit.path))
+        paths.update(path for path in _list_unit_variable_files(files, unit, folder) if path in files)
         if folder is not None:
-            paths |= collect_module_files(code_files, folder)
+            paths |= collect_called_files(folder)
         targets.append(
             TerragruntUnit(
                 deployer="terragrunt",
@@ -78,11 +84,6 @@ def find_terragrunt_targets(files: Files) -> list[TerragruntUnit]:
                 unit=name,
                 folder=folder,
                 paths=frozenset(paths),
-                inline_text=" ".join(
-                    f"{value.name} {value.value}"
-                    for value in unit.inputs
-                    if folder is None or isinstance(value.value, dict)
-                ),
                 notes=tuple(_iter_assumptions(files, unit, folder)),
                 config=unit,
             )
@@ -90,13 +91,13 @@ def find_terragrunt_targets(files: Files) -> list[TerragruntUnit]:
     return targets
 
 
-def _find_module_folder(code_files: Files, unit: Unit) -> str | None:
+def _find_module_folder(files: Files, unit: Unit) -> str | None:
     if unit.source is None:
-        return unit.path if list_module_code_files(code_files, unit.path) else None
+        return unit.path if list_module_code_files(files, unit.path) else None
     source = unit.source.value
     sources = [source] if isinstance(source, str) else re.findall(r'"(\.\.?/[\w./-]*)"', str(source))
     folders = (unit.layers[0].scope.resolve_path(source).lstrip("/") for source in sources)
-    return next((folder for folder in folders if list_module_code_files(code_files, folder)), None)
+    return next((folder for folder in folders if list_module_code_files(files, folder)), None)
 
 
 def _iter_assumptions(files: Files, unit: Unit, folder: str | None) -> Iterator[str]:
@@ -195,48 +196,58 @@ def _find_read_file(files: Files, layer: Layer, node: Node) -> str:
 
 def _iter_variable_file_inputs(files: Files, unit: Unit, folder: str | None) -> Iterator[VariableInput]:
     """Yield the values of variable files, which Terraform prefers to Terragrunt's inputs."""
-    paths = [] if folder in (None, unit.path) else list_variable_files(files, folder or "")
-    paths += list_variable_files(files, unit.path)
-    paths += [file.name for file in unit.generated_files if ".tfvars" in file.name]
-    for layer in reversed(unit.layers):
-        paths += _iter_extra_variable_files(files, layer)
-    for path in paths:
+    for path in _list_unit_variable_files(files, unit, folder):
         yield from parse_variable_file(path, files[path]) if path in files else [VariableInput(ANY_VARIABLE)]
 
 
-def _iter_extra_variable_files(files: Files, layer: Layer) -> Iterator[str]:
-    """Yield the files that `extra_arguments` pass, and '' for variables that cannot be read."""
-    for terraform in layer.config.find_nested_blocks("terraform"):
-        for block in terraform.find_nested_blocks("extra_arguments"):
-            for key in ("env_vars", "arguments", "required_var_files", "optional_var_files"):
-                attribute = block.attributes.get(key)
-                value = evaluate_expression(attribute.expression, layer.scope) if attribute else []
-                for entry in value if isinstance(value, list) else [value]:
-                    if not key.endswith("_files") and not re.search("-var|TF_VAR_", str(entry)):
-                        continue
-                    path = (
-                        layer.scope.resolve_path(entry.removeprefix("-var-file=")).lstrip("/")
-                        if isinstance(entry, str)
-                        else ""
-                    )
-                    if key != "optional_var_files" or not path or path in files:
-                        yield path
+def _list_unit_variable_files(files: Files, unit: Unit, folder: str | None) -> list[str]:
+    """Return a unit's variable files, lowest precedence first. Terragrunt copies its folder over the module."""
+    module_files = [] if folder is None else list_direct_files(files, folder)
+    paths_by_name = {basename(path): path for path in (*module_files, *list_direct_files(files, unit.path))}
+    paths = [paths_by_name[name] for name in list_variable_files(dict.fromkeys(paths_by_name, b""), "")]
+    paths += ["" for file in unit.generated_files if ".tfvars" in file.name]
+    for layer, block in unit.list_merged_blocks("terraform", "extra_arguments"):
+        paths += _iter_extra_variable_files(files, layer, block)
+    return paths
+
+
+def _iter_extra_variable_files(files: Files, layer: Layer, block: Block) -> Iterator[str]:
+    """Yield the files that `extra_arguments` pass to an apply, and '' for variables that cannot be read."""
+    values = {
+        key: evaluate_expression(entry.expression, layer.scope) for key, entry in block.attributes.items()
+    }
+    commands = values.get("commands")
+    if isinstance(commands, list) and all(isinstance(name, str) and name != "apply" for name in commands):
+        return
+    for key in ("env_vars", "arguments", "required_var_files", "optional_var_files"):
+        value = values.get(key, [])
+        for entry in value if isinstance(value, list) else [value]:
+            if not key.endswith("_files") and not re.search("-var|TF_VAR_", str(entry)):
+                continue
+            if not isinstance(entry, str):
+                yield ""
+                continue
+            path = layer.scope.resolve_path(entry.removeprefix("-var-file=")).lstrip("/")
+            if key != "optional_var_files" or path in files:
+                yield path
 
 
 def _iter_added_code(files: Files, unit: Unit) -> Iterator[tuple[str, bytes]]:
     """Yield the code that Terragrunt puts beside the module, under the path of the file that holds it."""
     yield from ((path, files[path]) for path in list_module_code_files(files, unit.path))
-    for layer in reversed(unit.layers):
-        inline_code = ""
-        for block in layer.config.find_nested_blocks("generate"):
-            contents = block.attributes.get("contents")
-            if not contents or not layer.scope.evaluate_as_text(block.attributes.get("path")).endswith(".tf"):
-                continue
-            if path := _find_read_file(files, layer, contents.expression):
-                yield path, files[path]
-            elif isinstance(text := evaluate_expression(contents.expression, layer.scope), str):
-                inline_code += "\n" * max(1, contents.line - inline_code.count("\n")) + text
-        yield layer.file, inline_code.encode()
+    inline_code = {layer.file: "" for layer in reversed(unit.layers)}
+    for layer, block in unit.list_merged_blocks("generate"):
+        contents = block.attributes.get("contents")
+        is_code = layer.scope.evaluate_as_text(block.attributes.get("path")).endswith(".tf")
+        is_disabled = layer.scope.evaluate_as_text(block.attributes.get("disable")) == "True"
+        if not contents or not is_code or is_disabled:
+            continue
+        if path := _find_read_file(files, layer, contents.expression):
+            yield path, files[path]
+        elif isinstance(text := evaluate_expression(contents.expression, layer.scope), str):
+            padding = "\n" * max(1, contents.line - inline_code[layer.file].count("\n"))
+            inline_code[layer.file] += padding + text
+    yield from ((path, code.encode()) for path, code in inline_code.items())
 
 
 def _iter_input_settings(inputs: list[VariableInput]) -> Iterator[Setting]:

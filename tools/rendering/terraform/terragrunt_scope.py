@@ -16,7 +16,13 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
-from interlock.core.hcl.expressions import Unknown, Value, evaluate_call_arguments
+from interlock.core.hcl.expressions import (
+    Unknown,
+    Value,
+    evaluate_call_arguments,
+    evaluate_expression,
+    list_argument_nodes,
+)
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, split_environment
 from interlock.tools.rendering.basis.layers import decode_file
 from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
@@ -33,14 +39,15 @@ from interlock.tools.rendering.terraform.syntax import (
     rewrite_expression,
 )
 from interlock.tools.rendering.terraform.variables import parse_hcl
-from interlock.tools.terraform.terragrunt.configs import Configs
+from interlock.tools.terraform.terragrunt.configs import UNIT_FILE, Configs
 from interlock.tools.terraform.terragrunt.scope import ConfigScope
-from interlock.tools.terraform.terragrunt.units import Layer
+from interlock.tools.terraform.terragrunt.units import Layer, Unit
 
 if TYPE_CHECKING:
     from tree_sitter import Node
 
 ENVIRONMENT_VARIABLE_PATTERN = re.compile(r"(?:TF_VAR_|TG_)?(?i:env|environment|stage)")
+_READING_FUNCTION_PATTERN = re.compile(r"\w*file\w*|read_terragrunt_config|mark_as_read")
 _TERRAGRUNT_FUNCTION_PATTERN = re.compile(r"(?:get|read|find_in|path_relative|sops|run|mark_as)_\w+")
 
 
@@ -66,7 +73,33 @@ def open_configs(files: Files) -> Configs:
 
 def resolve_file_argument(scope: ConfigScope, function: str, name: str) -> str:
     """Resolve a path. `file` starts at the file that calls it, and Terragrunt's functions at the unit."""
-    return scope.resolve_path(join(dirname(scope.file), name) if function == "file" else name).lstrip("/")
+    if function.startswith(("file", "templatefile")):
+        name = join(dirname(scope.file), name)
+    return scope.resolve_path(name).lstrip("/")
+
+
+def collect_config_files(files: Files, unit: Unit) -> set[str]:
+    """Return the files of a unit, of its includes, and those that their functions read."""
+    pending_scopes = [layer.scope for layer in unit.layers[:1]]
+    for include in unit.includes:
+        unit_scope = pending_scopes[0]
+        pending_scopes.append(unit_scope.create_scope_for_file(f"/{include.value}", unit_scope.unit))
+    paths = {join(unit.path, UNIT_FILE)}
+    opened_configs = set()
+    while pending_scopes:
+        scope = pending_scopes.pop()
+        paths.add(scope.file.lstrip("/"))
+        for function, call in scope.config.function_calls if scope.config else ():
+            arguments = list_argument_nodes(call) if _READING_FUNCTION_PATTERN.fullmatch(function) else []
+            name = evaluate_expression(arguments[0], scope) if arguments else None
+            if not isinstance(name, str):
+                continue
+            path = resolve_file_argument(scope, function, name)
+            paths.add(path)
+            if function == "read_terragrunt_config" and path not in opened_configs:
+                opened_configs.add(path)
+                pending_scopes.append(scope.create_scope_for_file(f"/{path}", f"/{path}"))
+    return {path for path in paths if path in files}
 
 
 def find_local_expression(layer: Layer, name: str) -> Node | None:
@@ -116,10 +149,16 @@ def _format_static_value(value: Value, function: str = "") -> str:
 
 
 def _assume_environment_variable(scope: ConfigScope, name: str, _default: Value = None) -> Value:
-    environment = split_environment(dirname(scope.unit).lstrip("/"))[0]
-    if ENVIRONMENT_VARIABLE_PATTERN.fullmatch(name) and environment != DEFAULT_ENVIRONMENT:
-        return environment
-    return Unknown(name)
+    if not ENVIRONMENT_VARIABLE_PATTERN.fullmatch(name):
+        return Unknown(name)
+    environment, _ = split_unit_environment(dirname(scope.unit).lstrip("/"))
+    return Unknown(name) if environment == DEFAULT_ENVIRONMENT else environment
+
+
+@lru_cache(maxsize=8192)
+def split_unit_environment(folder: str) -> tuple[str, str]:
+    """Remember `split_environment`, which every `get_env` of a unit needs."""
+    return split_environment(folder)
 
 
 @lru_cache(maxsize=64)

@@ -28,11 +28,13 @@ class Configs:
     locals: dict[tuple[str, str, str], Value] = field(default_factory=dict)
     includes: dict[tuple[str, str], str] = field(default_factory=dict)
     functions: Mapping[str, Callable[..., Value]] = field(default_factory=dict)
-    _parsed_files: dict[str, Block | None] = field(default_factory=dict)
+    _parsed_files: dict[bytes, Block | None] = field(default_factory=dict)
 
     def get_parsed_file(self, path: str) -> Block | None:
         """Return the parsed file at a path, or None if the file is missing or has a syntax error."""
-        if path not in self._parsed_files:
-            content = self.files.get(path.lstrip("/"))
-            self._parsed_files[path] = None if content is None else parse_hcl_file(content, path)
-        return self._parsed_files[path]
+        content = self.files.get(path.lstrip("/"))
+        if content is None:
+            return None
+        if content not in self._parsed_files:
+            self._parsed_files[content] = parse_hcl_file(content, path)
+        return self._parsed_files[content]

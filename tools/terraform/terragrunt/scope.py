@@ -12,6 +12,7 @@ from contextlib import suppress
 from functools import partial
 from posixpath import basename, dirname, join, normpath, relpath
 
+from interlock.core.formats.file_tree import list_folder_files
 from interlock.core.hcl.blocks import Attribute
 from interlock.core.hcl.expressions import Unknown, Value, evaluate_expression, get_nested_value
 from interlock.tools.terraform.terragrunt.configs import UNIT_FILE, Configs
@@ -30,6 +31,7 @@ class ConfigScope:
         files_in_progress: frozenset[tuple[str, str]] = frozenset(),
     ) -> None:
         self.file, self.unit = file, unit
+        self.config = configs.get_parsed_file(file)
         self._configs = configs
         self._files_in_progress = files_in_progress
 
@@ -39,7 +41,7 @@ class ConfigScope:
             return get_nested_value(self._evaluate_local(path[1]), path[2:])
         if path[0] == "include" and len(path) > 3 and path[2] == "locals":
             included_file = self.resolve_include_path(path[1])
-            scope = self._create_scope_for_file(included_file, self.unit) if included_file else None
+            scope = self.create_scope_for_file(included_file, self.unit) if included_file else None
             return get_nested_value(scope._evaluate_local(path[3]), path[4:]) if scope else _UNKNOWN_VALUE
         return _UNKNOWN_VALUE
 
@@ -104,7 +106,7 @@ class ConfigScope:
 
     def _evaluate_local(self, name: str) -> Value:
         key, locals_cache = (self.file, self.unit, name), self._configs.locals
-        config = self._configs.get_parsed_file(self.file)
+        config = self.config
         for block in config.find_nested_blocks("locals") if config and key not in locals_cache else ():
             if name in block.attributes:
                 locals_cache[key] = (
@@ -122,20 +124,18 @@ class ConfigScope:
         environment_names = self._configs.environment_names
         return _UNKNOWN_VALUE if environment_names is None or name in environment_names else default
 
-    def _create_scope_for_file(self, file: str, unit: str) -> ConfigScope:
+    def create_scope_for_file(self, file: str, unit: str) -> ConfigScope:
         return ConfigScope(self._configs, file, unit, self._files_in_progress)
 
     def _find_in_parent_folders(self, name: str = UNIT_FILE, fallback: Value = _UNKNOWN_VALUE) -> Value:
+        files = self._configs.files
         folder = dirname(self.unit)
         while folder != "/":
             folder = dirname(folder)
             path = normpath(join(folder, name))
-            if path.lstrip("/") in self._configs.files or self._is_folder(path):
+            if path[1:] in files or list_folder_files(files, path[1:]):
                 return path
         return fallback
-
-    def _is_folder(self, path: str) -> bool:
-        return any(file.startswith(path.lstrip("/") + "/") for file in self._configs.files)
 
     def _read_terragrunt_config(self, path: Value, default: Value = _UNKNOWN_VALUE) -> Value:
         """Return the locals and inputs of another Terragrunt file.
@@ -143,10 +143,10 @@ class ConfigScope:
         Return `default` if the file is missing, has a syntax error, or is already being evaluated.
         """
         file = self.resolve_path(path)
-        config = self._configs.get_parsed_file(file)
+        scope = ConfigScope(self._configs, file, file, self._files_in_progress | {(file, "")})
+        config = scope.config
         if config is None or (file, "") in self._files_in_progress:
             return default
-        scope = ConfigScope(self._configs, file, file, self._files_in_progress | {(file, "")})
         names = [name for block in config.find_nested_blocks("locals") for name in block.attributes]
         inputs = config.attributes.get("inputs")
         return {

@@ -7,11 +7,13 @@ one.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from posixpath import dirname, join
 from typing import TYPE_CHECKING
 
+from interlock.core.formats.file_tree import FileTree
 from interlock.core.hcl.blocks import Attribute, Block
 from interlock.core.hcl.expressions import (
     Unknown,
@@ -44,21 +46,50 @@ class Setting:
 
 @dataclass(frozen=True)
 class Unit:
-    """One folder that Terragrunt plans on its own.
+    """One folder that Terragrunt plans on its own. Each property is evaluated when it is first read.
 
-    `layers` are the unit's own file and the included files that are merged into it.
+    `layers` are the unit's own file and the included files that are merged into it, highest precedence first.
     """
 
     path: str
-    source: Setting | None
-    includes: tuple[Setting, ...]
-    dependencies: tuple[Setting, ...]
-    inputs: tuple[Setting, ...]
-    generated_files: tuple[Setting, ...]
-    backend: Setting | None
-    programs: tuple[Setting, ...]
-    parse_error: str = ""
+    includes: tuple[Setting, ...] = ()
     layers: tuple[Layer, ...] = ()
+    parse_error: str = ""
+
+    @cached_property
+    def source(self) -> Setting | None:
+        return next(_iter_block_attribute_settings(self.layers, "terraform", "source"), None)
+
+    @cached_property
+    def backend(self) -> Setting | None:
+        return next(_iter_block_attribute_settings(self.layers, "remote_state", "backend"), None)
+
+    @cached_property
+    def dependencies(self) -> tuple[Setting, ...]:
+        return tuple(_iter_dependency_folders(self.layers))
+
+    @cached_property
+    def inputs(self) -> tuple[Setting, ...]:
+        settings = (setting for layer in self.layers for setting in _iter_layer_inputs(layer))
+        return tuple(_deduplicate_settings_by_name(settings))
+
+    @cached_property
+    def generated_files(self) -> tuple[Setting, ...]:
+        return tuple(_deduplicate_settings_by_name(_iter_generated_files(self.layers)))
+
+    @cached_property
+    def programs(self) -> tuple[Setting, ...]:
+        return tuple(_iter_hook_commands(self.layers))
+
+    def list_merged_blocks(self, *kinds: str) -> list[tuple[Layer, Block]]:
+        """Return the blocks at a path of kinds. A block takes the place of an included one of its name."""
+        blocks_by_name = {}
+        for layer in reversed(self.layers):
+            blocks = [layer.config]
+            for kind in kinds:
+                blocks = [child for block in blocks for child in block.find_nested_blocks(kind)]
+            blocks_by_name |= {block.name: (layer, block) for block in blocks}
+        return list(blocks_by_name.values())
 
 
 @dataclass(frozen=True)
@@ -89,13 +120,11 @@ def read_terragrunt_units(files: Mapping[str, bytes], configs: Configs | None = 
 
     A `terragrunt.hcl` that other units include and that has no source is shared configuration, not a unit.
     """
-    configs = configs or Configs(files)
+    configs = configs or Configs(FileTree(files))
     paths = sorted(f"/{name}" for name in files if name.rpartition("/")[2] == UNIT_FILE)[:_MAX_UNITS]
     units = [_build_unit_from_config(configs, path) for path in paths]
     included_files = {str(include.value) for unit in units for include in unit.includes}
-    return [
-        unit for unit in units if unit.source or f"{unit.path}/{UNIT_FILE}".lstrip("/") not in included_files
-    ]
+    return [unit for unit in units if join(unit.path, UNIT_FILE) not in included_files or unit.source]
 
 
 def read_terragrunt_unit(
@@ -121,35 +150,11 @@ def list_stack_files(files: Mapping[str, bytes]) -> list[str]:
 def _build_unit_from_config(configs: Configs, path: str) -> Unit:
     folder, config = dirname(path).lstrip("/"), configs.get_parsed_file(path)
     if config is None:
-        return Unit(
-            folder,
-            None,
-            (),
-            (),
-            (),
-            (),
-            None,
-            (),
-            f"{path.lstrip('/')} cannot be read: its grammar is broken",
-        )
+        return Unit(folder, parse_error=f"{path.lstrip('/')} cannot be read: its grammar is broken")
     unit_layer = Layer(config, ConfigScope(configs, path, path))
     includes = tuple(_iter_includes(unit_layer))
-    layers = [unit_layer, *_iter_included_layers(configs, unit_layer, includes)]
-    return Unit(
-        path=folder,
-        source=next(_iter_block_attribute_settings(layers, "terraform", "source"), None),
-        includes=includes,
-        dependencies=tuple(_iter_dependency_folders(layers)),
-        inputs=tuple(
-            _deduplicate_settings_by_name(
-                setting for layer in layers for setting in _iter_layer_inputs(layer)
-            )
-        ),
-        generated_files=tuple(_deduplicate_settings_by_name(_iter_generated_files(layers))),
-        backend=next(_iter_block_attribute_settings(layers, "remote_state", "backend"), None),
-        programs=tuple(_iter_hook_commands(layers)),
-        layers=tuple(layers),
-    )
+    layers = (unit_layer, *_iter_included_layers(configs, unit_layer, includes))
+    return Unit(folder, includes, layers)
 
 
 def _iter_includes(unit_layer: Layer) -> Iterator[Setting]:
@@ -176,7 +181,7 @@ def _iter_included_layers(
 
 
 def _iter_block_attribute_settings(
-    layers: list[Layer], block_type: str, attribute_name: str
+    layers: Sequence[Layer], block_type: str, attribute_name: str
 ) -> Iterator[Setting]:
     for layer in layers:
         for block in layer.config.find_nested_blocks(block_type):
@@ -184,7 +189,7 @@ def _iter_block_attribute_settings(
                 yield layer.evaluate_setting(attribute_name, block.attributes[attribute_name])
 
 
-def _iter_dependency_folders(layers: list[Layer]) -> Iterator[Setting]:
+def _iter_dependency_folders(layers: Sequence[Layer]) -> Iterator[Setting]:
     """Yield the folders of the units that this unit depends on.
 
     A `dependency` block reads their outputs. A `dependencies` block only waits for them.
@@ -244,7 +249,7 @@ def _iter_inputs_in_expression(layer: Layer, node: Node) -> Iterator[Setting]:
             yield Setting(f"({value})", Unknown("more inputs"), location)
 
 
-def _iter_generated_files(layers: list[Layer]) -> Iterator[Setting]:
+def _iter_generated_files(layers: Sequence[Layer]) -> Iterator[Setting]:
     """Yield the files that Terragrunt writes next to the code: those of `generate` blocks, and the backend
     file of `remote_state`.
     """
@@ -266,7 +271,7 @@ def _iter_generated_files(layers: list[Layer]) -> Iterator[Setting]:
                 yield Setting(str(value["path"]), "remote_state", layer.format_location(block.line))
 
 
-def _iter_hook_commands(layers: list[Layer]) -> Iterator[Setting]:
+def _iter_hook_commands(layers: Sequence[Layer]) -> Iterator[Setting]:
     """Yield the unit's hooks, which are programs that run before or after a command, or on an error."""
     for layer in layers:
         for terraform in layer.config.find_nested_blocks("terraform"):
