@@ -37,7 +37,7 @@ _AUTH_SCHEME_PATTERN = re.compile(
 )
 _AUTH_SCHEME_FIRST_BYTES = frozenset(bytes([byte]) for byte in b"bBtTaAdDnNsSgG")
 _CHANGE_ARROW_PATTERN = rb"\\?[\"']?[ \t]+(?:->|=>|\xe2\x86\x92|to)[ \t]+"
-_YAML_ANCHOR_PATTERN = re.compile(rb"(?<=: )&[A-Za-z_-]{1,60} (?=[^\s#])")
+_ANCHOR_OR_TAG_PATTERN = re.compile(rb"(?<=: )(?:&[A-Za-z_-]{1,60} |!unsafe ){1,2}(?=[^\s#])")
 _FALLBACK_PATTERN = re.compile(rb"""(?:\$\{[\w.]+(?::[-=]?|-)|[\w.]+\([^()\n]*, ?["'])([^\s"'{}<>]+)["'}]""")
 _NAME_CHARS = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-")
 
@@ -63,8 +63,8 @@ def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[Secret
     line_start_offset = find_line_start(raw, match.start())
     indent = match.start() - line_start_offset
     value_start = match.end()
-    anchor = _YAML_ANCHOR_PATTERN.match(raw, value_start)
-    if anchor and _is_first_on_line(raw, line_start_offset, match.start()):
+    anchor = _ANCHOR_OR_TAG_PATTERN.match(raw, value_start)
+    if anchor and (b"!unsafe" in anchor[0] or _is_first_on_line(raw, line_start_offset, match.start())):
         value_start = anchor.end()
     span = find_value_span(raw, value_start, indent)
     if span is None:
@@ -203,7 +203,7 @@ def find_name_value_pair_secrets(raw: bytes) -> Iterator[SecretMatch]:
             continue
         name = parts_match.group(1).decode("utf-8", "replace")
         name_start = match.start() + parts_match.start(1)
-        anchor = _YAML_ANCHOR_PATTERN.match(raw, match.end())
+        anchor = _ANCHOR_OR_TAG_PATTERN.match(raw, match.end())
         value_start = anchor.end() if anchor else match.end()
         span = find_value_span(raw, value_start, max(0, name_start - find_line_start(raw, name_start) - 6))
         if span is None:

@@ -85,3 +85,18 @@ def test_a_promotion_within_one_line_is_named_and_nobody_who_stays(template, pre
 
 def test_a_letter_that_json_escapes_belongs_to_the_address():
     assert REDACTOR.clean_text(r"l\u00e9a@example.com") == REDACTOR.build_marker("email", "léa@example.com")
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "db_password: !unsafe 'hun{{ter2-quince'",
+        'api_token: &token !unsafe "hunter3-quince"',
+        "db_password: !unsafe |\n  hunter4-quince\n",
+        "web1: {db_password: !unsafe 'hunter5-quince'}",
+    ],
+)
+def test_the_value_after_an_unsafe_tag_is_the_secret(text: str) -> None:
+    redacted_text = Redactor().clean_text(text)
+    assert "quince" not in redacted_text
+    assert "!unsafe" in redacted_text
