@@ -27,7 +27,9 @@ def decode_plain_text(raw: bytes) -> ExtractedText:
     text, remark = decode_text_with_warning(raw)
     if "\0" in text:
         return ExtractedText(None, "not read: binary")
-    return ExtractedText(text.replace("\r\n", "\n"), remark)
+    text = text.replace("\r\n", "\n")
+    has_bare_return_line_ends = text.count("\r") > text.count("\n")
+    return ExtractedText(text.replace("\r", "\n") if has_bare_return_line_ends else text, remark)
 
 
 def wrap_in_code_fence(code: str, language: str = "") -> list[str]:

@@ -59,6 +59,11 @@ def test_windows_files_are_read_like_others(load: Load) -> None:
     assert corpus.warnings == ()
 
 
+def test_bare_carriage_returns_end_lines_only_where_most_lines_end_so(load: Load) -> None:
+    corpus = load({"a.md": b"# A\rx\ry\n", "b.md": b"# B\nx\ry\n"})
+    assert [chunk.text for chunk in corpus.chunks] == ["# A\nx\ny", "# B\nx\ry"]
+
+
 def test_binary_huge_and_secret_files_are_refused_by_name_of_the_reason(load: Load) -> None:
     corpus = load(
         {
