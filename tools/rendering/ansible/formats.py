@@ -6,38 +6,46 @@ import ast
 import json
 import re
 import shlex
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.tools.rendering.ansible.inventory import Inventory
 from interlock.tools.rendering.basis.layers import Layer, build_layer, parse_first_document
-from interlock.tools.rendering.basis.manifests import FieldPath, Manifest
+from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.unknowns import build_placeholder
+from interlock.tools.rendering.basis.yaml_dialects import FieldPath
 
 YAML_SUFFIXES = (".yml", ".yaml", ".json")
 _SECTION_PATTERN = re.compile(r"\[([^:\]\s]+)(?::(vars|children|hosts))?\]\s*(?:#.*)?")
 _VAULT_TAG_PATTERN = re.compile(r"(?<=[:-] )!vault(?:-encrypted)?(?= )")
+_UNSAFE_TAG_PATTERN = re.compile(r"([:,\[-] {0,99}(?:&\S{1,99} )?)!unsafe(?=\s)")
 VAULT_HEADER = "$ANSIBLE_VAULT"
 ENCRYPTED = build_placeholder("encrypted")
 
 
-def parse_inventory(path: str, text: str) -> Inventory:
-    """Parse an inventory file. Raises BadInput if it is invalid."""
-    inventory = Inventory(path)
-    if is_yaml_inventory(text):
-        document = _parse_yaml(path, text)
-        for name, body in document.document.items():
-            _add_yaml_group(inventory, document, (name,), body)
-    else:
-        _add_ini_lines(inventory, text.split("\n"))
+class UnsafeText(str):
+    """A text with the tag `!unsafe`, which Ansible never treats as a template."""
+
+
+def parse_inventory(texts_by_path: Mapping[str, str]) -> Inventory:
+    """Parse inventory files into one inventory, in order. Raises BadInput if one is invalid."""
+    inventory = Inventory()
+    for path, text in texts_by_path.items():
+        inventory.path = path
+        if is_yaml_inventory(text):
+            document = _parse_yaml(path, text)
+            for name, body in document.document.items():
+                _add_yaml_group(inventory, document, (name,), body)
+        else:
+            _add_ini_lines(inventory, text.splitlines())
     return inventory
 
 
 def is_yaml_inventory(text: str) -> bool:
-    has_members = re.search(r"(?m)^ {1,99}(hosts|children):", text)
-    return bool(has_members) and not re.search(r"(?m)^(- |kind:)", text)
+    has_members = re.search(r"(?:^|[\r\n]) {1,99}(hosts|children|vars):", text)
+    return bool(has_members) and not re.search(r"(?:^|[\r\n])(- |kind:)", text)
 
 
 def parse_variable_file(path: str, text: str) -> Layer:
@@ -46,7 +54,21 @@ def parse_variable_file(path: str, text: str) -> Layer:
 
 
 def _parse_yaml(path: str, text: str) -> Manifest:
-    return parse_first_document(path, _VAULT_TAG_PATTERN.sub("", text))
+    text = _VAULT_TAG_PATTERN.sub("", text)
+    manifest = parse_first_document(path, _UNSAFE_TAG_PATTERN.sub(r"\1!!str", text))
+    if "!unsafe" in text:
+        # The parser keeps no tags. Read as null, the tagged values differ from all others.
+        blanked = parse_first_document(path, _UNSAFE_TAG_PATTERN.sub(r"\1!!null", text))
+        manifest.document.update(_convert_to_mapping(_mark_unsafe_texts(manifest.document, blanked.document)))
+    return manifest
+
+
+def _mark_unsafe_texts(value: JsonValue, blanked: JsonValue) -> JsonValue:
+    if isinstance(value, dict) and isinstance(blanked, dict):
+        return {key: _mark_unsafe_texts(child, blanked.get(key, child)) for key, child in value.items()}
+    if isinstance(value, list) and isinstance(blanked, list):
+        return list(map(_mark_unsafe_texts, value, blanked))
+    return UnsafeText(value) if isinstance(value, str) and blanked is None else value
 
 
 def _add_yaml_group(inventory: Inventory, document: Manifest, place: FieldPath, body: JsonValue) -> None:

@@ -29,8 +29,10 @@ _OTHER_ORDER_PATTERN = re.compile(r"(?m)^(hash_behaviour {0,40}[=:] {0,40}merge|
 
 @dataclass(frozen=True, eq=False, kw_only=True)
 class AnsibleInventory(Target):
-    """The inventory file `unit`. `variable_folders` may hold group_vars and host_vars; a later one wins."""
+    """Inventory files, and the folders that may hold their group_vars and host_vars. A later one wins."""
 
+    inventory_paths: tuple[str, ...]
+    unread_paths: tuple[str, ...]
     variable_folders: tuple[str, ...]
 
     def evaluate(self, files: Files) -> Evaluation:
@@ -38,9 +40,11 @@ class AnsibleInventory(Target):
         for path in tree:
             if path.endswith(CONFIG_FILE) and _OTHER_ORDER_PATTERN.search(decode_file(tree, path)):
                 raise NotServed(f"{path} changes how variables are merged")
-        inventory = parse_inventory(self.unit, decode_file(tree, self.unit))
+        inventory = parse_inventory({path: decode_file(tree, path) for path in self.inventory_paths})
         ranks = inventory.rank_groups()
-        gaps: list[str] = []
+        gaps = [
+            f"{path} is no static inventory, and may add or override values" for path in self.unread_paths
+        ]
 
         @cache
         def read_layers(stem: str) -> list[Layer]:

@@ -29,10 +29,10 @@ class Member:
 
 
 class Inventory:
-    """What one inventory file declares."""
+    """What inventory files declare. `path` is the file that is being read."""
 
-    def __init__(self, path: str) -> None:
-        self.path = path
+    def __init__(self) -> None:
+        self.path = ""
         self._entry_count = 0
         self.hosts: dict[str, Member] = defaultdict(Member)
         self.groups: dict[str, Member] = defaultdict(Member, {ALL_GROUP: Member(), "ungrouped": Member()})
@@ -64,7 +64,7 @@ class Inventory:
                 depth = 1 + max((ranks[parent][0] for parent in parents_by_group.get(name, ())), default=0)
                 ranks[name] = (depth, self._read_priority(name), name)
         except CycleError as error:
-            raise BadInput(f"{self.path}: the group {error.args[1][0]} contains itself") from None
+            raise BadInput(f"the group {error.args[1][0]} contains itself") from None
         return ranks
 
     def collect_groups(self, host: Member) -> set[str]:

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from pydantic import JsonValue
 
-from interlock.tools.rendering.ansible.formats import ENCRYPTED, VAULT_HEADER
+from interlock.tools.rendering.ansible.formats import ENCRYPTED, VAULT_HEADER, UnsafeText
 from interlock.tools.rendering.basis.model import Assignment, Setting
 from interlock.tools.rendering.basis.unknowns import build_placeholder
 
@@ -47,10 +47,12 @@ class TemplateResolver:
             return value
         if VAULT_HEADER in value:
             return ENCRYPTED
+        if isinstance(value, UnsafeText):
+            return str(value)
         if reference := _REFERENCE_PATTERN.fullmatch(value):
             return self._read_variable(reference[1], inputs)
         text = _REFERENCE_PATTERN.sub(lambda match: str(self._read_variable(match[1], inputs)), value)
-        return _TEMPLATE if re.search(r"\{[{%#]", text) else text
+        return _TEMPLATE if re.search(r"\{[{%#]", _REFERENCE_PATTERN.sub("", value)) else text
 
     def _read_variable(self, key: str, inputs: list[Assignment]) -> JsonValue:
         if key not in self._settings_by_key:
