@@ -7,21 +7,23 @@ becomes an `Unknown` that keeps the expression's text.
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from textwrap import dedent
+from decimal import Decimal
 from typing import TYPE_CHECKING, Protocol
+from unicodedata import normalize
 
 from interlock.core.hcl.parser import read_node_text
 
 if TYPE_CHECKING:
     from tree_sitter import Node
 
-_MAX_DEPTH = 40
+_MAX_DEPTH = 20
 _MAX_VALUE_PARTS, _MAX_TEXT_LENGTH = 10_000, 1_000_000
-_NEGATIVE_NUMBER_PATTERN = re.compile(r"-\d+(?:\.\d+)?")
+_NUMBER_PATTERN = re.compile(r"-?[0-9]{1,50}(?:\.[0-9]{1,50})?(?:[eE][-+]?[0-9]{1,2})?")
+_PLAIN_KEY_PATTERN = re.compile(r"[A-Za-z_][A-Za-z0-9_-]*")
+_ESCAPE_PATTERN = re.compile(r'\\(?:[nrt"\\]|u[0-9A-Fa-f]{4}|U00(?:0[0-9A-Fa-f]|10)[0-9A-Fa-f]{4})')
 _LITERALS = {"true": True, "false": False, "null": None}
 
 
@@ -36,6 +38,7 @@ class Unknown:
 
 
 Value = str | int | float | bool | None | Unknown | Mapping[str, "Value"] | Sequence["Value"]
+UNKNOWN = Unknown("")
 
 
 class Scope(Protocol):
@@ -48,65 +51,84 @@ class Scope(Protocol):
         """Return the result of an HCL function."""
 
 
+class ConstantScope:
+    """A scope that knows only the given references."""
+
+    def __init__(self, constants: Mapping[str, Value]) -> None:
+        self._constants = constants
+
+    def resolve_reference(self, path: Sequence[str]) -> Value:
+        return self._constants.get(".".join(path), UNKNOWN)
+
+    def call_function(self, name: str, arguments: Sequence[Value]) -> Value:
+        return UNKNOWN
+
+
+def evaluate_literal(node: Node) -> Value:
+    """Evaluate an expression without names and functions."""
+    return evaluate_expression(node, ConstantScope({}))
+
+
 def evaluate_expression(node: Node, scope: Scope, depth: int = 0) -> Value:
-    """Evaluate an HCL expression. Return an `Unknown` if its value cannot be determined."""
-    unknown = Unknown(" ".join(read_node_text(node).split()))
-    parts = node.named_children
-    if depth > _MAX_DEPTH or not parts:
-        return unknown
-    first_child = parts[0]
-    if len(parts) > 1:
-        path = _parse_reference_path(parts, scope, depth)
-        return _replace_unknown_or_oversized(scope.resolve_reference(path), unknown) if path else unknown
-    if node.type in ("expression", "collection_value", "template_expr"):
-        return (
-            evaluate_expression(first_child, scope, depth + 1)
-            if first_child.type in _WRAPPER_NODE_TYPES
-            else _evaluate_single_term(first_child, scope, depth, unknown)
-        )
-    return _evaluate_single_term(node, scope, depth, unknown)
+    """Evaluate an HCL expression. Return an `Unknown` with its text if its value cannot be determined."""
+    value = _evaluate_term(unwrap_expression(node), scope, depth) if depth <= _MAX_DEPTH else UNKNOWN
+    if isinstance(value, Unknown):
+        return Unknown(" ".join(read_node_text(node).split()))
+    return value
 
 
-_WRAPPER_NODE_TYPES = ("expression", "collection_value", "template_expr")
+def unwrap_expression(node: Node) -> Node:
+    while node.type in ("expression", "collection_value") and node.named_child_count == 1:
+        node = node.named_children[0]
+    return node
 
 
-def _evaluate_single_term(node: Node, scope: Scope, depth: int, unknown: Unknown) -> Value:
+def _evaluate_term(node: Node, scope: Scope, depth: int) -> Value:
+    if node.type == "template_expr":
+        return _evaluate_string_template(node.named_children[0], scope, depth)
     if node.type == "literal_value":
-        return _parse_literal(node, unknown)
-    if node.type == "variable_expr":
-        return _replace_unknown_or_oversized(scope.resolve_reference((read_node_text(node),)), unknown)
-    if node.type in ("quoted_template", "heredoc_template"):
-        return _evaluate_string_template(node, scope, depth, unknown)
+        return _parse_literal(node)
     if node.type == "tuple":
-        return [
-            evaluate_expression(element, scope, depth + 1)
-            for element in node.named_children
-            if element.type == "expression"
-        ]
+        return [evaluate_expression(element, scope, depth + 1) for element in list_element_nodes(node)]
     if node.type == "object":
-        return _evaluate_object(node, scope, depth, unknown)
-    if node.type == "function_call":
-        return _replace_unknown_or_oversized(
-            scope.call_function(
-                read_node_text(node.named_children[0]), evaluate_call_arguments(node, scope, depth)
-            ),
-            unknown,
-        )
-    if node.type == "operation" and _NEGATIVE_NUMBER_PATTERN.fullmatch(text := read_node_text(node)):
-        return float(text) if "." in text else int(text)
-    return unknown
+        return _evaluate_object(node, scope, depth)
+    if node.type == "operation":
+        return parse_number(read_node_text(node))  # only a negative number is known
+    if node.type == "function_call" and not _expands_last_argument(node):
+        value = scope.call_function(read_function_name(node), evaluate_call_arguments(node, scope, depth))
+    elif path := _parse_reference_path(
+        node.named_children if node.type == "expression" else [node], scope, depth
+    ):
+        value = scope.resolve_reference(path)
+    else:
+        return UNKNOWN
+    return UNKNOWN if _is_value_too_large(value) else value
 
 
-def _evaluate_object(node: Node, scope: Scope, depth: int, unknown: Unknown) -> Value:
+def _expands_last_argument(call: Node) -> bool:
+    return any(part.type == "ellipsis" for child in call.named_children for part in child.named_children)
+
+
+def _evaluate_object(node: Node, scope: Scope, depth: int) -> Value:
     entries: dict[str, Value] = {}
     for written_key, expression, _ in iter_object_entries(node):
         key: Value = written_key
-        if expression.parent and re.search(r"\$\{|^\(", written_key):
-            key = evaluate_expression(expression.parent.named_children[0], scope, depth + 1)
+        if expression.parent and not _PLAIN_KEY_PATTERN.fullmatch(written_key):
+            key = convert_to_text(evaluate_expression(expression.parent.named_children[0], scope, depth + 1))
         if not isinstance(key, str):
-            return unknown
+            return UNKNOWN
         entries[key] = evaluate_expression(expression, scope, depth + 1)
     return entries
+
+
+def read_function_name(node: Node) -> str:
+    """Return the name of the function that a node calls, or ''."""
+    return read_node_text(node.named_children[0]) if node.type == "function_call" else ""
+
+
+def list_element_nodes(node: Node) -> list[Node]:
+    """Return the unevaluated elements of a tuple, and none for any other node."""
+    return [child for child in node.named_children if node.type == "tuple" and child.type == "expression"]
 
 
 def evaluate_call_arguments(call: Node, scope: Scope, depth: int = 0) -> list[Value]:
@@ -135,7 +157,7 @@ def iter_object_entries(node: Node) -> Iterator[tuple[str, Node, int]]:
 
 def _parse_reference_path(parts: Sequence[Node], scope: Scope, depth: int) -> tuple[str, ...]:
     """Split a reference such as `local.a["b"].c` into its steps. Return () for any other expression."""
-    if parts[0].type != "variable_expr":
+    if not parts or parts[0].type != "variable_expr":
         return ()
     steps = [read_node_text(parts[0])]
     for part in parts[1:]:
@@ -151,71 +173,77 @@ def _parse_reference_path(parts: Sequence[Node], scope: Scope, depth: int) -> tu
     return tuple(steps)
 
 
-def _parse_literal(node: Node, unknown: Unknown) -> Value:
-    literal_node = node.named_children[0]
-    text = read_node_text(literal_node)
-    if literal_node.type == "string_lit":
+def _parse_literal(node: Node) -> Value:
+    text = read_node_text(node)
+    if node.named_children[0].type == "string_lit":
         return _unescape_hcl_string(text[1:-1])
-    if text in _LITERALS:
-        return _LITERALS[text]
-    try:
-        return int(text) if text.lstrip("-").isdecimal() else float(text)
-    except ValueError:
-        return unknown
+    return _LITERALS[text] if text in _LITERALS else parse_number(text)
 
 
-def _evaluate_string_template(node: Node, scope: Scope, depth: int, unknown: Unknown) -> Value:
+def parse_number(text: str) -> Value:
+    """Parse a number. It is unknown if a float would round it, since Terraform keeps about 150 digits."""
+    if not _NUMBER_PATTERN.fullmatch(text):
+        return UNKNOWN
+    number = Decimal(text)
+    if number == int(number):
+        return UNKNOWN if number.is_zero() and number.is_signed() else int(number)
+    return float(number) if Decimal(repr(float(number))) == number else UNKNOWN
+
+
+def convert_to_text(value: Value) -> str | Unknown:
+    """Write a string, number or boolean as Terraform does. Any other value is unknown."""
+    if isinstance(value, bool):
+        return str(value).lower()
+    if isinstance(value, int | float):
+        return format(Decimal(repr(value)), "f")
+    return value if isinstance(value, str) else UNKNOWN
+
+
+def _evaluate_string_template(node: Node, scope: Scope, depth: int) -> Value:
     """Return a template's text with its interpolations filled in.
 
-    Return `unknown` if the template has a directive, if an interpolated value is not a known string, number
-    or boolean, or if the text is too long. Whitespace between interpolations belongs to no node, so the text
-    is sliced by byte position.
+    It is unknown if the template has a directive or a strip marker, if an interpolated value is not a known
+    string, number or boolean, or if the text is too long. Whitespace between interpolations belongs to no node,
+    so the text is sliced by byte position.
     """
-    raw, start_byte = node.text or b"", node.start_byte
-    pieces: list[str] = []
+    source = node.text or b""
     is_quoted = node.type == "quoted_template"
-    position = 1 if is_quoted else raw.find(b"\n") + 1
+    position = 1 if is_quoted else source.find(b"\n") + 1
+    literals: list[bytes] = []
+    values: list[Value] = []
     for part in node.named_children:
+        if part.type == "template_directive" or any(child.type == "strip_marker" for child in part.children):
+            return UNKNOWN
         if part.type == "template_interpolation":
-            pieces.append(
-                _unescape_hcl_string(
-                    raw[position : part.start_byte - start_byte].decode("utf-8", "replace"),
-                    is_quoted=is_quoted,
-                )
-            )
+            literals.append(source[position : part.start_byte - node.start_byte])
             expressions = [child for child in part.named_children if child.type == "expression"]
-            value = evaluate_expression(expressions[0], scope, depth + 1) if expressions else unknown
-            if isinstance(value, bool | str | int | float):
-                pieces.append(str(value).lower() if isinstance(value, bool) else str(value))
-            else:
-                return unknown
-            position = part.end_byte - start_byte
-        elif part.type == "template_directive":
-            return unknown
-    if sum(map(len, pieces)) > _MAX_TEXT_LENGTH:
-        return unknown
-    end = len(raw) - 1 if is_quoted else raw.rfind(b"\n") + 1
-    pieces.append(_unescape_hcl_string(raw[position:end].decode("utf-8", "replace"), is_quoted=is_quoted))
-    text = "".join(pieces)
-    return dedent(text) if raw.startswith(b"<<-") else text
+            values.append(evaluate_expression(expressions[0], scope, depth + 1) if expressions else UNKNOWN)
+            position = part.end_byte - node.start_byte
+    literals.append(source[position : -1 if is_quoted else source.rfind(b"\n") + 1])
+    if literals == [b"", b""]:
+        return values[0]  # a lone interpolation keeps its type
+    texts = [text for text in map(convert_to_text, values) if isinstance(text, str)]
+    if len(texts) < len(values) or sum(map(len, texts)) > _MAX_TEXT_LENGTH:
+        return UNKNOWN
+    outline = b"\0".join(literals).decode("utf-8", "replace")  # no file that is parsed has a NUL
+    if source.startswith(b"<<-"):
+        outline = _remove_indentation(outline)
+    pieces = [_unescape_hcl_string(piece, is_quoted=is_quoted) for piece in outline.split("\0")]
+    return normalize("NFC", "".join(piece + text for piece, text in zip(pieces, [*texts, ""], strict=False)))
+
+
+def _remove_indentation(text: str) -> str:
+    """Unlike `textwrap.dedent`, HCL counts a tab as one space and leaves blank lines as they are."""
+    lines = text.split("\n")
+    width = min((len(line) - len(line.lstrip()) for line in lines if line.strip()), default=0)
+    return "\n".join(line[width:] if line.strip() else line for line in lines)
 
 
 def _unescape_hcl_string(text: str, *, is_quoted: bool = True) -> str:
-    unescaped_text = text.replace("$${", "${").replace("%%{", "%{")
-    if not is_quoted or "\\" not in unescaped_text:  # a heredoc has no backslash escapes
-        return unescaped_text
-    try:
-        return str(json.loads(f'"{unescaped_text}"', strict=False))
-    except ValueError:
-        return unescaped_text
-
-
-def _replace_unknown_or_oversized(value: Value, unknown: Unknown) -> Value:
-    """Return `value`, or `unknown` if the value is unknown or too large.
-
-    The text of the whole expression is more useful than the text of one name in it, or than a huge value.
-    """
-    return unknown if isinstance(value, Unknown) or _is_value_too_large(value) else value
+    text = text.replace("$${", "${").replace("%%{", "%{")
+    if is_quoted:  # a heredoc has no backslash escapes
+        text = _ESCAPE_PATTERN.sub(lambda match: match[0].encode().decode("unicode_escape"), text)
+    return normalize("NFC", text)
 
 
 def _is_value_too_large(value: Value) -> bool:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from posixpath import basename
+from posixpath import basename, dirname
 
-from interlock.core.formats.file_tree import Files, join_repository_path, list_direct_files
+from interlock.core.formats.file_tree import Files, join_repository_path, list_direct_files, list_folder_files
 
 OVERRIDE_FILE_PATTERNS = ("override.tf", "*_override.tf", "override.tf.json", "*_override.tf.json",
              "override.tofu", "*_override.tofu", "override.tofu.json", "*_override.tofu.json")  # fmt: skip
@@ -35,3 +35,15 @@ def list_variable_files(files: Files, folder: str, var_files: Sequence[str] = ()
     automatic_files = [path for path in paths if path.endswith((".auto.tfvars", ".auto.tfvars.json"))]
     named_files = [join_repository_path(folder, var_file) for var_file in var_files]
     return [*default_files, *automatic_files, *named_files]
+
+
+def list_named_variable_files(files: Files, folder: str) -> list[str]:
+    """Return the variable files in and below a root module that apply only if `-var-file` names them."""
+    paths = sorted(path for path in list_folder_files(files, folder) if path.endswith(VARIABLE_FILE_SUFFIXES))
+    automatic_files = list_variable_files(files, folder)
+    return [
+        path
+        for path in paths
+        if path not in automatic_files
+        and (dirname(path) == folder or not list_module_code_files(files, dirname(path)))
+    ]

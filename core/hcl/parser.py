@@ -1,8 +1,8 @@
 """Parses HCL with tree-sitter, which is loaded when the first file is read.
 
 Threat: text that is built to keep the parser busy (a run of line separators takes quadratic time). Mechanism:
-such characters are replaced with spaces, and a large file is parsed only if it is within a size limit and its
-braces are balanced. Guarantee: a file takes at most a few seconds.
+if there are many such characters, they become spaces. A large file is parsed only if it is within a size limit
+and its braces are balanced. Guarantee: a file takes at most a few seconds.
 """
 
 from __future__ import annotations
@@ -16,7 +16,8 @@ if TYPE_CHECKING:
     from tree_sitter import Node, Parser
 
 MAX_PARSE_CHARS, MAX_UNBALANCED_CHARS = 256 * 1024, 32 * 1024
-_NON_ASCII_SPACE_PATTERN = re.compile(r"[^\S\x00-\x7f]")
+_MAX_KEPT_SPACES = 200
+NON_ASCII_SPACE_PATTERN = re.compile(r"[^\S\x00-\x7f]")
 
 
 def parse_hcl(text: str) -> Node | None:
@@ -25,10 +26,13 @@ def parse_hcl(text: str) -> Node | None:
         len(text) > MAX_UNBALANCED_CHARS and text.count("{") != text.count("}")
     ):
         return None
-    root = (
-        _load_hcl_parser().parse(_NON_ASCII_SPACE_PATTERN.sub(" ", text).encode("utf-8", "replace")).root_node
-    )
-    return None if root.has_error else root
+    plain_text, space_count = NON_ASCII_SPACE_PATTERN.subn(" ", text)
+    # Such a space is part of a string's value, so it stays where that is safe.
+    for candidate in (text, plain_text) if 0 < space_count <= _MAX_KEPT_SPACES else (plain_text,):
+        root = _load_hcl_parser().parse(candidate.encode("utf-8", "replace")).root_node
+        if not root.has_error:
+            return root
+    return None
 
 
 def find_body_node(node: Node) -> Node | None:

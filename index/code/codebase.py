@@ -14,10 +14,11 @@ import hashlib
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from posixpath import basename
 
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, VARIABLE_FILE_SUFFIXES
 from interlock.core.text.path_patterns import build_path_filter
 from interlock.index import folder as folders
 from interlock.index import formats, sources
@@ -59,6 +60,7 @@ _CacheRow = tuple[
     bool,
     list[tuple[str, str, int, int, list[tuple[str, str, int]]]],
     list[tuple[str, str, int]],
+    str,
 ]
 
 
@@ -81,6 +83,8 @@ def select_parser_for_path(path: str) -> CodeParser | None:
 def parse_code_file(path: str, text: str) -> ParsedFile | None:
     """Parse a file in the format that its name indicates. Return None if the format is not supported."""
     parser = select_parser_for_path(path)
+    if parser and path.endswith((*CODE_FILE_SUFFIXES, *VARIABLE_FILE_SUFFIXES)):
+        return replace(parser(path, text), text=text)
     return parser(path, text) if parser else None
 
 
@@ -240,6 +244,7 @@ def _serialize_cached_file(cached_file: _CachedFile) -> object:
         parsed_file.is_well_formed,
         block_rows,
         ref_rows,
+        parsed_file.text,
     ]
 
 
@@ -248,7 +253,7 @@ def _deserialize_cached_file(path: str, row: _CacheRow) -> _CachedFile:
     stamp = (int(mtime_ns), int(ctime_ns), int(size))
     if len(row) < 2:
         return _CachedFile(stamp, None)
-    _, language, is_well_formed, block_rows, ref_rows = row
+    _, language, is_well_formed, block_rows, ref_rows, text = row
     blocks = tuple(
         CodeBlock(
             kind, name, start, end, tuple(CodeAttribute(*attribute_row) for attribute_row in attribute_rows)
@@ -256,5 +261,5 @@ def _deserialize_cached_file(path: str, row: _CacheRow) -> _CachedFile:
         for kind, name, start, end, attribute_rows in block_rows
     )
     return _CachedFile(
-        stamp, ParsedFile(path, language, blocks, tuple(Ref(*ref) for ref in ref_rows), is_well_formed)
+        stamp, ParsedFile(path, language, blocks, tuple(Ref(*ref) for ref in ref_rows), is_well_formed, text)
     )

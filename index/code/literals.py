@@ -1,83 +1,81 @@
-"""Resolves a Terraform expression without evaluating it, if its value is a literal, a default or a caller's
-argument.
-"""
+"""Gives the values that a Terraform attribute of the index can have, in any environment or call of its module."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import cached_property
+from itertools import islice
 
+from interlock.core.formats.file_tree import FileTree
+from interlock.core.hcl.expressions import convert_to_text, evaluate_expression
+from interlock.core.hcl.module_files import list_named_variable_files
+from interlock.core.hcl.module_scope import ModuleScope, RootVariables
+from interlock.core.hcl.terraform_files import parse_expression
+from interlock.core.redaction.markers import has_secret_marker
 from interlock.index.code import modules
 from interlock.index.code.codebase import Codebase
-from interlock.index.code.model import ParsedFile
 
-_VARIABLE_PATTERN = re.compile(r"^\$?\{?var\.([\w-]+)\}?$")
-_LOCAL_PATTERN = re.compile(r"^\$?\{?local\.([\w-]+)\}?$")
-_PLAIN_LITERAL_PATTERN = re.compile(r"^[^${}()\[\]\"]*$")
-_INTERPOLATION_PATTERN = re.compile(r"\$\{([^{}]*)\}")
-_MAX_RESOLUTION_DEPTH = 4
+_EXPRESSION_PATTERN = re.compile(r'[a-z]+\.\w|[^"{]*[(\[]|.*"')
+"""The index drops the quotes of a plain string, so this tells other expressions from strings."""
+_MAX_SCOPES = 50
+_MAX_CALL_DEPTH = 4
 
 
-class LiteralResolver:
-    """Resolves the variables and locals of each folder to a literal, if they have exactly one possible value."""
+class ModuleInstances:
+    """The scopes of each module: one for each call, and for a root, one for each variable file that it may get."""
 
     def __init__(self, codebase: Codebase) -> None:
-        self._candidate_values: dict[tuple[str, str], set[str]] = {}
-        for parsed_file in codebase.files.values():
-            if parsed_file.language in ("hcl", "json"):
-                self._record_file_values(parsed_file)
+        self._codebase = codebase
+        self._scopes: dict[tuple[str, int], list[ModuleScope]] = {}
 
-    def resolve_expression(self, folder: str, text: str, depth: int = 0) -> str:
-        """Return the literal value of an expression, or '' if it cannot be resolved.
+    def select_value(self, folder: str, text: str, *preferred_values: str) -> str:
+        """Return the value of an attribute's text, or '' if it may be unknown.
 
-        A literal is returned unchanged.
+        If it has several values, a preferred one is chosen, regardless of case.
         """
-        if depth > _MAX_RESOLUTION_DEPTH:
-            return ""
-        for pattern, kind in ((_VARIABLE_PATTERN, "var"), (_LOCAL_PATTERN, "local")):
-            if match := pattern.match(text):
-                candidate_values = self._candidate_values.get((folder, f"{kind}.{match[1]}"), set())
-                return (
-                    self.resolve_expression(folder, next(iter(candidate_values)), depth + 1)
-                    if len(candidate_values) == 1
-                    else ""
-                )
-        if _INTERPOLATION_PATTERN.search(text):
-            return self._resolve_string_template(folder, text.strip('"'), depth)
-        return text if _PLAIN_LITERAL_PATTERN.match(text) and not re.match(r"^[a-z]+\.\w", text) else ""
-
-    def _resolve_string_template(self, folder: str, text: str, depth: int) -> str:
-        """Replace each `${...}` in a string with its literal value. Return '' if one cannot be resolved.
-
-        For a string such as `${path.module}/x`, return the part after the slash, even though the prefix is
-        unknown.
-        """
-        if text.startswith("${path.") and "}/" in text and "${" not in text[2:]:
-            return text.partition("}/")[2]
-        resolved_values = [
-            self.resolve_expression(folder, expression.strip(), depth + 1)
-            for expression in _INTERPOLATION_PATTERN.findall(text)
+        is_expression = _EXPRESSION_PATTERN.match(text)
+        if not is_expression and "${" not in text:
+            return text
+        node = parse_expression(text if is_expression else f'"{text}"')
+        values = [
+            convert_to_text(evaluate_expression(node, scope)) for scope in self._list_scopes(folder) if node
         ]
-        if not all(resolved_values):
-            return ""
-        replacements = iter(resolved_values)
-        return _INTERPOLATION_PATTERN.sub(lambda _: next(replacements), text)
+        texts = [value if isinstance(value, str) and not has_secret_marker(value) else "" for value in values]
+        preferred_texts = {value.lower() for value in preferred_values if value}
+        return next((text for text in texts if text.lower() in preferred_texts), min(texts, default=""))
 
-    def _record_file_values(self, parsed_file: ParsedFile) -> None:
-        for block in parsed_file.blocks:
-            if block.kind == "variable" and (default := block.get_attribute_text("default")) not in (
-                "",
-                "null",
-                '""',
-            ):
-                self._add_candidate_value(parsed_file.folder, f"var.{block.name}", default)
-            elif block.kind == "locals":
-                for attribute in block.attributes:
-                    self._add_candidate_value(parsed_file.folder, f"local.{attribute.path}", attribute.text)
-        for block, source_text in modules.iter_module_calls(parsed_file.blocks):
-            folder = modules.resolve_module_source(parsed_file.folder, source_text).folder
-            for attribute in block.attributes if folder else ():
-                if _PLAIN_LITERAL_PATTERN.match(attribute.text) and "." not in attribute.text:
-                    self._add_candidate_value(folder, f"var.{attribute.path}", attribute.text)
+    def _list_scopes(self, folder: str, depth: int = 0) -> list[ModuleScope]:
+        if (folder, depth) not in self._scopes:
+            self._scopes[folder, depth] = list(islice(self._iter_scopes(folder, depth), _MAX_SCOPES))
+        return self._scopes[folder, depth]
 
-    def _add_candidate_value(self, folder: str, name: str, text: str) -> None:
-        self._candidate_values.setdefault((folder, name), set()).add(text)
+    def _iter_scopes(self, folder: str, depth: int) -> Iterator[ModuleScope]:
+        calls = self._calls.get(folder, []) if depth < _MAX_CALL_DEPTH else []
+        for caller_folder, name in calls:
+            yield from (
+                caller.open_call(name, folder) for caller in self._list_scopes(caller_folder, depth + 1)
+            )
+        if not calls:
+            root = ModuleScope(self._files, folder)
+            yield root
+            for path in list_named_variable_files(self._files, folder):
+                yield replace(root, variables=RootVariables([f"/{path}"]))
+
+    @cached_property
+    def _files(self) -> FileTree:
+        return FileTree(
+            {path: file.text.encode() for path, file in self._codebase.files.items() if file.text}
+        )
+
+    @cached_property
+    def _calls(self) -> dict[str, list[tuple[str, str]]]:
+        """The calling folders and the names of the calls, by the folder of the called module."""
+        calls: dict[str, list[tuple[str, str]]] = {}
+        for file in self._codebase.files.values():
+            for block, source in modules.iter_module_calls(file.blocks):
+                folder = modules.resolve_module_source(file.folder, source).folder
+                if folder and block.kind == "module":
+                    calls.setdefault(folder, []).append((file.folder, block.name))
+        return calls

@@ -73,6 +73,8 @@ class ParsedFile:
     blocks: tuple[CodeBlock, ...] = ()
     refs: tuple[Ref, ...] = ()
     is_well_formed: bool = True
+    text: str = ""
+    """The redacted text of a Terraform code or variable file, from which its values are evaluated."""
 
     @property
     def folder(self) -> str:

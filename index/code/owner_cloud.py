@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from interlock.index.code.codebase import Codebase
 from interlock.index.code.graph import format_block_title
-from interlock.index.code.literals import LiteralResolver
+from interlock.index.code.literals import ModuleInstances
 from interlock.index.code.live_object import OwnerCandidate
 from interlock.index.code.model import CodeBlock, LineRange
 from interlock.index.code.owner_terraform import can_template_match_name
@@ -24,7 +24,7 @@ def iter_cloud_owner_candidates(
 
     The names before it are those of the resource's group and parent. A block that names another one is skipped.
     """
-    literals = LiteralResolver(codebase)
+    instances = ModuleInstances(codebase)
     blocks = {
         (file.folder, block.name): (file, block)
         for file in codebase.files.values()
@@ -36,7 +36,7 @@ def iter_cloud_owner_candidates(
         """Resolve a literal, or a reference such as `TYPE.LABEL.id` to the name of that resource."""
         if referenced := blocks.get((folder, expression.rpartition(".")[0])):
             expression = _get_name_expression(referenced[1])
-        return literals.resolve_expression(folder, expression).lower()
+        return instances.select_value(folder, expression, *path).lower()
 
     name, parent_names = path[-1].lower(), {parent.lower() for parent in path[:-1]}
     for file, block in blocks.values():

@@ -9,7 +9,7 @@ from posixpath import dirname
 
 from interlock.index.code.codebase import Codebase
 from interlock.index.code.graph import format_block_title
-from interlock.index.code.literals import LiteralResolver
+from interlock.index.code.literals import ModuleInstances
 from interlock.index.code.live_object import LiveObject, OwnerCandidate
 from interlock.index.code.model import CodeBlock, LineRange, ParsedFile
 from interlock.index.code.name_matching import normalize_name
@@ -23,13 +23,13 @@ def iter_helm_owner_candidates(codebase: Codebase, live_object: LiveObject) -> I
     chart, _ = live_object.chart
     if not live_object.release and not chart:
         return
-    literals = LiteralResolver(codebase)
+    instances = ModuleInstances(codebase)
     for parsed_file in codebase.files.values():
         for block in parsed_file.blocks:
             if block.kind == "chart" and chart and normalize_name(block.name) == normalize_name(chart):
                 yield _build_chart_owner_candidate(codebase, parsed_file, block, live_object)
             elif block.kind in ("resource", "module"):
-                yield from _iter_terraform_release_candidates(literals, parsed_file, block, live_object)
+                yield from _iter_terraform_release_candidates(instances, parsed_file, block, live_object)
             elif block.kind == "object" and block.get_attribute_text("kind") == "HelmRelease":
                 yield from _iter_flux_release_candidates(parsed_file, block, live_object)
             elif block.kind == "settings" and "helmfile" in parsed_file.path:
@@ -64,7 +64,7 @@ def _find_only_template_of_kind(codebase: Codebase, chart_folder: str, kind: str
 
 
 def _iter_terraform_release_candidates(
-    literals: LiteralResolver, parsed_file: ParsedFile, block: CodeBlock, live_object: LiveObject
+    instances: ModuleInstances, parsed_file: ParsedFile, block: CodeBlock, live_object: LiveObject
 ) -> Iterator[OwnerCandidate]:
     is_helm_release = block.kind == "resource" and block.name.startswith("helm_release.")
     if not is_helm_release and not (block.kind == "module" and block.get_attribute_text("chart")):
@@ -75,7 +75,7 @@ def _iter_terraform_release_candidates(
         and "helm" not in block.get_attribute_text("source")
     ):
         return
-    reasons, score = _score_terraform_release_match(literals, parsed_file, block, live_object)
+    reasons, score = _score_terraform_release_match(instances, parsed_file, block, live_object)
     if score:
         yield OwnerCandidate(
             LineRange(parsed_file.path, block.start, block.end),
@@ -86,13 +86,11 @@ def _iter_terraform_release_candidates(
 
 
 def _score_terraform_release_match(
-    literals: LiteralResolver, parsed_file: ParsedFile, block: CodeBlock, live_object: LiveObject
+    instances: ModuleInstances, parsed_file: ParsedFile, block: CodeBlock, live_object: LiveObject
 ) -> tuple[list[str], float]:
     reasons, score = [], 0.0
-    name = literals.resolve_expression(parsed_file.folder, block.get_attribute_text("name"))
-    chart = literals.resolve_expression(parsed_file.folder, block.get_attribute_text("chart")).rpartition(
-        "/"
-    )[2]
+    name = instances.select_value(parsed_file.folder, block.get_attribute_text("name"), live_object.release)
+    chart = instances.select_value(parsed_file.folder, block.get_attribute_text("chart")).rpartition("/")[2]
     label = block.name.rpartition(".")[2]
     if live_object.release and name == live_object.release:
         reasons.append(f"it installs the release {name}")
@@ -107,9 +105,10 @@ def _score_terraform_release_match(
     if live_chart_name and normalize_name(chart) == normalize_name(live_chart_name):
         reasons.append(f"its chart is {chart}")
         score = score + 8 if score else 62
-    namespace = literals.resolve_expression(
+    namespace = instances.select_value(
         parsed_file.folder,
         block.get_attribute_text("namespace") or block.get_attribute_text("kubernetes_namespace"),
+        live_object.namespace,
     )
     if score and namespace and namespace == live_object.namespace:
         reasons.append(f"its namespace is {namespace}")

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from interlock.index.code.codebase import Codebase
 from interlock.index.code.graph import format_block_title
-from interlock.index.code.literals import LiteralResolver
+from interlock.index.code.literals import ModuleInstances
 from interlock.index.code.live_object import LiveObject, OwnerCandidate
 from interlock.index.code.model import CodeBlock, LineRange, ParsedFile
 
@@ -19,15 +19,15 @@ _MIN_LITERAL_CHARS = 4
 
 def iter_terraform_owner_candidates(codebase: Codebase, live_object: LiveObject) -> Iterator[OwnerCandidate]:
     """Yield the Terraform resources that match the live object's kind and name."""
-    literals = LiteralResolver(codebase)
+    instances = ModuleInstances(codebase)
     for parsed_file in codebase.files.values():
         for block in parsed_file.blocks:
             if block.kind == "resource" and block.name.startswith(("kubernetes_", "kubectl_")):
-                yield from _match_resource_to_live_object(literals, parsed_file, block, live_object)
+                yield from _match_resource_to_live_object(instances, parsed_file, block, live_object)
 
 
 def _match_resource_to_live_object(
-    literals: LiteralResolver, parsed_file: ParsedFile, block: CodeBlock, live_object: LiveObject
+    instances: ModuleInstances, parsed_file: ParsedFile, block: CodeBlock, live_object: LiveObject
 ) -> Iterator[OwnerCandidate]:
     is_manifest = block.name.startswith("kubernetes_manifest.")
     kind = (
@@ -39,9 +39,9 @@ def _match_resource_to_live_object(
         return
     prefix = "manifest.metadata" if is_manifest else "metadata"
     name_expression = block.get_attribute_text(f"{prefix}.name")
-    name = literals.resolve_expression(parsed_file.folder, name_expression)
-    namespace = literals.resolve_expression(
-        parsed_file.folder, block.get_attribute_text(f"{prefix}.namespace")
+    name = instances.select_value(parsed_file.folder, name_expression, live_object.name)
+    namespace = instances.select_value(
+        parsed_file.folder, block.get_attribute_text(f"{prefix}.namespace"), live_object.namespace
     )
     if namespace and live_object.namespace and namespace != live_object.namespace:
         return

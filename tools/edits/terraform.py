@@ -18,14 +18,14 @@ from interlock.approvals.framework.repositories import Snapshot, Splice, apply_s
 from interlock.approvals.settings import TerraformFolder
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.formats.file_tree import Files
+from interlock.core.formats.file_tree import Files, FileTree
 from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.expressions import Unknown, Value, get_nested_value
+from interlock.core.hcl.module_scope import Expression, ModuleScope, RootVariables
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.linear_regex import compile_linear
 from interlock.index.code.owner_terraform import parse_kubernetes_kind_from_address
 from interlock.tools.edits.chart_values import NOT_RENDERED_NOTE, map_change_to_helm_value
-from interlock.tools.edits.deliveries import expand_dotted_key, merge_helm_values
 from interlock.tools.edits.fields import (
     EditRefused,
     compute_literal_replacement,
@@ -33,8 +33,7 @@ from interlock.tools.edits.fields import (
     require_scalar_replacements,
 )
 from interlock.tools.edits.hcl_values import (
-    Expression,
-    Module,
+    iter_module_tree,
     iter_source_literals,
     resolve_local_module_folder,
     select_value_at_steps,
@@ -43,6 +42,7 @@ from interlock.tools.edits.literals import decode_text_file
 from interlock.tools.edits.manifests import CheckedEdit
 from interlock.tools.edits.search import FileEdit
 from interlock.tools.edits.sharing import build_shared_value_error, require_no_symlink_to_file
+from interlock.tools.rendering.kubernetes.helm_values import expand_dotted_key, merge_helm_values
 
 _CHECKED_NOTE = "the value was evaluated before and after, and nothing else in the code reads it"
 _EXTERNAL_VARIABLES_NOTE = "variables that are set outside the repository were not seen"
@@ -55,7 +55,7 @@ _BLOCK_NAME_BY_FIELD = {"containers": "container", "initContainers": "init_conta
 
 @dataclass(frozen=True)
 class _Resource:
-    module: Module
+    module: ModuleScope
     path: str
     block: Block
 
@@ -121,7 +121,9 @@ def build_terraform_edit(
 def _find_resource_for_object(files: Files, root: TerraformFolder, subject: KubeObject) -> _Resource:
     matching_resources = [
         resource
-        for module in Module(files, root.folder, root.var_files).iter_module_tree()
+        for module in iter_module_tree(
+            ModuleScope(FileTree(files), root.folder, RootVariables(root.var_files))
+        )
         for path, block in module.blocks
         if block.kind == "resource"
         and _is_resource_for_object(resource := _Resource(module, path, block), subject)
@@ -238,8 +240,11 @@ def _build_setting_edit(snapshot: Snapshot, resource: _Resource, setting: _Setti
             f"{setting.expression} gives {change.dotted_path} as {value}, and the cluster has {change.before}",
             hint="apply what is in the repository first, or name the var_files of this cluster in the settings",
         )
-    for literal in iter_source_literals(setting.expression, setting.steps):
+    for literal, shared_with in iter_source_literals(setting.expression, setting.steps):
         if splice := _build_hcl_literal_splice(snapshot.files, literal, change):
+            require_no_symlink_to_file(snapshot, literal.path, str(literal))
+            if shared_with:
+                raise build_shared_value_error(str(literal), shared_with)
             _require_literal_not_shared(snapshot, resource, literal, change)
             return literal.path, splice
     raise EditRefused(f"{change.dotted_path} is computed at {setting.expression}: no one literal gives it")
@@ -272,14 +277,10 @@ def _require_literal_not_shared(
     snapshot: Snapshot, resource: _Resource, literal: Expression, change: FieldChange
 ) -> None:
     location = str(literal)
-    require_no_symlink_to_file(snapshot, literal.path, location)
-    if literal.shared_with:
-        raise build_shared_value_error(location, literal.shared_with)
     for lifecycle in resource.block.find_nested_blocks("lifecycle"):
         ignored = lifecycle.attributes.get("ignore_changes")
         if ignored and any(
-            word in read_node_text(ignored.expression).lower()
-            for word in ("all", "spec", "set", "manifest")
+            word in read_node_text(ignored.expression).lower() for word in ("all", "spec", "set", "manifest")
         ):
             raise EditRefused(
                 f"{resource} has ignore_changes, so Terraform may leave {change.dotted_path} as it is"
@@ -292,8 +293,10 @@ def _require_literal_not_shared(
             raise build_shared_value_error(
                 location, f"every call of that module: {', '.join(module_calls[:3])}"
             )
-        module, path, block = module.caller
-        _require_single_instance(block, path, location)
+        module, call = module.caller
+        for path, block in module.blocks:
+            if (block.kind, block.name) == ("module", call):
+                _require_single_instance(block, path, location)
     _require_single_environment(snapshot.files, module, literal)
 
 
@@ -326,23 +329,25 @@ def _list_module_calls(files: Files, folder: str) -> list[str]:
     return calls
 
 
-def _require_single_environment(files: Files, root: Module, literal: Expression) -> None:
+def _require_single_environment(files: Files, root: ModuleScope, literal: Expression) -> None:
     """Raise EditRefused if the literal also applies to other environments.
 
     Environments that use the same root module differ only by their own variable files.
     """
-    if root.var_files and literal.path == root.variable_files[-1]:
+    variable_files = list(root.variable_files)
+    has_named_files = bool(root.variables and root.variables.var_files)
+    if has_named_files and literal.path == variable_files[-1]:
         return
     prefix = f"{root.folder}/" if root.folder else ""
     environment_files = [
         path
         for path in files
-        if path.startswith(prefix) and path.endswith(".tfvars") and path not in root.variable_files
+        if path.startswith(prefix) and path.endswith(".tfvars") and path not in variable_files
     ]
     environment_files += [path for path, _ in root.blocks if b"terraform.workspace" in files[path]]
     environment_files += _list_module_calls(files, root.folder) if root.folder else []
-    if root.var_files or environment_files:
+    if has_named_files or environment_files:
         raise build_shared_value_error(
             str(literal),
-            f"other environments of {root.folder or '.'}/: see {(environment_files or root.variable_files)[-1]}",
+            f"other environments of {root.folder or '.'}/: see {(environment_files or variable_files)[-1]}",
         )

@@ -143,3 +143,69 @@ def test_modules_that_are_not_followed_are_told(tmp_path: Path) -> None:
         configuration(tmp_path / f"m{level}", call.format("a", level + 1) + call.format("b", level + 1))
     configuration(tmp_path / "m12", 'resource "terraform_data" "x" {}')
     assert "only the first 2,000 modules were read" in review_code_without_plan(tmp_path / "m0").limits
+
+
+def write_security_group(folder: Path, declaration: str = "") -> Path:
+    code = f"""
+variable "cidr" {{
+  default = "10.0.0.0/8"
+  {declaration}
+}}
+resource "aws_security_group" "database" {{
+  ingress {{
+    from_port   = 5432
+    to_port     = 5432
+    protocol    = "tcp"
+    cidr_blocks = [var.cidr]
+  }}
+}}
+"""
+    return configuration(folder, code)
+
+
+@pytest.mark.parametrize("declaration", ["", "sensitive = true"])
+def test_a_port_that_a_variable_file_opens_is_stopped(tmp_path: Path, declaration: str) -> None:
+    folder = write_security_group(tmp_path, declaration)
+    assert review_code_without_plan(folder).verdict == "pass"
+    configuration(folder, 'cidr = "0.0.0.0/0"\n', "terraform.tfvars")
+    assert review_code_without_plan(folder).verdict == "stop"
+
+
+@pytest.mark.parametrize("path", ["prod.tfvars", "envs/prod.tfvars"])
+def test_a_named_variable_file_that_changes_a_value_prevents_a_pass(tmp_path: Path, path: str) -> None:
+    folder = write_security_group(tmp_path)
+    (folder / "envs").mkdir()
+    (folder / path).write_text('cidr = "10.0.0.0/8"\nbucket = "state"\n')
+    assert review_code_without_plan(folder).verdict == "pass"
+    (folder / path).write_text('cidr = "0.0.0.0/0"\n')
+    review = review_code_without_plan(folder)
+    assert review.verdict == "review"
+    assert f"{path} was not applied" in review.summary
+
+
+def test_a_refused_variable_file_prevents_a_pass(tmp_path: Path) -> None:
+    folder = write_security_group(tmp_path)
+    (folder / "terraform.tfvars").write_text('cidr = "0.0.0.0/0"\n', encoding="utf-16")
+    review = review_code_without_plan(folder)
+    assert review.verdict == "review"
+    assert "UTF-16" in review.summary
+
+
+@pytest.mark.parametrize(
+    ("name", "declaration", "is_shown"),
+    [("word", "", True), ("word", "sensitive = true", False), ("password", "", False)],
+)
+def test_a_secret_from_a_variable_file_is_not_shown(
+    tmp_path: Path, name: str, declaration: str, is_shown: bool
+) -> None:
+    code = f"""
+variable "{name}" {{
+  {declaration}
+}}
+resource "aws_iam_policy" "all" {{
+  policy = jsonencode({{ Statement = [{{ Effect = "Allow", Action = "${{var.{name}}}:*", Resource = "*" }}] }})
+}}
+"""
+    folder = configuration(tmp_path, code)
+    configuration(folder, f'{name} = "planted7x9q"\n', "terraform.tfvars")
+    assert ("planted7x9q" in review_code_without_plan(folder).model_dump_json()) == is_shown

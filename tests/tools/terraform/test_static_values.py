@@ -2,7 +2,7 @@
 
 import pytest
 
-from interlock.tools.terraform.code.static_values import RootVariables
+from interlock.core.hcl.module_scope import RootVariables
 from interlock.tools.terraform.code.tree import build_module_tree
 
 DEFINITIONS = """

@@ -22,7 +22,7 @@ from interlock.tools.rendering.basis.environments import (
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.terraform.module import evaluate_root_module
 from interlock.tools.rendering.terraform.module_code import collect_module_files
-from interlock.tools.rendering.terraform.variables import parse_hcl, parse_variable_file
+from interlock.tools.rendering.terraform.variables import parse_variable_block, parse_variable_file
 
 _DECLARATION_PATTERN = re.compile(rb'(?m)^[ \t]*variable\s+"?([\w-]+)')
 _CONTENT_PATTERN = re.compile(rb"(?m)^[ \t]*(?:resource|module|data|locals|output)\s")
@@ -89,9 +89,7 @@ def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | No
 
 def _read_variable_names(path: str, content: bytes) -> set[str]:
     try:
-        if path.endswith(".json"):
-            return {value.name for value in parse_variable_file(path, content)}
-        return set(parse_hcl(path, content).attributes)
+        return set(parse_variable_block(path, content).attributes)
     except BadInput:  # the evaluation of its root reports this
         return set()
 

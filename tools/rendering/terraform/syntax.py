@@ -11,12 +11,14 @@ from pydantic import JsonValue
 from interlock.core.hcl.expressions import (
     Unknown,
     Value,
-    evaluate_expression,
+    evaluate_literal,
     iter_object_entries,
+    list_element_nodes,
+    unwrap_expression,
 )
 from interlock.core.hcl.parser import read_node_text
-from interlock.tools.rendering.basis.yaml_dialects import FieldPath
 from interlock.tools.rendering.basis.unknowns import COMPUTED
+from interlock.tools.rendering.basis.yaml_dialects import FieldPath
 
 if TYPE_CHECKING:
     from tree_sitter import Node
@@ -27,19 +29,6 @@ IMPURE_FUNCTION_PATTERN = re.compile(
 """Functions whose result depends on the machine or the moment."""
 _REFERENCE_PATTERN = re.compile(rb"[\w-]+(?:\.[A-Za-z_][\w-]*)+")
 _LOOP_PATTERN = re.compile(r"\bfor\s+([\w-]+)(?:\s*,\s*([\w-]+))?\s+in\b")
-
-
-class ConstantScope:
-    """A scope that knows only the given references."""
-
-    def __init__(self, constants: Mapping[str, Value]) -> None:
-        self._constants = constants
-
-    def resolve_reference(self, path: Sequence[str]) -> Value:
-        return self._constants.get(".".join(path), Unknown(""))
-
-    def call_function(self, name: str, arguments: Sequence[Value]) -> Value:
-        return Unknown(name)
 
 
 def convert_to_json(value: Value) -> JsonValue:
@@ -53,7 +42,7 @@ def convert_to_json(value: Value) -> JsonValue:
 
 
 def read_literal(node: Node) -> JsonValue:
-    return convert_to_json(evaluate_expression(node, ConstantScope({})))
+    return convert_to_json(evaluate_literal(node))
 
 
 def rewrite_expression(
@@ -86,12 +75,6 @@ def rewrite_expression(
     return b"".join([*pieces, source[position:]]).decode()
 
 
-def unwrap_expression(node: Node) -> Node:
-    while node.type in ("expression", "collection_value") and node.named_child_count == 1:
-        node = node.named_children[0]
-    return node
-
-
 def map_nested_expressions(node: Node) -> dict[FieldPath, Node]:
     """Return the expression at each path of nested object and list literals."""
     return dict(_iter_nested_expressions(node, ()))
@@ -110,5 +93,5 @@ def _iter_nested_expressions(node: Node, path: FieldPath) -> Iterator[tuple[Fiel
         for key, child, _ in iter_object_entries(node):
             yield from _iter_nested_expressions(child, (*path, key))
     elif node.type == "tuple":
-        for index, child in enumerate(child for child in node.named_children if child.type == "expression"):
+        for index, child in enumerate(list_element_nodes(node)):
             yield from _iter_nested_expressions(child, (*path, index))

@@ -18,6 +18,8 @@ from interlock.core.hcl.expressions import (
     evaluate_call_arguments,
     evaluate_expression,
     list_argument_nodes,
+    read_function_name,
+    unwrap_expression,
 )
 from interlock.core.hcl.module_files import list_module_code_files, list_variable_files
 from interlock.core.hcl.parser import read_node_text
@@ -25,7 +27,7 @@ from interlock.tools.rendering.basis.model import Evaluation, Setting, Target
 from interlock.tools.rendering.basis.unknowns import COMPUTED
 from interlock.tools.rendering.terraform.module import evaluate_root_module
 from interlock.tools.rendering.terraform.module_code import collect_module_files
-from interlock.tools.rendering.terraform.syntax import map_nested_expressions, unwrap_expression
+from interlock.tools.rendering.terraform.syntax import map_nested_expressions
 from interlock.tools.rendering.terraform.terragrunt_scope import (
     ENVIRONMENT_VARIABLE_PATTERN,
     collect_config_files,
@@ -171,21 +173,17 @@ def _follow_locals(layer: Layer, node: Node) -> Node:
 def _split_merge(layer: Layer, node: Node, depth: int = 0) -> list[Node]:
     node = _follow_locals(layer, node)
     call = unwrap_expression(node)
-    if _get_function_name(call) != "merge" or "..." in read_node_text(call) or depth == 2:
+    if read_function_name(call) != "merge" or "..." in read_node_text(call) or depth == 2:
         return [node]
     return [
         part for argument in list_argument_nodes(call) for part in _split_merge(layer, argument, depth + 1)
     ]
 
 
-def _get_function_name(node: Node) -> str:
-    return read_node_text(node.named_children[0]) if node.type == "function_call" else ""
-
-
 def _find_read_file(files: Files, layer: Layer, node: Node) -> str:
     """Return the file whose content is the value of an expression, or ''."""
     call = unwrap_expression(node)
-    function = _get_function_name(call)
+    function = read_function_name(call)
     if function not in ("jsondecode", "file", "read_tfvars_file") or not list_argument_nodes(call):
         return ""
     if function == "jsondecode":

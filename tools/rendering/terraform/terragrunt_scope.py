@@ -38,7 +38,7 @@ from interlock.tools.rendering.terraform.syntax import (
     read_literal,
     rewrite_expression,
 )
-from interlock.tools.rendering.terraform.variables import parse_hcl
+from interlock.tools.rendering.terraform.variables import parse_variable_block
 from interlock.tools.terraform.terragrunt.configs import UNIT_FILE, Configs
 from interlock.tools.terraform.terragrunt.scope import ConfigScope
 from interlock.tools.terraform.terragrunt.units import Layer, Unit
@@ -164,9 +164,7 @@ def split_unit_environment(folder: str) -> tuple[str, str]:
 @lru_cache(maxsize=64)
 def _convert_variable_file(path: str, content: bytes) -> Value:
     try:
-        if path.endswith(".json"):
-            return decode_file({path: content}, path)
-        attributes = parse_hcl(path, content).attributes
+        attributes = parse_variable_block(path, content).attributes
     except BadInput:
         return Unknown(path)
     return json.dumps({name: read_literal(attribute.expression) for name, attribute in attributes.items()})

@@ -13,13 +13,12 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.core.formats.file_tree import Files, join_repository_path
-from interlock.core.hcl.expressions import Value, evaluate_expression, list_argument_nodes
+from interlock.core.hcl.expressions import ConstantScope, Value, evaluate_expression, list_argument_nodes
 from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.terraform.console import UNKNOWN_REFERENCE, ConsoleInput, format_hcl_value
 from interlock.tools.rendering.terraform.module_code import Argument, ModuleCode
 from interlock.tools.rendering.terraform.syntax import (
     IMPURE_FUNCTION_PATTERN,
-    ConstantScope,
     read_literal,
     rewrite_expression,
 )

@@ -8,10 +8,9 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.core.errors import BadInput
-from interlock.core.hcl.blocks import Block, parse_hcl_file
+from interlock.core.hcl import terraform_files
 from interlock.core.hcl.parser import read_node_text
-from interlock.tools.rendering.basis.layers import build_layer, decode_file, parse_first_document
+from interlock.tools.rendering.basis.layers import build_layer
 from interlock.tools.rendering.basis.model import Assignment
 from interlock.tools.rendering.basis.unknowns import COMPUTED
 from interlock.tools.rendering.terraform.console import format_hcl_value
@@ -55,26 +54,14 @@ def locate_leaves(name: str, value: JsonValue, path: str, node: Node) -> tuple[A
     return tuple(layer.assignments.values())
 
 
-@lru_cache(maxsize=512)
-def parse_hcl(path: str, content: bytes) -> Block:
-    """Parse a file, which many environments share. Raises BadInput if it has a syntax error."""
-    block = parse_hcl_file(content if content.strip() else b"#\n", path)
-    if block is None:
-        raise BadInput(f"{path} is not valid HCL")
-    return block
+parse_hcl = lru_cache(maxsize=512)(terraform_files.parse_code_file)
+parse_variable_block = lru_cache(maxsize=256)(terraform_files.parse_variable_file)
 
 
 @lru_cache(maxsize=256)
 def parse_variable_file(path: str, content: bytes) -> tuple[VariableInput, ...]:
-    if not path.endswith(".json"):
-        attributes = parse_hcl(path, content).attributes
-        return tuple(
-            VariableInput.from_literal(name, path, attribute.expression)
-            for name, attribute in attributes.items()
-        )
-    document = parse_first_document(path, decode_file({path: content}, path).replace("\t", " "))
-    inputs = []
-    for name, value in document.document.items():
-        layer = build_layer({name: value}, path, document.find_field_line)
-        inputs.append(VariableInput.from_value(name, value, tuple(layer.assignments.values())))
-    return tuple(inputs)
+    """Return the values in a file, which many environments share. Raises BadInput if Terraform refuses it."""
+    attributes = parse_variable_block(path, content).attributes
+    return tuple(
+        VariableInput.from_literal(name, path, attribute.expression) for name, attribute in attributes.items()
+    )

@@ -1,7 +1,7 @@
 """Reads the Terraform code of a folder, of the local modules that it calls, and of the modules that
 `terraform init` installed.
 
-Apart from the manifest of the installed modules, no other file on disk is read.
+Apart from variable files and the manifest of the installed modules, no other file on disk is read.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from pathlib import Path
 from posixpath import dirname, join, normpath
 
 from interlock.core.errors import BadInput
-from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, VARIABLE_FILE_SUFFIXES
 from interlock.tools.terraform.code.tree import ModuleTree, build_module_tree
 
 _MAX_CODE_BYTES = 50_000_000
@@ -30,9 +30,11 @@ def read_terraform_code(folder: Path) -> tuple[dict[str, bytes], ModuleTree]:
     manifest = folder / _MODULE_MANIFEST_PATH
     if manifest.is_file():
         files[f"{root_folder}/{_MODULE_MANIFEST_PATH}"] = manifest.read_bytes()
+    for name in (root_folder, *_list_subfolders_without_code(root_folder)):
+        _load_folder_files(name, VARIABLE_FILE_SUFFIXES, files)
     while pending_folders:
         for name in pending_folders:
-            _load_folder_code_files(name, files)
+            _load_folder_files(name, CODE_FILE_SUFFIXES, files)
         read_folders |= pending_folders
         tree = build_module_tree(files, root_folder)
         called_folders = {
@@ -46,16 +48,16 @@ def read_terraform_code(folder: Path) -> tuple[dict[str, bytes], ModuleTree]:
     return files, tree
 
 
-def _load_folder_code_files(folder: str, files: dict[str, bytes]) -> None:
-    folder_path = Path(f"/{folder}")
-    code_paths = (
-        [path for path in sorted(folder_path.iterdir()) if path.name.endswith(CODE_FILE_SUFFIXES)]
-        if folder_path.is_dir()
-        else []
-    )
-    code_paths = [path for path in code_paths if path.is_file()]
+def _list_subfolders_without_code(folder: str) -> list[str]:
+    subfolders = sorted(path for path in Path(f"/{folder}").glob("[!.]*") if path.is_dir())
+    return [join(folder, path.name) for path in subfolders if not any(path.glob("*.tf"))]
+
+
+def _load_folder_files(folder: str, suffixes: tuple[str, ...], files: dict[str, bytes]) -> None:
+    paths = Path(f"/{folder}").glob("*")
+    code_paths = [path for path in sorted(paths) if path.name.endswith(suffixes) and path.is_file()]
     if sum(map(len, files.values())) + sum(path.stat().st_size for path in code_paths) > _MAX_CODE_BYTES:
         raise BadInput(
             f"the code has more than {_MAX_CODE_BYTES:,} bytes", hint="review its folders one by one"
         )
-    files |= {f"{folder}/{path.name}": path.read_bytes() for path in code_paths}
+    files |= {str(path).lstrip("/"): path.read_bytes() for path in code_paths}

@@ -1,114 +1,43 @@
 """Builds a draft plan that creates the resources of a configuration, so that the plan rules can also review
 files.
 
-Values come from the files alone: literals, locals, variable defaults and arguments of module calls. Every
-other value is marked as unknown, as a real plan marks values that are known after apply.
+Values come from the files alone: literals, locals, defaults, variable files and arguments of module calls.
+Every other value is marked as unknown, as a real plan marks values that are known after apply.
 """
 
 from __future__ import annotations
 
-import json
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
 from posixpath import relpath
 
 from pydantic import JsonValue
 
-from interlock.core.hcl.blocks import Block, parse_hcl_file
-from interlock.core.hcl.expressions import Unknown, Value, evaluate_expression, get_nested_value
-from interlock.core.hcl.module_files import list_module_code_files
-from interlock.tools.terraform.code.tree import Module, ModuleTree
+from interlock.core.hcl.blocks import Block
+from interlock.core.hcl.expressions import Unknown, Value, evaluate_expression
+from interlock.core.hcl.module_scope import ModuleScope
+from interlock.tools.terraform.code.tree import ModuleTree
 
-_UNKNOWN_VALUE = Unknown("")
 _META_ARGUMENTS = frozenset(
     {"count", "for_each", "provider", "depends_on", "lifecycle", "provisioner", "connection", "dynamic"}
 )
 
 
-class ModuleScope:
-    """The variables and locals of one module."""
-
-    def __init__(self, blocks: Sequence[Block], module_arguments: Mapping[str, Value]) -> None:
-        self._arguments = module_arguments
-        self._defaults = {
-            block.name: block.attributes.get("default") for block in blocks if block.kind == "variable"
-        }
-        self._locals = {
-            name: attribute
-            for block in blocks
-            if block.kind == "locals"
-            for name, attribute in block.attributes.items()
-        }
-        self._cached_values: dict[tuple[str, str], Value] = {}
-
-    def resolve_reference(self, path: Sequence[str]) -> Value:
-        """Return the value of `var.x` or `local.x`.
-
-        Any other reference is unknown, because the objects do not exist yet.
-        """
-        if len(path) < 2 or path[0] not in ("var", "local"):
-            return _UNKNOWN_VALUE
-        if path[0] == "var" and path[1] in self._arguments:
-            return get_nested_value(self._arguments[path[1]], path[2:])
-        name = (path[0], path[1])
-        attribute = (self._defaults if path[0] == "var" else self._locals).get(path[1])
-        if name not in self._cached_values and attribute is not None:
-            self._cached_values[name] = (
-                _UNKNOWN_VALUE  # placeholder during evaluation, because the value may refer to itself
-            )
-            with suppress(RecursionError):
-                self._cached_values[name] = evaluate_expression(attribute.expression, self)
-        return get_nested_value(self._cached_values.get(name, _UNKNOWN_VALUE), path[2:])
-
-    def call_function(self, name: str, arguments: Sequence[Value]) -> Value:
-        """Call one of the functions that policies and tags commonly use.
-
-        The result is unknown for other functions, and for unknown or invalid arguments.
-        """
-        function = _FUNCTIONS.get(name)
-        try:
-            return (
-                function(*arguments)
-                if function and not any(map(_contains_unknown_value, arguments))
-                else _UNKNOWN_VALUE
-            )
-        except (TypeError, ValueError, AttributeError):
-            return _UNKNOWN_VALUE
-
-
-def _merge_maps(*maps: Mapping[str, Value]) -> Value:
-    return {key: value for mapping in maps for key, value in mapping.items()}
-
-
-_FUNCTIONS: Mapping[str, Callable[..., Value]] = {
-    "jsonencode": json.dumps,
-    "merge": _merge_maps,
-    "lower": str.lower,
-    "upper": str.upper,
-    "toset": list,
-    "tolist": list,
-}
-
-
-def build_draft_plan(files: Mapping[str, bytes], tree: ModuleTree) -> dict[str, JsonValue]:
+def build_draft_plan(tree: ModuleTree) -> dict[str, JsonValue]:
     """Build a plan that creates the declared resources, in the format of `terraform show -json`.
 
     Each resource block becomes one change. Blocks whose `count` is 0, JSON files and files that cannot be
     parsed are skipped.
     """
-    scopes: dict[tuple[str, ...], ModuleScope] = {}
     calls: dict[tuple[str, ...], dict[str, JsonValue]] = defaultdict(dict)
     bodies: dict[tuple[str, ...], dict[str, JsonValue]] = {}
     changes: list[JsonValue] = []
     folders = {module.calls: module.folder for module in tree.modules}
-    blocks = {module.calls: list(_iter_module_blocks(files, module)) for module in tree.modules}
     for module in tree.modules:
-        module_arguments = _evaluate_module_arguments(blocks, scopes, module.calls)
-        scope = scopes[module.calls] = ModuleScope(blocks[module.calls], module_arguments)
+        scope = module.scope
         prefix = "".join(f"module.{name}." for name in module.calls)
         resources: list[JsonValue] = []
-        for block in blocks[module.calls]:
+        for _, block in scope.blocks:
             if block.kind == "resource" and _has_nonzero_count(block, scope):
                 changes.append(_build_create_change(prefix, block, scope))
                 resources.append(_build_resource_configuration(block))
@@ -118,47 +47,38 @@ def build_draft_plan(files: Mapping[str, bytes], tree: ModuleTree) -> dict[str, 
             calls[module.calls[:-1]][module.calls[-1]] = {"source": source, "module": bodies[module.calls]}
     return {
         "format_version": "1.2",
+        # The review hides every copy of a variable whose name suggests a secret.
+        "variables": {
+            name: {"value": _split_known_and_unknown(value)[0]}
+            for name, value in tree.modules[0].scope.with_sensitive_values.evaluate_variables().items()
+        },
         "resource_changes": changes,
         "configuration": {"root_module": bodies[()]},
     }
 
 
-def _iter_module_blocks(files: Mapping[str, bytes], module: Module) -> Iterator[Block]:
-    for name in list_module_code_files(files, module.folder):
-        file = parse_hcl_file(files[name], name) if not name.endswith(".json") else None
-        yield from file.blocks if file else ()
-
-
-def _evaluate_module_arguments(
-    blocks: Mapping[tuple[str, ...], Sequence[Block]],
-    scopes: Mapping[tuple[str, ...], ModuleScope],
-    calls: tuple[str, ...],
-) -> dict[str, Value]:
-    """Evaluate the arguments that the parent module passes to a module."""
-    parent_calls = calls[:-1]
-    return {
-        name: evaluate_expression(attribute.expression, scopes[parent_calls])
-        for block in (blocks[parent_calls] if calls else ())
-        if block.kind == "module" and block.name == calls[-1]
-        for name, attribute in block.attributes.items()
-    }
-
-
 def _has_nonzero_count(block: Block, scope: ModuleScope) -> bool:
     count = block.attributes.get("count")
-    return count is None or evaluate_expression(count.expression, scope) != 0
+    return count is None or evaluate_expression(count.expression, scope.with_sensitive_values) != 0
 
 
 def _build_create_change(prefix: str, block: Block, scope: ModuleScope) -> JsonValue:
     type_name, _, name = block.name.partition(".")
-    after, unknown = _evaluate_block_body(block, scope)
+    after, unknown = _evaluate_block_body(block, scope.with_sensitive_values)
+    _, unknown_or_sensitive = _evaluate_block_body(block, scope)
     return {
         "address": f"{prefix}{block.name}",
         "module_address": prefix.rstrip("."),
         "mode": "managed",
         "type": type_name,
         "name": name,
-        "change": {"actions": ["create"], "before": None, "after": after, "after_unknown": unknown},
+        "change": {
+            "actions": ["create"],
+            "before": None,
+            "after": after,
+            "after_unknown": unknown,
+            "after_sensitive": unknown_or_sensitive,
+        },
     }
 
 
@@ -214,7 +134,3 @@ def _split_known_and_unknown(value: Value) -> tuple[JsonValue, JsonValue]:
         marks: list[JsonValue] = [mark for _, mark in parts]
         return [known_part for known_part, _ in parts], marks if any(marks) else []
     return value, False
-
-
-def _contains_unknown_value(value: Value) -> bool:
-    return bool(_split_known_and_unknown(value)[1])

@@ -9,16 +9,17 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from functools import partial
 from posixpath import join, normpath
 
 from interlock.core.errors import BadInput
 from interlock.core.formats import large_json
+from interlock.core.formats.file_tree import FileTree
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import decode_text
+from interlock.core.hcl.expressions import evaluate_expression
 from interlock.core.hcl.module_files import JSON_CODE_SUFFIXES, list_module_code_files
+from interlock.core.hcl.module_scope import ModuleScope, RootVariables
 from interlock.index.code.model import CodeBlock, ParsedFile
-from interlock.tools.terraform.code.static_values import RootVariables, StaticScope
 
 _EXPRESSION_PATTERN = re.compile(r"\$\{|^(?:local|var)\.[^/]*$")
 MAX_MODULES = 2_000
@@ -39,6 +40,7 @@ class Module:
     calls: tuple[str, ...]
     folder: str
     files: tuple[ParsedFile, ...]
+    scope: ModuleScope
 
     def iter_blocks(self, *kinds: str) -> Iterator[tuple[ParsedFile, CodeBlock]]:
         """Yield the module's blocks of the given kinds, each with its file."""
@@ -93,30 +95,26 @@ def build_module_tree(
     files_by_folder: dict[str, tuple[ParsedFile, ...]] = {}
     modules: list[Module] = []
     missing_modules: list[AbsentModule] = []
-    scopes: dict[tuple[str, ...], StaticScope] = {}
-    pending: list[tuple[tuple[str, ...], str]] = [((), folder)]
+    files = FileTree(files)
+    pending: list[tuple[tuple[str, ...], ModuleScope]] = [
+        ((), ModuleScope(files, folder, variables or RootVariables()))
+    ]
     while pending and len(modules) < MAX_MODULES:
-        calls, current_folder = pending.pop(0)
-        if current_folder not in files_by_folder:
-            files_by_folder[current_folder] = tuple(_parse_module_files(files, current_folder))
-        module = Module(calls, current_folder, files_by_folder[current_folder])
+        calls, scope = pending.pop(0)
+        if scope.folder not in files_by_folder:
+            files_by_folder[scope.folder] = tuple(_parse_module_files(files, scope.folder))
+        module = Module(calls, scope.folder, files_by_folder[scope.folder], scope)
         modules.append(module)
-        if calls:
-            read_variable = partial(scopes[calls[:-1]].evaluate_argument, calls[-1])
-        else:
-            read_variable = partial((variables or RootVariables()).read_value, files, folder)
-        scope = StaticScope({file.path: files[file.path] for file in module.files}, read_variable)
-        scopes[calls] = scope
         for name, (location, written_source) in _collect_module_calls(module).items():
             source = _evaluate_call_text(scope, name, "source", written_source)
             called_folder = _resolve_module_folder(
-                current_folder, source, installed_folders.get(".".join((*calls, name)), "")
+                scope.folder, source, installed_folders.get(".".join((*calls, name)), "")
             )
             called_folder = called_folder and _resolve_folder_symlinks(called_folder, links or {})
-            if called_folder is not None and _has_terraform_files(files, called_folder):
+            if called_folder is not None and list_module_code_files(files, called_folder):
                 # A module that calls itself would recurse forever. Terraform rejects it.
                 if len(calls) < 20:
-                    pending.append(((*calls, name), called_folder))
+                    pending.append(((*calls, name), scope.open_call(name, called_folder)))
             else:
                 version = _evaluate_call_text(
                     scope, name, "version", _get_module_version_constraint(module, name)
@@ -136,14 +134,17 @@ def _collect_module_calls(module: Module) -> dict[str, tuple[str, str]]:
     return calls
 
 
-def _evaluate_call_text(scope: StaticScope, call: str, argument: str, written_text: str) -> str:
+def _evaluate_call_text(scope: ModuleScope, call: str, argument: str, written_text: str) -> str:
     """Return the value of a call's `source` or `version`, or the written text if the value is unknown."""
-    if not _EXPRESSION_PATTERN.search(written_text):
+    expression = (
+        scope.find_attribute("module", call, argument) if _EXPRESSION_PATTERN.search(written_text) else None
+    )
+    if expression is None:
         return written_text
-    value = scope.evaluate_argument(call, argument)
+    value = expression.value
     if not (isinstance(value, str) and value.startswith(".")):
         # A fetched module replaces the call's source for all callers, so it must not depend on a variable.
-        value = scope.without_variables.evaluate_argument(call, argument)
+        value = evaluate_expression(expression.node, scope.without_variables)
     return value if isinstance(value, str) else written_text
 
 
@@ -192,10 +193,6 @@ def _read_installed_module_folders(files: Mapping[str, bytes], folder: str) -> d
         for module in view.get_children("Modules")
         if module.get_text("Key")
     }
-
-
-def _has_terraform_files(files: Mapping[str, bytes], folder: str) -> bool:
-    return bool(list_module_code_files(files, folder))
 
 
 def _parse_module_files(files: Mapping[str, bytes], folder: str) -> Iterator[ParsedFile]:

@@ -7,11 +7,15 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 from datetime import UTC, datetime
 from os.path import relpath
 from pathlib import Path
 
+from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
+from interlock.core.hcl.module_files import list_named_variable_files
+from interlock.core.hcl.module_scope import ModuleScope, RootVariables
 from interlock.core.text.wording import format_count
 from interlock.index.git.base_files import ReviewBase
 from interlock.tools.terraform.code.code_reader import read_terraform_code
@@ -47,8 +51,11 @@ def review_code_without_plan(
     digest = hashlib.sha256(
         b"\0".join(part for name in sorted(files) for part in (name.encode(), files[name]))
     )
-    unread_code_notes = tuple(_describe_unread_code(folder, tree))
-    draft_plan = JsonView(build_draft_plan(files, tree))
+    unread_code_notes = (
+        *_describe_unread_code(folder, tree),
+        *_describe_unused_variable_files(folder, tree.modules[0].scope),
+    )
+    draft_plan = JsonView(build_draft_plan(tree))
     document = PlanDocument(draft_plan, digest.hexdigest(), gaps=unread_code_notes, from_files=True)
     with open_team_files(TeamFiles(rules_folder, acceptance_path), folder, None, base) as team_files:
         draft_review = review_with_team_files(
@@ -88,6 +95,18 @@ def _describe_unread_code(folder: Path, tree: ModuleTree) -> Iterator[str]:
         yield f"{_format_path_for_user(folder, path)} has a broken grammar and was passed over"
     if tree.is_truncated:
         yield f"only the first {MAX_MODULES:,} modules were read"
+
+
+def _describe_unused_variable_files(folder: Path, root: ModuleScope) -> Iterator[str]:
+    """Name the variable files that are refused, and those that would change a value if a pipeline passed them."""
+    for path, file in root.variable_files.items():
+        if isinstance(file, BadInput):
+            yield file.message.replace(path, _format_path_for_user(folder, path))
+    values = root.with_sensitive_values.evaluate_variables()
+    for path in list_named_variable_files(root.files, root.folder):
+        scope = replace(root, variables=RootVariables([f"/{path}"]))
+        if scope.with_sensitive_values.evaluate_variables() != values:
+            yield f"{_format_path_for_user(folder, path)} was not applied, and changes variables if it is passed with -var-file"
 
 
 def _format_path_for_user(folder: Path, location: str) -> str:

@@ -23,12 +23,12 @@ from typing import Literal
 
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied, Unreachable
 from interlock.core.formats.json_view import JsonView
+from interlock.core.hcl.module_scope import RootVariables
 from interlock.core.process import Finished, Sandbox, Step, failed_step, in_sequence, run, sandbox_problem
 from interlock.core.process.remedies import suggest_sandbox_remedy
 from interlock.core.process.scratch import move_to_scratch, open_scratch_folder
 from interlock.core.text.wording import format_count
 from interlock.tools.terraform.code.requirements import find_missing_requirements
-from interlock.tools.terraform.code.static_values import RootVariables
 from interlock.tools.terraform.code.tree import FETCHED_SANDBOX_PATH, build_module_tree
 from interlock.tools.terraform.run.adapter import PLAN_ONLY_RULE, PlanOnlyTerraform, Verb
 from interlock.tools.terraform.run.inputs import Inputs, build_tar_archive

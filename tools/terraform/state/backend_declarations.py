@@ -4,13 +4,13 @@ or `generate`.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 
 from interlock.core.formats import large_json
 from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.blocks import Block, parse_hcl_file
-from interlock.core.hcl.expressions import Unknown, Value, evaluate_expression
+from interlock.core.hcl.expressions import Value, evaluate_expression, evaluate_literal
 from interlock.core.hcl.module_files import list_module_code_files
 from interlock.tools.terraform.settings import BackendSettings
 from interlock.tools.terraform.terragrunt.needs import find_unit_source_folder
@@ -82,17 +82,8 @@ def read_literal_attributes(block: Block) -> dict[str, Value]:
         for name, value in read_literal_attributes(nested_block).items()
     }
     return nested_values | {
-        name: evaluate_expression(attribute.expression, _EmptyScope())
-        for name, attribute in block.attributes.items()
+        name: evaluate_literal(attribute.expression) for name, attribute in block.attributes.items()
     }
-
-
-class _EmptyScope:
-    def resolve_reference(self, path: Sequence[str]) -> Value:
-        return Unknown(".".join(path))
-
-    def call_function(self, name: str, arguments: Sequence[Value]) -> Value:
-        return Unknown(name)
 
 
 def _parse_backends_in_file(content: bytes, file_name: str) -> Iterator[DeclaredBackend]:

@@ -10,14 +10,13 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from posixpath import basename, dirname, join, normpath, relpath
+from posixpath import dirname, join, normpath, relpath
 
 from interlock.core.formats.file_tree import list_folder_files
 from interlock.core.hcl.blocks import Attribute
-from interlock.core.hcl.expressions import Unknown, Value, evaluate_expression, get_nested_value
+from interlock.core.hcl.expressions import UNKNOWN, Unknown, Value, evaluate_expression, get_nested_value
+from interlock.core.hcl.functions import call_terraform_function
 from interlock.tools.terraform.terragrunt.configs import UNIT_FILE, Configs
-
-_UNKNOWN_VALUE = Unknown("")
 
 
 class ConfigScope:
@@ -42,8 +41,8 @@ class ConfigScope:
         if path[0] == "include" and len(path) > 3 and path[2] == "locals":
             included_file = self.resolve_include_path(path[1])
             scope = self.create_scope_for_file(included_file, self.unit) if included_file else None
-            return get_nested_value(scope._evaluate_local(path[3]), path[4:]) if scope else _UNKNOWN_VALUE
-        return _UNKNOWN_VALUE
+            return get_nested_value(scope._evaluate_local(path[3]), path[4:]) if scope else UNKNOWN
+        return UNKNOWN
 
     def call_function(self, name: str, arguments: Sequence[Value]) -> Value:
         """Evaluate a function call.
@@ -52,7 +51,7 @@ class ConfigScope:
         supported. Other calls, and calls with unknown or invalid arguments, return an unknown value.
         """
         if any(isinstance(argument, Unknown) for argument in arguments):
-            return _UNKNOWN_VALUE
+            return UNKNOWN
         terragrunt_functions: Mapping[str, Callable[..., Value]] = {
             "find_in_parent_folders": self._find_in_parent_folders,
             "get_terragrunt_dir": lambda: dirname(self.unit),
@@ -60,19 +59,20 @@ class ConfigScope:
             "get_parent_terragrunt_dir": lambda *_: dirname(self.file),
             "path_relative_to_include": lambda *_: relpath(dirname(self.unit), dirname(self.file)),
             "path_relative_from_include": lambda *_: relpath(dirname(self.file), dirname(self.unit)),
+            "abspath": normpath,
             "get_env": self._evaluate_get_env,
             "get_repo_root": lambda: "",
             "get_path_from_repo_root": lambda: relpath(dirname(self.unit), "/"),
             "get_path_to_repo_root": lambda: relpath("/", dirname(self.unit)),
             "read_terragrunt_config": self._read_terragrunt_config,
         }
-        function = _TERRAFORM_FUNCTIONS.get(name) or terragrunt_functions.get(name)
+        function = terragrunt_functions.get(name)
         if name in self._configs.functions:
             function = partial(self._configs.functions[name], self)
         try:
-            return function(*arguments) if function else _UNKNOWN_VALUE
+            return function(*arguments) if function else call_terraform_function(name, arguments)
         except (TypeError, ValueError, AttributeError):
-            return _UNKNOWN_VALUE
+            return UNKNOWN
 
     def evaluate_as_text(self, attribute: Attribute | None) -> str:
         """Evaluate an attribute to text. Return its expression if the value is unknown, and '' for None."""
@@ -110,24 +110,24 @@ class ConfigScope:
         for block in config.find_nested_blocks("locals") if config and key not in locals_cache else ():
             if name in block.attributes:
                 locals_cache[key] = (
-                    _UNKNOWN_VALUE  # Placeholder during evaluation, because the local may refer to itself.
+                    UNKNOWN  # Placeholder during evaluation, because the local may refer to itself.
                 )
                 with suppress(RecursionError):
                     locals_cache[key] = evaluate_expression(block.attributes[name].expression, self)
-        return locals_cache.get(key, _UNKNOWN_VALUE)
+        return locals_cache.get(key, UNKNOWN)
 
-    def _evaluate_get_env(self, name: str, default: Value = _UNKNOWN_VALUE) -> Value:
+    def _evaluate_get_env(self, name: str, default: Value = UNKNOWN) -> Value:
         """Evaluate `get_env`.
 
         Return the default if the variable is known to be unset, and otherwise an unknown value.
         """
         environment_names = self._configs.environment_names
-        return _UNKNOWN_VALUE if environment_names is None or name in environment_names else default
+        return UNKNOWN if environment_names is None or name in environment_names else default
 
     def create_scope_for_file(self, file: str, unit: str) -> ConfigScope:
         return ConfigScope(self._configs, file, unit, self._files_in_progress)
 
-    def _find_in_parent_folders(self, name: str = UNIT_FILE, fallback: Value = _UNKNOWN_VALUE) -> Value:
+    def _find_in_parent_folders(self, name: str = UNIT_FILE, fallback: Value = UNKNOWN) -> Value:
         files = self._configs.files
         folder = dirname(self.unit)
         while folder != "/":
@@ -137,7 +137,7 @@ class ConfigScope:
                 return path
         return fallback
 
-    def _read_terragrunt_config(self, path: Value, default: Value = _UNKNOWN_VALUE) -> Value:
+    def _read_terragrunt_config(self, path: Value, default: Value = UNKNOWN) -> Value:
         """Return the locals and inputs of another Terragrunt file.
 
         Return `default` if the file is missing, has a syntax error, or is already being evaluated.
@@ -153,23 +153,3 @@ class ConfigScope:
             "locals": {name: scope._evaluate_local(name) for name in names},
             "inputs": evaluate_expression(inputs.expression, scope) if inputs else {},
         }
-
-
-def _merge_maps(*maps: Mapping[str, Value]) -> Value:
-    return {key: value for mapping in maps for key, value in mapping.items()}
-
-
-_TERRAFORM_FUNCTIONS: Mapping[str, Callable[..., Value]] = {
-    "merge": _merge_maps,
-    "dirname": dirname,
-    "basename": basename,
-    "lower": str.lower,
-    "upper": str.upper,
-    "abspath": normpath,
-    "tostring": str,
-    "replace": lambda text, old, new: (
-        _UNKNOWN_VALUE
-        if old.startswith("/") and old.endswith("/") and len(old) > 1
-        else text.replace(old, new)
-    ),
-}

@@ -21,8 +21,9 @@ from interlock.core.hcl.expressions import (
     evaluate_expression,
     iter_object_entries,
     list_argument_nodes,
+    read_function_name,
+    unwrap_expression,
 )
-from interlock.core.hcl.parser import read_node_text
 from interlock.tools.terraform.terragrunt.configs import STACK_FILE, UNIT_FILE, Configs
 from interlock.tools.terraform.terragrunt.scope import ConfigScope
 
@@ -229,13 +230,11 @@ def _iter_inputs_in_expression(layer: Layer, node: Node) -> Iterator[Setting]:
     For `merge`, the last argument comes first. An expression that does not evaluate to a map yields one
     placeholder for its unknown inputs.
     """
-    children = node.named_children
-    if node.type in ("expression", "collection_value") and len(children) == 1:
-        yield from _iter_inputs_in_expression(layer, children[0])
-    elif node.type == "object":
+    node = unwrap_expression(node)
+    if node.type == "object":
         for name, expression, line in iter_object_entries(node):
             yield Setting(name, evaluate_expression(expression, layer.scope), layer.format_location(line))
-    elif node.type == "function_call" and read_node_text(children[0]) == "merge":
+    elif read_function_name(node) == "merge":
         for argument in reversed(list_argument_nodes(node)):
             yield from _iter_inputs_in_expression(layer, argument)
     else:
