@@ -223,17 +223,6 @@ def list_containers(workload: JsonView) -> list[JsonView]:
     return [*spec.get_children("containers"), *spec.get_children("initContainers")]
 
 
-def map_container_ports(containers: Iterable[JsonView]) -> dict[str, str]:
-    """Return each declared port's number, by its name and by its number."""
-    ports = (port for container in containers for port in container.get_children("ports"))
-    return {
-        name: port.get_text("containerPort")
-        for port in ports
-        for key in ("name", "containerPort")
-        if (name := port.get_text(key))
-    }
-
-
 def get_scale_target(autoscaler: KubeObject) -> ObjectRef:
     target = autoscaler.get_child("spec", "scaleTargetRef")
     default_kind = "Deployment" if autoscaler.kind == "ScaledObject" else ""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Literal
 
@@ -32,6 +32,17 @@ def get_pod_template(workload: JsonView) -> JsonView:
 def get_pod_spec(workload: JsonView) -> JsonView:
     """Return the spec in a workload's pod template."""
     return get_pod_template(workload).get_child("spec")
+
+
+def map_container_ports(containers: Iterable[JsonView]) -> dict[str, str]:
+    """Return each declared port's number, by its name and by its number."""
+    ports = (port for container in containers for port in container.get_children("ports"))
+    return {
+        name: port.get_text("containerPort")
+        for port in ports
+        for key in ("name", "containerPort")
+        if (name := port.get_text(key))
+    }
 
 
 def list_pod_spec_references(pod_spec: JsonView) -> list[Reference]:

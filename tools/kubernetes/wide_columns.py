@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from decimal import Decimal
 
 from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.pod_status import has_pod_ended
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.rules.placement import format_taint
@@ -69,10 +70,7 @@ def _format_user_labels(kube_object: KubeObject) -> str:
 def _build_node_capacity_cells(node: KubeObject, pods: Sequence[KubeObject] | None) -> Cells:
     """Build the CPU, memory, pod and taint cells of a node. Each amount is `requested/allocatable`."""
     active_pods = [
-        pod
-        for pod in pods or ()
-        if pod.get_text("spec", "nodeName") == node.name
-        and pod.get_text("status", "phase") not in ("Succeeded", "Failed")
+        pod for pod in pods or () if pod.get_text("spec", "nodeName") == node.name and not has_pod_ended(pod)
     ]
     allocatable = node.get_child("status", "allocatable")
     cells: Cells = {}

@@ -19,7 +19,6 @@ from interlock.core.assessment.cluster import (
     Harm,
     get_pod_labels,
     list_containers,
-    map_container_ports,
 )
 from interlock.core.assessment.connections import (
     Connection,
@@ -38,6 +37,7 @@ from interlock.core.assessment.label_sets import (
 )
 from interlock.core.assessment.model import ChangeRule, FindingLevel
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import map_container_ports
 from interlock.core.clusters.rules.network_policies import covers_port, is_isolating, isolates_pod
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.formats.json_view import JsonView

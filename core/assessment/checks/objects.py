@@ -14,12 +14,11 @@ from interlock.core.assessment.cluster import (
     Harm,
     get_pod_labels,
     list_containers,
-    map_container_ports,
 )
 from interlock.core.assessment.documents import pair_containers
 from interlock.core.assessment.model import FindingLevel
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.clusters.pod_template import get_pod_spec, map_container_ports
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.formats.documents import BoundedLoader, load_json

@@ -12,9 +12,9 @@ from interlock.core.assessment.cluster import (
     Harm,
     get_pod_labels,
     list_containers,
-    map_container_ports,
 )
 from interlock.core.clusters.objects import KubeObject, ObjectRef, get_owning_workload_name
+from interlock.core.clusters.pod_template import map_container_ports
 from interlock.core.clusters.selectors import format_label_selector, matches_label_selector
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
+from interlock.tools.diagnose.findings.phrases import build_event_all_clear, quote_excerpt
 from interlock.tools.diagnose.findings.signal_findings import build_signal_finding, group_matching_signals
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Category, Finding
@@ -76,13 +76,6 @@ def _parse_denial_facts(text: str) -> dict[str, str]:
     return {"message": quote_excerpt(message_match[1], 120)} if message_match else {}
 
 
-def describe_no_admission_denials(context: DiagnosisContext) -> str:
-    """Return the message that no pod was refused at admission, or an empty string if no events were read."""
-    if not context.can_read_kind("events") or not context.events:
-        return ""
-    return f"no pod was refused at admission{format_target_names_suffix(context)}: {len(context.events)} events were read"
-
-
 def build_admission_denial_brief(finding: Finding) -> Brief:
     webhook, range_violation = finding.facts["hook"], finding.facts["range"]
     if expired_webhook := finding.facts["expired"]:
@@ -110,7 +103,7 @@ def build_admission_denial_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_admission_denials,
     build_admission_denial_brief,
-    describe_healthy=describe_no_admission_denials,
+    describe_healthy=build_event_all_clear("no pod was refused at admission"),
     symptom=Symptom.NOT_CREATED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS,

@@ -16,7 +16,7 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.bindings import find_misdirected_role_binding
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -64,15 +64,6 @@ def _add_wrong_role_binding(context: DiagnosisContext, finding: Finding, refusal
     )
 
 
-def describe_no_forbidden_requests(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no request refused by the API server, or an empty string if no
-    lines were read.
-    """
-    if not context.lines:
-        return ""
-    return f"no request refused by the API server in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-
-
 def build_forbidden_request_brief(finding: Finding) -> Brief:
     if problem := finding.facts.get("what"):
         return Brief(problem, finding.facts["next"])
@@ -85,7 +76,7 @@ def build_forbidden_request_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_forbidden_api_requests,
     build_forbidden_request_brief,
-    describe_healthy=describe_no_forbidden_requests,
+    describe_healthy=build_log_all_clear("no request refused by the API server in logs"),
     symptom=Symptom.REFUSED,
     remedy=RemedyKind.GRANT_ACCESS,
     traits=Trait.LOGGED,

@@ -44,8 +44,8 @@ from interlock.tools.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.diagnose.findings.phrases import (
+    build_log_all_clear,
     excerpt_text_around_match,
-    format_target_names_suffix,
     quote_excerpt,
 )
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -179,15 +179,6 @@ def _is_from_target_workload(context: DiagnosisContext, group: LogLineGroup) -> 
     return group.workload in context.target_workloads
 
 
-def describe_no_application_errors(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no exception, or an empty string if no lines were read."""
-    return (
-        f"no exception in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_application_error_brief(finding: Finding) -> Brief:
     error_text = finding.facts.get("said", "")
     if finding.facts.get("peer_failed"):
@@ -201,7 +192,7 @@ def build_application_error_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_application_errors,
     build_application_error_brief,
-    describe_healthy=describe_no_application_errors,
+    describe_healthy=build_log_all_clear("no exception in logs"),
     symptom=Symptom.LOG_ERROR,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.LOGGED | Trait.UNSPECIFIC,

@@ -16,7 +16,7 @@ from dataclasses import replace
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
@@ -51,15 +51,6 @@ def find_blocked_brokers(context: DiagnosisContext) -> Iterator[Finding]:
         yield replace(finding, state="active", until=None, facts=lasting_facts)
 
 
-def describe_no_blocked_brokers(context: DiagnosisContext) -> str:
-    """Return the message that no broker blocks publishers, or an empty string if no log lines were read."""
-    return (
-        f"no broker blocks publishers{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_blocked_broker_brief(finding: Finding) -> Brief:
     scarce_resource = finding.facts["key"]
     return Brief(
@@ -71,7 +62,7 @@ def build_blocked_broker_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_blocked_brokers,
     build_blocked_broker_brief,
-    describe_healthy=describe_no_blocked_brokers,
+    describe_healthy=build_log_all_clear("no broker blocks publishers"),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.FREE_SPACE,
     traits=Trait.LOGGED,

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Brief, Finding
@@ -39,17 +39,6 @@ def find_full_caches(context: DiagnosisContext) -> Iterator[Finding]:
         yield build_log_finding(context, "cache_full", "resource_exhaustion", group, headline, PATTERN)
 
 
-def describe_no_full_caches(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no write refused by a full cache, or an empty string if no lines
-    were read.
-    """
-    return (
-        f"no write refused by a full cache in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_full_cache_brief(finding: Finding) -> Brief:
     cache_product = finding.facts["key"]
     return Brief(
@@ -61,7 +50,7 @@ def build_full_cache_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_full_caches,
     build_full_cache_brief,
-    describe_healthy=describe_no_full_caches,
+    describe_healthy=build_log_all_clear("no write refused by a full cache in logs"),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.FREE_SPACE,
     traits=Trait.LOGGED,

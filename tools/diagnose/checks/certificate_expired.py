@@ -19,7 +19,7 @@ from interlock.core.text.linear_regex import compile_linear, compile_whole_word_
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
 from interlock.tools.diagnose.findings.old_certificates import find_stale_mounted_certificate
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import is_cluster_internal_host, resolve_host_to_peer
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
@@ -176,15 +176,6 @@ def _find_suspended_renewal_cronjob(context: DiagnosisContext) -> ObjectRef | No
     return ObjectRef("CronJob", jobs[0].namespace, jobs[0].name) if jobs else None
 
 
-def describe_no_certificate_errors(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no certificate error, or an empty string if no lines were read."""
-    return (
-        f"no certificate error in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_certificate_error_brief(finding: Finding) -> Brief:
     peer, refused = finding.facts["host"], bool(finding.facts["refused"])
     if stale_reason := finding.facts.get("old"):
@@ -210,7 +201,7 @@ def build_certificate_error_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_certificate_errors,
     build_certificate_error_brief,
-    describe_healthy=describe_no_certificate_errors,
+    describe_healthy=build_log_all_clear("no certificate error in logs"),
     symptom=Symptom.CERTIFICATE,
     remedy=RemedyKind.RENEW_CREDENTIAL,
     traits=Trait.LOGGED,

@@ -25,11 +25,7 @@ from interlock.tools.diagnose.checks import (
     quota_used_up,
 )
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import (
-    format_object_refs,
-    format_target_names_suffix,
-    quote_excerpt,
-)
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear, format_object_refs, quote_excerpt
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.engines import detect_server_engine, find_engine_server_workloads
@@ -258,15 +254,6 @@ def _format_connection_failure_headline(group: LogLineGroup, peer: Peer | None) 
     return f"{group.subject} cannot reach {peer_label.rstrip(',')}: {error_text}"
 
 
-def describe_no_connection_failures(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no connection failure, or an empty string if no lines were read."""
-    return (
-        f"no connection failure in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_connection_failure_brief(finding: Finding) -> Brief:
     peer, error_text = finding.facts["peer"] or finding.facts.get("engine") or "a peer", finding.facts["how"]
     if finding.facts["service"] and peer[0].isdigit():  # an IP address alone does not identify the peer
@@ -289,7 +276,7 @@ def build_connection_failure_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_connection_failures,
     build_connection_failure_brief,
-    describe_healthy=describe_no_connection_failures,
+    describe_healthy=build_log_all_clear("no connection failure in logs"),
     symptom=Symptom.UNREACHABLE,
     remedy=RemedyKind.REPAIR_DEPENDENCY,
     traits=Trait.LOGGED,

@@ -21,7 +21,7 @@ from interlock.tools.diagnose.findings.changed_secrets import (
     suggest_restart_for_changed_secret,
 )
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.engines import detect_server_engine
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
@@ -139,15 +139,6 @@ def find_refused_credentials(context: DiagnosisContext) -> Iterator[Finding]:
         yield add_changed_secret_detail(context, finding)
 
 
-def describe_no_refused_credentials(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no expired token, or an empty string if no lines were read."""
-    return (
-        f"no expired token in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_refused_credential_brief(finding: Finding) -> Brief:
     peer = finding.facts["host"] or detect_server_engine(finding.lines).name
     if _NO_PASSWORD_PATTERN.search(finding.facts["why"]):
@@ -162,7 +153,7 @@ def build_refused_credential_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_refused_credentials,
     build_refused_credential_brief,
-    describe_healthy=describe_no_refused_credentials,
+    describe_healthy=build_log_all_clear("no expired token in logs"),
     symptom=Symptom.REFUSED,
     remedy=RemedyKind.RENEW_CREDENTIAL,
     traits=Trait.LOGGED,

@@ -18,9 +18,9 @@ from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.checks import service_link
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
 from interlock.tools.diagnose.findings.phrases import (
+    build_log_all_clear,
     excerpt_text_around_match,
     extract_error_text,
-    format_target_names_suffix,
     quote_excerpt,
 )
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -76,17 +76,6 @@ def find_input_data_errors(context: DiagnosisContext) -> Iterator[Finding]:
         )
 
 
-def describe_no_data_errors(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no parse, schema or validation error, or an empty string if no
-    lines were read.
-    """
-    return (
-        f"no parse, schema or validation error in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_data_error_brief(finding: Finding) -> Brief:
     return Brief(
         f"cannot read its input: {quote_excerpt(finding.facts['said'], 100)}",
@@ -97,7 +86,7 @@ def build_data_error_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_input_data_errors,
     build_data_error_brief,
-    describe_healthy=describe_no_data_errors,
+    describe_healthy=build_log_all_clear("no parse, schema or validation error in logs"),
     symptom=Symptom.BAD_INPUT,
     remedy=RemedyKind.FIX_DATA,
     traits=Trait.LOGGED | Trait.UNSPECIFIC,

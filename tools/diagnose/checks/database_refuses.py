@@ -18,7 +18,7 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.database_clients import is_database_workload
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.engines import detect_server_engine, find_engine_server_workloads
@@ -84,17 +84,6 @@ def _is_read_only_error(refusal: str) -> bool:
     return _READ_ONLY_PATTERN.search(refusal) is not None
 
 
-def describe_no_refused_statements(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no statement refused by a database, or an empty string if no
-    lines were read.
-    """
-    return (
-        f"no statement refused by a database in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_refused_statement_brief(finding: Finding) -> Brief:
     refusal = finding.facts["key"]
     if not _is_read_only_error(refusal):
@@ -109,7 +98,7 @@ def build_refused_statement_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_refused_database_statements,
     build_refused_statement_brief,
-    describe_healthy=describe_no_refused_statements,
+    describe_healthy=build_log_all_clear("no statement refused by a database in logs"),
     symptom=Symptom.REFUSED,
     remedy=RemedyKind.FIX_DATA,
     traits=Trait.LOGGED,

@@ -21,7 +21,7 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait, cache_findings_per_context
 from interlock.tools.diagnose.findings.forwarders import Forwarder, find_failing_dns_forwarder
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.findings.stopped_errors import has_stopped_logging_errors
 from interlock.tools.diagnose.inputs.container_logs import DNS_WORKLOAD_PREFIXES
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -212,15 +212,6 @@ def _find_unready_dns_pod(context: DiagnosisContext) -> ObjectRef | None:
     return None
 
 
-def describe_no_dns_failures(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no DNS failure, or an empty string if no lines were read."""
-    return (
-        f"no DNS failure in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_dns_failure_brief(finding: Finding) -> Brief:
     host = finding.facts["host"]
     problem = f"cannot resolve the DNS name {host}" if host else "cannot resolve names by DNS"
@@ -262,7 +253,7 @@ def build_dns_failure_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_dns_failures,
     build_dns_failure_brief,
-    describe_healthy=describe_no_dns_failures,
+    describe_healthy=build_log_all_clear("no DNS failure in logs"),
     symptom=Symptom.UNREACHABLE,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

@@ -16,7 +16,7 @@ from posixpath import dirname
 from interlock.core.text.linear_regex import Match, compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.diagnose.inputs.views import Container, Pod
@@ -91,15 +91,6 @@ def _describe_container_user(pod: Pod, container: Container) -> str:
     return f"{f'as user {user}' if user else 'as the user of its image'}, {f'fsGroup {fs_group}' if fs_group else 'without an fsGroup'}"
 
 
-def describe_no_permission_errors(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no denied file access, or an empty string if no lines were read."""
-    return (
-        f"no refused file in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_file_permission_brief(finding: Finding) -> Brief:
     folder = finding.facts["key"]
     return Brief(
@@ -111,7 +102,7 @@ def build_file_permission_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_file_permission_errors,
     build_file_permission_brief,
-    describe_healthy=describe_no_permission_errors,
+    describe_healthy=build_log_all_clear("no refused file in logs"),
     symptom=Symptom.REFUSED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

@@ -14,9 +14,10 @@ from collections.abc import Iterator
 
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check
+from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts
 from interlock.tools.diagnose.findings.signal_findings import build_signal_finding, group_matching_signals
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.model import Brief, Finding
+from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = compile_linear(
@@ -65,14 +66,9 @@ def describe_passed_immutable_field_check(context: DiagnosisContext) -> str:
     )
 
 
-def build_immutable_field_brief(finding: Finding) -> Brief:
-    """Return the summary and next step that are stored in the finding's facts."""
-    return Brief(finding.facts["what"], finding.facts["next"])
-
-
 CHECK = Check(
     find_rejected_immutable_field_changes,
-    build_immutable_field_brief,
+    build_brief_from_facts,
     describe_healthy=describe_passed_immutable_field_check,
     symptom=Symptom.ROLLOUT_STUCK,
     remedy=RemedyKind.FIX_CONFIG,

@@ -99,19 +99,7 @@ def _find_service_targeting_port(context: DiagnosisContext, pod: Pod, port: str)
 
 
 def _collect_port_aliases(pod: Pod, port: str) -> set[str]:
-    container_ports = [
-        container_port
-        for container in pod.containers
-        for container_port in container.spec.get_children("ports")
-    ]
-    return {
-        port,
-        *(
-            container_port.get_text("name")
-            for container_port in container_ports
-            if container_port.get_text("containerPort") == port
-        ),
-    } - {""}
+    return {port, *(name for name, number in pod.port_numbers.items() if number == port)} - {""}
 
 
 def _is_port_possibly_reachable(

@@ -23,9 +23,9 @@ from interlock.tools.diagnose.findings.changed_secrets import (
 )
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
 from interlock.tools.diagnose.findings.phrases import (
+    build_log_all_clear,
     excerpt_text_around_match,
     extract_error_text,
-    format_target_names_suffix,
     quote_excerpt,
 )
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -96,15 +96,6 @@ def _is_database_workload(context: DiagnosisContext, workload: ObjectRef) -> boo
     )
 
 
-def describe_passed_missing_setting_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of log lines that were read, or '' if there are none."""
-    return (
-        f"no missing setting or refused credential in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_missing_setting_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a configuration error or a rejected login."""
     error_text = finding.facts["said"]
@@ -130,7 +121,7 @@ def _suggest_setting_fix(finding: Finding) -> str:
 CHECK = Check(
     find_logged_configuration_errors,
     build_missing_setting_brief,
-    describe_healthy=describe_passed_missing_setting_check,
+    describe_healthy=build_log_all_clear("no missing setting or refused credential in logs"),
     symptom=Symptom.MISCONFIGURED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

@@ -21,7 +21,7 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.checks import application_errors
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear, quote_excerpt
 from interlock.tools.diagnose.findings.producers import STALE_DATA_PATTERN
 from interlock.tools.diagnose.findings.usual_errors import is_stray_not_found_request
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -143,15 +143,6 @@ def _is_new_recurring_warning(
     )
 
 
-def describe_passed_new_warning_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of log lines that were read, or '' if there are none."""
-    return (
-        f"no new kind of warning in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_new_warning_brief(finding: Finding) -> Brief:
     """Return the summary, which quotes the logged warning, and the next step."""
     return application_errors.build_application_error_brief(finding)
@@ -160,7 +151,7 @@ def build_new_warning_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_new_log_warnings,
     build_new_warning_brief,
-    describe_healthy=describe_passed_new_warning_check,
+    describe_healthy=build_log_all_clear("no new kind of warning in logs"),
     symptom=Symptom.LOG_ERROR,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.LOGGED | Trait.UNSPECIFIC,

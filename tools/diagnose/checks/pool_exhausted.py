@@ -22,7 +22,7 @@ from interlock.tools.diagnose.findings.database_clients import (
     find_largest_client_growth,
 )
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
@@ -99,15 +99,6 @@ def _describe_client_growth_and_fix(growth: ClientGrowth, client_name: str) -> t
     )
 
 
-def describe_passed_pool_exhaustion_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of log lines that were read, or '' if there are none."""
-    return (
-        f"no exhausted pool in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_pool_exhausted_brief(finding: Finding) -> Brief:
     """Return the summary and next step for an exhausted pool or limit."""
     if problem := finding.facts.get("what"):
@@ -120,7 +111,7 @@ def build_pool_exhausted_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_exhausted_pools,
     build_pool_exhausted_brief,
-    describe_healthy=describe_passed_pool_exhaustion_check,
+    describe_healthy=build_log_all_clear("no exhausted pool in logs"),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

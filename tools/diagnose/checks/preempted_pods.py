@@ -16,7 +16,7 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.errors import InterlockError
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check, Trait
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_event_all_clear
 from interlock.tools.diagnose.findings.signal_findings import (
     SignalGroup,
     build_signal_finding,
@@ -106,15 +106,6 @@ def _iter_pod_priority_statements(pod: KubeObject) -> Iterator[Statement]:
         yield Statement(f"{ref} has priority {priority}", (build_get_object_call(ref),))
 
 
-def describe_passed_preemption_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of events that were read, or '' if there are none."""
-    if not context.can_read_kind("events") or not context.events:
-        return ""
-    return (
-        f"no pod was preempted{format_target_names_suffix(context)}: {len(context.events)} events were read"
-    )
-
-
 def build_preemption_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a preempted pod."""
     preemptor = finding.facts["by"]
@@ -127,7 +118,7 @@ def build_preemption_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_preempted_pods,
     build_preemption_brief,
-    describe_healthy=describe_passed_preemption_check,
+    describe_healthy=build_event_all_clear("no pod was preempted"),
     symptom=Symptom.EVICTED,
     remedy=RemedyKind.ADD_CAPACITY,
     traits=Trait.POD_FAULT,

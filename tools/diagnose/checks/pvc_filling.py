@@ -17,7 +17,7 @@ from interlock.core.text.linear_regex import Match, compile_linear, compile_whol
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.checks import shared_memory
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
@@ -92,15 +92,6 @@ def find_full_disks(context: DiagnosisContext) -> Iterator[Finding]:
         yield finding.with_facts(told="yes") if is_remote_storage else finding
 
 
-def describe_passed_full_disk_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of log lines that were read, or '' if there are none."""
-    return (
-        f"no full disk in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_full_disk_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a full disk."""
     if disk_owner := finding.facts.get("whose"):
@@ -118,7 +109,7 @@ def build_full_disk_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_full_disks,
     build_full_disk_brief,
-    describe_healthy=describe_passed_full_disk_check,
+    describe_healthy=build_log_all_clear("no full disk in logs"),
     symptom=Symptom.DISK_FULL,
     remedy=RemedyKind.FREE_SPACE,
     traits=Trait.LOGGED,

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -42,15 +42,6 @@ def find_full_queues(context: DiagnosisContext) -> Iterator[Finding]:
         )
 
 
-def describe_passed_full_queue_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of log lines that were read, or '' if there are none."""
-    return (
-        f"no full queue in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_full_queue_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a full queue."""
     length_text = finding.facts["length"]
@@ -63,7 +54,7 @@ def build_full_queue_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_full_queues,
     build_full_queue_brief,
-    describe_healthy=describe_passed_full_queue_check,
+    describe_healthy=build_log_all_clear("no full queue in logs"),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.SCALE,
     traits=Trait.LOGGED,

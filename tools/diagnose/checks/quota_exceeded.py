@@ -17,7 +17,7 @@ from dataclasses import replace
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check, Trait
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_event_all_clear
 from interlock.tools.diagnose.findings.signal_findings import (
     SignalGroup,
     build_signal_finding,
@@ -102,13 +102,6 @@ def _extract_quota_resource_names(text: str) -> str:
     )
 
 
-def describe_passed_quota_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of events that were read, or '' if there are none."""
-    if not context.can_read_kind("events") or not context.events:
-        return ""
-    return f"no pod was refused for a quota{format_target_names_suffix(context)}: {len(context.events)} events were read"
-
-
 def build_quota_exceeded_brief(finding: Finding) -> Brief:
     """Return the summary and next step for pods that a quota rejected."""
     quota, resource = finding.facts["quota"], finding.facts["resource"]
@@ -130,7 +123,7 @@ def build_quota_exceeded_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_pods_rejected_by_quota,
     build_quota_exceeded_brief,
-    describe_healthy=describe_passed_quota_check,
+    describe_healthy=build_event_all_clear("no pod was refused for a quota"),
     symptom=Symptom.NOT_CREATED,
     remedy=RemedyKind.ADD_CAPACITY,
     traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS,

@@ -17,7 +17,7 @@ from interlock.core.text.linear_regex import compile_linear, compile_whole_word_
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear, quote_excerpt
 from interlock.tools.diagnose.findings.workload_state import RECENT_WINDOW, is_recent
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
@@ -97,19 +97,10 @@ def _has_replication_resumed(context: DiagnosisContext, group: LogLineGroup) -> 
     return pod is None or error_line.previous or any(line.pod == error_line.pod for line in resume_lines)
 
 
-def describe_passed_replication_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of log lines that were read, or '' if there are none."""
-    return (
-        f"no broken replica in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 CHECK = Check(
     find_broken_database_replicas,
     build_brief_from_facts,
-    describe_healthy=describe_passed_replication_check,
+    describe_healthy=build_log_all_clear("no broken replica in logs"),
     pattern=PATTERN,
     symptom=Symptom.STALE_DATA,
     remedy=RemedyKind.FIX_DATA,

@@ -53,15 +53,12 @@ def find_services_selecting_unintended_pods(context: DiagnosisContext) -> Iterat
             continue
         for port in service.get_children("spec", "ports"):
             target_port = port.get_text("targetPort") or port.get_text("port")
-            intended_workloads = {
-                pod.workload for pod in ready_pods if target_port in _collect_declared_pod_ports(pod)
-            }
+            intended_workloads = {pod.workload for pod in ready_pods if target_port in pod.port_numbers}
             unintended_workloads = sorted(
                 {
                     pod.workload
                     for pod in ready_pods
-                    if _collect_declared_pod_ports(pod)
-                    and target_port not in _collect_declared_pod_ports(pod)
+                    if pod.port_numbers and target_port not in pod.port_numbers
                 }
                 - intended_workloads
             )
@@ -229,13 +226,6 @@ def _read_pod_env_values(pod: Pod) -> dict[str, str]:
 
 def _read_first_container_image(pod: Pod) -> str:
     return next((container.spec.get_text("image") for container in pod.containers), "")
-
-
-def _collect_declared_pod_ports(pod: Pod) -> set[str]:
-    ports = [port for container in pod.containers for port in container.spec.get_children("ports")]
-    return {port.get_text("containerPort") for port in ports} | {port.get_text("name") for port in ports} - {
-        ""
-    }
 
 
 def _build_mixed_pods_finding(

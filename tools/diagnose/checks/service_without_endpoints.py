@@ -235,13 +235,7 @@ def _describe_undeclared_numeric_target_port(
 
     A Service often has a spare port, such as 443. If another port is served, the failure must concern this one.
     """
-    number_by_port_name = {
-        port.get_text(key): port.get_text("containerPort")
-        for pod in pods
-        for container in pod.containers
-        for port in container.spec.get_children("ports")
-        for key in ("name", "containerPort")
-    }
+    number_by_port_name = {name: number for pod in pods for name, number in pod.port_numbers.items()}
     declared_ports = set(number_by_port_name.values())
     service_ports = context.services[ref].get_children("spec", "ports")
     target_ports = {

@@ -16,11 +16,7 @@ from dataclasses import replace
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import (
-    extract_error_text,
-    format_target_names_suffix,
-    quote_excerpt,
-)
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear, extract_error_text, quote_excerpt
 from interlock.tools.diagnose.findings.producers import STALE_DATA_PATTERN
 from interlock.tools.diagnose.findings.workload_state import is_recent
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -71,13 +67,6 @@ def find_stale_data_warnings(context: DiagnosisContext) -> Iterator[Finding]:
         )
 
 
-def describe_passed_stale_data_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of log lines that were read, or '' if there are none."""
-    if not context.lines:
-        return ""
-    return f"no old data in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-
-
 def build_stale_data_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a workload with stale data."""
     return Brief(
@@ -88,7 +77,7 @@ def build_stale_data_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_stale_data_warnings,
     build_stale_data_brief,
-    describe_healthy=describe_passed_stale_data_check,
+    describe_healthy=build_log_all_clear("no old data in logs"),
     symptom=Symptom.STALE_DATA,
     remedy=RemedyKind.INVESTIGATE,
 )

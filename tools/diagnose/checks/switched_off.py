@@ -16,7 +16,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
@@ -78,15 +78,6 @@ def _describe_setting_origin(context: DiagnosisContext, group: LogLineGroup) -> 
                 )
 
 
-def describe_no_disabled_features(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no disabled feature, or '' if no log lines were read."""
-    return (
-        f"no feature switched off in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_disabled_feature_brief(finding: Finding) -> Brief:
     """Return the summary, which names the disabling setting, and the next step."""
     return Brief(
@@ -98,7 +89,7 @@ def build_disabled_feature_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_disabled_feature_refusals,
     build_disabled_feature_brief,
-    describe_healthy=describe_no_disabled_features,
+    describe_healthy=build_log_all_clear("no feature switched off in logs"),
     symptom=Symptom.MISCONFIGURED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from interlock.core.text.linear_regex import compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -30,15 +30,6 @@ def find_readonly_filesystem_errors(context: DiagnosisContext) -> Iterator[Findi
         yield build_log_finding(context, "volume_readonly", "configuration_error", group, headline, PATTERN)
 
 
-def describe_no_readonly_errors(context: DiagnosisContext) -> str:
-    """Return the message that the logs show no read-only file system, or '' if no log lines were read."""
-    return (
-        f"no read-only filesystem in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-        if context.lines
-        else ""
-    )
-
-
 def build_readonly_filesystem_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a workload that cannot write to its file system."""
     return Brief("cannot write: its file system is read-only", "mount a volume that it may write to")
@@ -47,7 +38,7 @@ def build_readonly_filesystem_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_readonly_filesystem_errors,
     build_readonly_filesystem_brief,
-    describe_healthy=describe_no_readonly_errors,
+    describe_healthy=build_log_all_clear("no read-only filesystem in logs"),
     symptom=Symptom.VOLUME,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

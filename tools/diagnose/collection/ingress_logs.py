@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_gap
@@ -20,7 +20,7 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.checks import loopback_only
 from interlock.tools.diagnose.inputs.container_logs import ContainerLog, parse_container_log, try_read_log
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.names import infer_deployment_name
+from interlock.tools.diagnose.inputs.names import infer_pod_workload
 from interlock.tools.diagnose.inputs.routes import Routes
 from interlock.tools.diagnose.inputs.views import Container, Pod
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
@@ -95,7 +95,7 @@ def _list_ingress_controller_pods(context: DiagnosisContext, cluster: ClusterRea
                 "pods", namespace, label_selector=_CONTROLLER_LABEL_SELECTOR, limit=_MAX_LISTED_PODS
             ).objects
             pods = sorted(
-                (Pod(pod_object, _infer_workload_from_owner_name(pod_object)) for pod_object in pod_objects),
+                (Pod(pod_object, infer_pod_workload(pod_object)) for pod_object in pod_objects),
                 key=lambda pod: pod.ref,
             )
             return [pod for pod in pods if pod.phase == "Running" and pod.workload.kind != "Job"]
@@ -103,16 +103,6 @@ def _list_ingress_controller_pods(context: DiagnosisContext, cluster: ClusterRea
         report_gap("ingress logs", "failed", "the log of the ingress controller (its pods cannot be listed)")
     )
     return []
-
-
-def _infer_workload_from_owner_name(pod: KubeObject) -> ObjectRef:
-    """Return the pod's workload based on its owner's name, which needs no API request."""
-    kind, name = pod.controller or ("Pod", pod.name)
-    if kind == "ReplicaSet" and (
-        deployment_name := infer_deployment_name(name, pod.labels.get("pod-template-hash", ""))
-    ):
-        kind, name = "Deployment", deployment_name
-    return ObjectRef(kind, pod.namespace, name)
 
 
 def _read_controller_pod_log(cluster: ClusterReads, pod: Pod) -> ContainerLog:

@@ -8,10 +8,11 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, Pattern
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
+from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear, quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
-from interlock.tools.diagnose.model import Brief, Category, Finding, Statement
+from interlock.tools.diagnose.model import Category, Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 CauseFinder = Callable[[DiagnosisContext, ObjectRef], Iterable[Statement]]
@@ -50,21 +51,10 @@ def build_log_pattern_check(
             finding = finding.with_facts(what=f"{problem}: {quoted_match}", next=next_step)
             yield refine(context, finding.with_details(*find_causes(context, group.workload)))
 
-    def describe_no_log_matches(context: DiagnosisContext) -> str:
-        check_name = check_id.replace("_", " ")
-        return (
-            f"no {check_name} in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-            if context.lines
-            else ""
-        )
-
-    def build_brief_from_facts(finding: Finding) -> Brief:
-        return Brief(finding.facts["what"], finding.facts["next"])
-
     return Check(
         find_log_pattern_matches,
         build_brief_from_facts,
-        describe_healthy=describe_no_log_matches,
+        describe_healthy=build_log_all_clear(f"no {check_id.replace('_', ' ')} in logs"),
         pattern=pattern,
         symptom=symptom,
         remedy=remedy,

@@ -5,7 +5,7 @@ The output is short and true to its source.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from datetime import datetime
 
 from interlock.core.clock import format_time
@@ -88,6 +88,28 @@ def format_target_names_suffix(context: DiagnosisContext) -> str:
     if workloads:
         return " of " + ", ".join(map(str, workloads[:3]))
     return " in " + ", ".join(context.namespaces[:4]) if context.namespaces else ""
+
+
+def build_log_all_clear(claim: str) -> Callable[[DiagnosisContext], str]:
+    """Build a check's `describe_healthy`. It makes the claim only if log lines were read."""
+
+    def describe_read_lines(context: DiagnosisContext) -> str:
+        if not context.lines:
+            return ""
+        return f"{claim}{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
+
+    return describe_read_lines
+
+
+def build_event_all_clear(claim: str) -> Callable[[DiagnosisContext], str]:
+    """Build a check's `describe_healthy`. It makes the claim only if events were read."""
+
+    def describe_read_events(context: DiagnosisContext) -> str:
+        if not context.can_read_kind("events") or not context.events:
+            return ""
+        return f"{claim}{format_target_names_suffix(context)}: {len(context.events)} events were read"
+
+    return describe_read_events
 
 
 def excerpt_text_around_match(text: str, pattern: Pattern, trailing_length: int = 90) -> str:

@@ -99,17 +99,12 @@ def _detect_probe_port_mismatch(
     listening_ports = sorted(
         {match[1] for _, match in LineBlocks(lines).iter_matching_lines(LISTENING_PORT_PATTERN)}
     )
-    pod_ports = {
-        port_spec.get_text("containerPort")
-        for pod_container in pod.containers
-        for port_spec in pod_container.spec.get_children("ports")
-    }
     declared_ports = [
         port_spec.get_text("containerPort") for port_spec in container.spec.get_children("ports")
     ]
     if (
         port in listening_ports
-        or port in pod_ports
+        or port in pod.port_numbers.values()
         or not (listening_ports or declared_ports)
         or _is_port_used_by_other_probe(container, probe_type, port)
     ):

@@ -15,7 +15,7 @@ from interlock.core.text.linear_regex import LinearRegex, Match, compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import build_log_finding, group_matching_log_lines
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts
-from interlock.tools.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
+from interlock.tools.diagnose.findings.phrases import build_log_all_clear, quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.hosts import HOST_REGEX
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
@@ -143,18 +143,10 @@ def build_provider_refusal_check(
             )
             yield amend(context, finding)
 
-    def describe_no_refusals(context: DiagnosisContext) -> str:
-        check_name = check_id.replace("_", " ")
-        return (
-            f"no {check_name} in logs{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-            if context.lines
-            else ""
-        )
-
     return Check(
         find_provider_refusals,
         build_brief_from_facts,
-        describe_healthy=describe_no_refusals,
+        describe_healthy=build_log_all_clear(f"no {check_id.replace('_', ' ')} in logs"),
         pattern=refusal,
         symptom=Symptom.REFUSED,
         remedy=remedy,

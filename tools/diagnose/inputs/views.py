@@ -13,6 +13,7 @@ from functools import cached_property
 from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import map_container_ports
 from interlock.core.formats.json_view import JsonView
 
 
@@ -97,6 +98,11 @@ class Pod:
     def containers(self) -> tuple[Container, ...]:
         """All containers, init containers first."""
         return list_pod_containers(self.raw)
+
+    @cached_property
+    def port_numbers(self) -> dict[str, str]:
+        """The number of each declared port, by its name and by its number."""
+        return map_container_ports(container.spec for container in self.containers)
 
     @cached_property
     def ref(self) -> ObjectRef:

@@ -4,13 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from interlock.core.assessment.cluster import (
-    ClusterState,
-    get_pod_labels,
-    list_containers,
-    map_container_ports,
-)
+from interlock.core.assessment.cluster import ClusterState, get_pod_labels, list_containers
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import map_container_ports
 from interlock.core.clusters.rules.network_policies import (
     Access,
     Peer,
