@@ -16,7 +16,7 @@ _OVERRIDE_SUFFIXES = tuple(f"_override{suffix}" for suffix in CODE_FILE_SUFFIXES
 
 
 def is_override_file(path: str) -> bool:
-    return f"_{basename(path)}".endswith(_OVERRIDE_SUFFIXES)
+    return "override." in path and f"_{basename(path)}".endswith(_OVERRIDE_SUFFIXES)
 
 
 def list_module_code_files(files: Files, folder: str) -> list[str]:

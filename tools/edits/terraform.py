@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import posixpath
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from pydantic import JsonValue
 
@@ -236,6 +236,12 @@ def _build_setting_edit(snapshot: Snapshot, resource: _Resource, setting: _Setti
             f"{change.dotted_path} is computed at {setting.expression}: no one literal gives it"
         )
     if not setting.has_value(change.before):
+        code_only = replace(setting.expression, module=setting.expression.module.without_variables)
+        if (
+            not isinstance(value, int | float)
+            and select_value_at_steps(code_only.value, setting.steps) != value
+        ):
+            value = "another value"  # a variable may hold a secret
         raise EditRefused(
             f"{setting.expression} gives {change.dotted_path} as {value}, and the cluster has {change.before}",
             hint="apply what is in the repository first, or name the var_files of this cluster in the settings",

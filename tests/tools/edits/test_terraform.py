@@ -99,3 +99,14 @@ def test_of_several_environments_only_the_own_file_of_variables_is_edited() -> N
 def test_what_is_computed_or_shared_is_refused_with_the_file(files: Files, reason: str) -> None:
     with pytest.raises(EditRefused, match=reason):
         edited(files, REPLICAS)
+
+
+@pytest.mark.parametrize("declaration", ["", "sensitive = true"])
+def test_a_refusal_does_not_quote_text_from_a_variable_file(declaration: str) -> None:
+    files = {
+        "prod/main.tf": format_resource(image="var.image") + f'variable "image" {{\n{declaration}\n}}\n',
+        "prod/terraform.tfvars": 'image = "planted"\n',
+    }
+    with pytest.raises(EditRefused) as refusal:
+        edited(files, IMAGE)
+    assert "planted" not in refusal.value.message

@@ -12,7 +12,12 @@ from posixpath import basename, dirname
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
-from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, VARIABLE_FILE_SUFFIXES, list_variable_files
+from interlock.core.hcl.module_files import (
+    CODE_FILE_SUFFIXES,
+    VARIABLE_FILE_SUFFIXES,
+    list_module_code_files,
+    list_variable_files,
+)
 from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
     SHARED_NAMES,
@@ -61,10 +66,9 @@ def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | No
     declared_names: dict[str, set[str]] = {
         folder: set() for folder in sorted(folders - called_folders - set(terragrunt_folders))
     }
-    for path, content in code_files.items():
-        declared_names.get(dirname(path), set()).update(
-            name.decode() for name in _DECLARATION_PATTERN.findall(content)
-        )
+    for folder, names in declared_names.items():
+        for path in list_module_code_files(files, folder):
+            names.update(name.decode() for name in _DECLARATION_PATTERN.findall(files[path]))
     automatic_files = {folder: list_variable_files(files, folder) for folder in folders}
     named_files: dict[str, list[str]] = {folder: [] for folder in declared_names}
     root_index = _RootIndex(declared_names)

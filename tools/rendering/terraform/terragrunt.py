@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
-from functools import cache, partial
+from functools import cache, lru_cache, partial
 from posixpath import basename
 from typing import TYPE_CHECKING
 
@@ -108,9 +109,14 @@ def _iter_assumptions(files: Files, unit: Unit, folder: str | None) -> Iterator[
     elif unit.source and not isinstance(unit.source.value, str):
         yield "the module's source is chosen at run time; the local folder was evaluated"
     for layer in unit.layers:
-        for name in re.findall(r'get_env\(\s*"(\w+)"', files[layer.file].decode(errors="replace")):
-            if ENVIRONMENT_VARIABLE_PATTERN.fullmatch(name):
-                yield f"${name} is taken to be the name of the environment's folder"
+        for name in _list_assumed_variables(files[layer.file]):
+            yield f"${name} is taken to be the name of the environment's folder"
+
+
+@lru_cache(maxsize=512)
+def _list_assumed_variables(content: bytes) -> list[str]:
+    names = re.findall(r'get_env\(\s*"(\w+)"', content.decode(errors="replace"))
+    return [name for name in names if ENVIRONMENT_VARIABLE_PATTERN.fullmatch(name)]
 
 
 def _iter_inputs(files: Files, unit: Unit) -> Iterator[VariableInput]:
@@ -147,11 +153,10 @@ def _locate_inputs(
 ) -> Iterator[VariableInput]:
     expressions = map_nested_expressions(node)
     path = _find_read_file(files, layer, node)
-    file_inputs = (
-        {value.name: value for value in parse_variable_file(path, files[path])}
-        if path.endswith((".tfvars", ".json"))
-        else {}
-    )
+    file_inputs = {}
+    if path.endswith((".tfvars", ".json")):
+        with suppress(BadInput):  # the values are known already, so only their lines are lost
+            file_inputs = {value.name: value for value in parse_variable_file(path, files[path])}
     for name, value in values.items():
         if name in file_inputs:
             assignments = file_inputs[name].assignments
