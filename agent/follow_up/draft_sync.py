@@ -20,7 +20,11 @@ from interlock.core.clusters.gitops import (
 )
 from interlock.core.errors import NotServed
 from interlock.core.policy import AuthzRequest
-from interlock.tools.edits.deliveries import Delivery, parse_argocd_deliveries, parse_flux_delivery
+from interlock.tools.rendering.kubernetes.deliveries import (
+    Delivery,
+    parse_argocd_deliveries,
+    parse_flux_delivery,
+)
 
 if TYPE_CHECKING:
     from interlock.approvals.framework.repositories import PullRequest

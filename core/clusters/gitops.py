@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.file_tree import join_repository_path
 from interlock.core.formats.json_view import JsonView
 
 ARGO_APPLICATIONS = "applications.argoproj.io"
@@ -176,3 +177,20 @@ def matches_argo_tracking_name(application: KubeObject, tracking_name: str) -> b
     An Application outside Argo CD's own namespace is named NAMESPACE_NAME.
     """
     return tracking_name in (application.name, f"{application.namespace}_{application.name}")
+
+
+def list_value_files(source: JsonView) -> list[tuple[str, str]]:
+    """Return the values files of an Argo CD source, each as a `ref` and a path from that repository's root.
+
+    The `ref` names another source of the Application, and is '' for the source itself. A URL stays as it is.
+    """
+    value_files = []
+    for name in source.get_string_list("helm", "valueFiles"):
+        if "://" in name:
+            value_files.append(("", name))
+        elif name.startswith("$"):
+            reference, _, path = name[1:].partition("/")
+            value_files.append((reference, join_repository_path("", path)))
+        else:
+            value_files.append(("", join_repository_path(source.get_text("path"), name)))
+    return value_files

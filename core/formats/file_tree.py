@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import posixpath
 from bisect import bisect_left
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import cached_property
+from typing import Any, TypeVar, cast
 
 Files = Mapping[str, bytes]
 """The content of each file, by its path from the root of the repository."""
+_ResultT = TypeVar("_ResultT")
 
 
 class FileTree(Mapping[str, bytes]):
@@ -17,14 +19,10 @@ class FileTree(Mapping[str, bytes]):
     def __init__(self, contents: Files, prepare: Callable[[str, bytes], bytes] | None = None) -> None:
         self._contents = contents
         self._prepare = prepare
-        self._prepared_contents: dict[str, bytes] = {}
+        self._results: dict[str, dict[Callable[[str, bytes], Any], Any]] = {}
 
     def __getitem__(self, path: str) -> bytes:
-        if self._prepare is None:
-            return self._contents[path]
-        if path not in self._prepared_contents:
-            self._prepared_contents[path] = self._prepare(path, self._contents[path])
-        return self._prepared_contents[path]
+        return self._contents[path] if self._prepare is None else self.skim_file(path, self._prepare)
 
     def __contains__(self, path: object) -> bool:
         return path in self._contents
@@ -38,6 +36,58 @@ class FileTree(Mapping[str, bytes]):
     @cached_property
     def sorted_paths(self) -> list[str]:
         return sorted(self._contents)
+
+    def skim_file(self, path: str, read: Callable[[str, bytes], _ResultT]) -> _ResultT:
+        """See the function `skim_file`."""
+        results = self._results.get(path)
+        if results is None or read not in results:
+            result = read(path, self._contents[path])
+            results = self._results.setdefault(path, {})
+            results.setdefault(read, result)
+        return cast(_ResultT, results[read])
+
+    def open_view(self) -> FileTree:
+        """Return the same tree without its results, so that they show what one reader has read."""
+        view = FileTree(self._contents, self._prepare)
+        view.sorted_paths = self.sorted_paths
+        return view
+
+    def replace_files(self, changes: Mapping[str, bytes | None]) -> FileTree:
+        """Return the tree after a change, in which None removes a file. The other files keep their results."""
+        contents = dict(self._contents)
+        results = dict(self._results)
+        for path, content in changes.items():
+            results.pop(path, None)
+            if content is None:
+                contents.pop(path, None)
+            else:
+                contents[path] = content
+        has_same_paths = self.has_same_paths_after(changes)
+        tree = FileTree(contents if has_same_paths else dict(sorted(contents.items())), self._prepare)
+        tree._results = results
+        if has_same_paths:
+            tree.sorted_paths = self.sorted_paths
+        return tree
+
+    def has_same_paths_after(self, changes: Mapping[str, bytes | None]) -> bool:
+        return all((path in self) == (content is not None) for path, content in changes.items())
+
+    def has_same_results(self, other: FileTree, paths: Iterable[str]) -> bool:
+        """Return whether all that was read from these files here reads the same in the other tree."""
+        return all(
+            other.skim_file(path, read) == result
+            for path in paths
+            for read, result in list(self._results.get(path, {}).items())
+        )
+
+
+def skim_file(files: Files, path: str, read: Callable[[str, bytes], _ResultT]) -> _ResultT:
+    """Return what a module-level function finds in a file. A `FileTree` remembers it.
+
+    The function gets the content before its preparation, which spares the redaction of files that nobody will see.
+    So it may return only truth values, paths, names and digests, never values.
+    """
+    return files.skim_file(path, read) if isinstance(files, FileTree) else read(path, files[path])
 
 
 def list_folder_files(files: Files, folder: str | None) -> frozenset[str]:

@@ -43,6 +43,7 @@ def wrap_command_in_landlock(argv: Sequence[str], sandbox: Sandbox, seconds: flo
         "execute": [program, *(path for path in _SYSTEM_PATHS if Path(path).exists())],
         "limits": {
             "RLIMIT_AS": sandbox.memory,
+            "RLIMIT_DATA": sandbox.used_memory or sandbox.memory,
             "RLIMIT_NOFILE": sandbox.files,
             "RLIMIT_CPU": math.ceil(seconds) + 1,
             "RLIMIT_CORE": 0,

@@ -54,9 +54,9 @@ class Sandbox:
     """The files and resources that a sandboxed program may use.
 
     `read_only` files and folders are visible at their usual paths. `covered` replaces the content of single
-    files in them, and `hidden` files and folders appear empty. `memory` is the limit per process, and `bytes`
-    is the size limit for /tmp and for each file. `proxy` serves connections to HTTPS_PROXY and is the only
-    network access. Without it, there is no network.
+    files in them, and `hidden` files and folders appear empty. `memory` limits the addresses of each process,
+    `used_memory` the part that it can write to, and `bytes` the size of /tmp and of each file. `proxy` serves
+    connections to HTTPS_PROXY and is the only network access. Without it, there is no network.
 
     `only_reads` says that the program writes no file and starts no process. Where bubblewrap cannot run, it
     may then be confined by `core.process.landlock`. A caller that passes paths in /tmp sets `scratch`; see
@@ -73,6 +73,7 @@ class Sandbox:
     proxy: ConnectProxy | None = None
     only_reads: bool = False
     scratch: Path | None = None
+    used_memory: int | None = None
 
 
 @dataclass(frozen=True)
@@ -267,6 +268,7 @@ def _iter_hidden_path_mount_args(sandbox: Sandbox) -> Iterator[str]:
 def _build_prlimit_args(sandbox: Sandbox, seconds: float) -> list[str]:
     return [
         f"--as={sandbox.memory}",
+        f"--data={sandbox.used_memory or sandbox.memory}",
         f"--fsize={sandbox.bytes}",
         f"--nproc={sandbox.processes}",
         f"--nofile={sandbox.files}",

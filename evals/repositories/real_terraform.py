@@ -18,13 +18,14 @@ from interlock.core.hcl.blocks import Block
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.process import Sandbox, run
 from interlock.core.process.sequence import Step, in_sequence
-from interlock.tools.edits.rendering import copy_to_temp_directory
 from interlock.tools.rendering.basis.layers import iter_leaves
 from interlock.tools.rendering.basis.model import Setting
-from interlock.tools.rendering.basis.programs import find_program
+from interlock.tools.rendering.basis.programs import copy_to_temp_directory, find_program
 from interlock.tools.rendering.terraform.roots import TerraformRoot
 from interlock.tools.rendering.terraform.terragrunt import TerragruntUnit
+from interlock.tools.rendering.terraform.terragrunt_scope import open_configs
 from interlock.tools.rendering.terraform.variables import parse_hcl, parse_variable_file
+from interlock.tools.terraform.terragrunt.units import read_unit
 
 _UNKNOWN = "terraform_data.unknown.output"
 _OUTSIDE_REFERENCE_PATTERN = re.compile(
@@ -148,7 +149,7 @@ def _render_terragrunt(files: Files, unit: TerragruntUnit) -> str:
         inputs = {
             path: content for path, content in files.items() if path.endswith((".hcl", ".tfvars", ".tf"))
         }
-        for layer in unit.config.layers:
+        for layer in read_unit(open_configs(files), unit.unit_folder).layers:
             text = files[layer.file].decode()
             for block in parse_hcl(layer.file, files[layer.file]).blocks:
                 if block.kind not in ("locals", "include", "generate") or block.name == "provider":
@@ -164,7 +165,7 @@ def _render_terragrunt(files: Files, unit: TerragruntUnit) -> str:
             "--tf-path",
             str(find_program("terraform")),
             "--working-dir",
-            f"/tmp/copy/{unit.config.path}",
+            f"/tmp/copy/{unit.unit_folder}",
         )
         _TERRAGRUNT_RESULTS[unit] = _run_in_copy(
             "terragrunt", [command], inputs, {"ENVIRONMENT": unit.environment}

@@ -17,6 +17,7 @@ from interlock.core.assessment.model import ChangeRule
 from interlock.core.errors import BadInput, NeedsDecision
 from interlock.index.git import repository_of
 from interlock.index.git.base_files import ReviewBase, find_clone_root
+from interlock.surfaces.cli.live_status import show_work_progress
 from interlock.surfaces.cli.options import RuntimeOptions, open_cli_runtime
 from interlock.tools.address_names import AddressNames
 from interlock.tools.drafts.iac_review import IacReview
@@ -83,7 +84,8 @@ def _call_review(
         runner.add_backend(base)
         address_names = AddressNames(runtime.redactor)
         runner.add_backend(address_names)
-        evidence = runner.call_tool(IacReview.name, {**args.model_dump(), "repository": name})
+        with show_work_progress():
+            evidence = runner.call_tool(IacReview.name, {**args.model_dump(), "repository": name})
     for limit in evidence.limits:
         click.echo(f"limit: {limit}", err=True)
     return evidence.parse_data(ChangeReview), address_names

@@ -7,11 +7,14 @@ import shutil
 import sys
 import threading
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from types import TracebackType
 
 import click
 
 from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent, TextEvent, ToolStarted
+from interlock.core.progress import listen_to_progress
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.activities import describe_tool_activity
@@ -22,11 +25,34 @@ _DISABLE_LINE_WRAP, _ENABLE_LINE_WRAP = "\x1b[?7l", "\x1b[?7h"
 """Wide characters must not take more rows than are counted."""
 _SPINNER_FRAMES = "-\\|/"
 _FRAME_SECONDS = 0.12
+_LOG_SECONDS = 10
 
 
 def can_show_live_status() -> bool:
     """Return whether standard error is a terminal that can erase lines."""
     return sys.stderr.isatty() and os.environ.get("TERM") != "dumb"
+
+
+@contextmanager
+def show_work_progress() -> Iterator[None]:
+    """Show what `report_progress` says: in a status line on a terminal, and every few seconds in a log."""
+    if can_show_live_status():
+        with (
+            LiveStatus() as status,
+            listen_to_progress(lambda text: status.show_event(StatusEvent(text=text))),
+        ):
+            yield
+        return
+    last_time = time.monotonic()
+
+    def print_line(text: str) -> None:
+        nonlocal last_time
+        if time.monotonic() - last_time >= _LOG_SECONDS:
+            last_time = time.monotonic()
+            click.echo(text, err=True)
+
+    with listen_to_progress(print_line):
+        yield
 
 
 class LiveStatus:

@@ -10,6 +10,7 @@ from contextlib import AbstractContextManager
 from typing import TYPE_CHECKING, Any
 
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, Unreachable
+from interlock.core.progress import listen_to_progress
 from interlock.core.settings.withheld import NeedsTrust
 from interlock.surfaces.mcp.cluster_names import build_cluster_fields, list_evidence_clusters
 from interlock.surfaces.mcp.compact_evidence import compact_evidence_text
@@ -78,7 +79,8 @@ class RegistryMcpTool(McpTool):
         for backend in backends:
             runner.add_backend(backend)
         try:
-            evidence = runner.call_tool(self._tool.name, args)
+            with listen_to_progress(report_progress):
+                evidence = runner.call_tool(self._tool.name, args)
         except NeedsTrust:
             raise
         except InterlockError as error:

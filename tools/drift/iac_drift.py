@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 from difflib import SequenceMatcher
+from typing import TYPE_CHECKING
 
 from pydantic import Field, JsonValue
 
@@ -27,12 +27,14 @@ from interlock.tools.drift.comparison.report import (
     find_undeclared_objects,
     format_drift_value,
 )
-from interlock.tools.drift.comparison.sources import DeclaredObjects, load_declared_objects
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import qualify_bare_path, resolve_source_path
 from interlock.tools.kubernetes.objects import build_object_locator
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.tool import Args, Context, Result, Tool
+
+if TYPE_CHECKING:
+    from interlock.tools.drift.code.declared_objects import DeclaredObjects
 
 MAX_HINT_NOTES = 3
 MAX_LIMITS = 20
@@ -73,11 +75,11 @@ class IacDrift(Tool[IacDriftArgs]):
     def run(self, args: IacDriftArgs, context: Context) -> Result:
         """Compare the selected manifests with the live objects and return the differences."""
         cluster = context.get_cluster_reader(args.cluster)
-        declared_code = _load_declared_manifests(args, context)
+        declared_code, roots = _load_declared_manifests(args, context, cluster.name)
         live_objects = LiveObjects(cluster, args.namespace)
         selected_manifests = [
             manifest
-            for _, manifest in declared_code.manifests
+            for manifest in declared_code.manifests
             if _matches_requested_filters(manifest, args, live_objects)
         ]
         if not selected_manifests:
@@ -91,7 +93,6 @@ class IacDrift(Tool[IacDriftArgs]):
             report.undeclared_objects = find_undeclared_objects(
                 report, _iter_objects_with_shared_labels(cluster, live_objects, selected_manifests, report)
             )
-        roots = {id(manifest): root for root, manifest in declared_code.manifests}
         return _build_drift_result(cluster.name, args, report, declared_code, roots)
 
     def render_text(self, data: JsonValue) -> str:
@@ -100,44 +101,45 @@ class IacDrift(Tool[IacDriftArgs]):
         return "\n".join(node.get_string_list("lines"))
 
 
-@dataclass(frozen=True)
-class _DeclaredManifests:
-    manifests: list[tuple[str, Manifest]]
-    notes: list[str]
-    assumptions: list[str]
-    unrendered_parts: list[str]
+def _load_declared_manifests(
+    args: IacDriftArgs, context: Context, cluster: str
+) -> tuple[DeclaredObjects, dict[int, str]]:
+    """Return the objects of all sources, and the root folder of each manifest by its id."""
+    from interlock.tools.drift.code.declared_objects import (
+        CodeRequest,
+        DeclaredObjects,
+        load_declared_objects,
+    )
 
-
-def _load_declared_manifests(args: IacDriftArgs, context: Context) -> _DeclaredManifests:
-    manifests: list[tuple[str, Manifest]] = []
-    notes: list[str] = []
-    assumptions: list[str] = []
-    unrendered_parts: list[str] = []
+    library = require_knowledge_base(context)
+    sources = library.list_named_sources()
+    declared = DeclaredObjects()
+    roots: dict[int, str] = {}
     not_found_error: NotFound | None = None
-    sources = require_knowledge_base(context).list_named_sources()
     for named, path in resolve_source_path(sources, qualify_bare_path(sources, args.path)):
-        folder = named.source
         values_paths = [
             resolve_source_path([named], qualify_bare_path(sources, values_path))[0][1]
             for values_path in args.values
         ]
+        request = CodeRequest(
+            path, args.namespace, release=args.release, values=values_paths, cluster=cluster
+        )
         try:
-            folder_contents: DeclaredObjects = load_declared_objects(
-                folder, path, args.namespace, args.release, values_paths
-            )
+            source_objects = load_declared_objects(named, request, library.means.clean)
         except NotFound as error:
             not_found_error = error
             continue
-        manifests += [(str(folder.path), manifest) for manifest in folder_contents.manifests]
-        notes += folder_contents.notes
-        assumptions += folder_contents.assumption_notes
-        unrendered_parts += folder_contents.unrendered_parts
+        roots |= dict.fromkeys(map(id, source_objects.manifests), str(named.source.path))
+        declared.manifests += source_objects.manifests
+        declared.notes += source_objects.notes
+        declared.assumptions += source_objects.assumptions
+        declared.unrendered_parts += dict.fromkeys(source_objects.unrendered_parts)
         if args.path:
             break
-    if not manifests and not_found_error is not None and not notes:
+    if not declared.manifests and not_found_error is not None and not declared.notes:
         raise not_found_error
-    notes += require_knowledge_base(context).unread()
-    return _DeclaredManifests(manifests, notes, assumptions, unrendered_parts)
+    declared.notes += library.unread()
+    return declared, roots
 
 
 def _matches_requested_filters(manifest: Manifest, args: IacDriftArgs, live_objects: LiveObjects) -> bool:
@@ -181,7 +183,7 @@ def _iter_objects_with_shared_labels(
 
 
 def _build_drift_result(
-    cluster: str, args: IacDriftArgs, report: Report, declared_code: _DeclaredManifests, roots: dict[int, str]
+    cluster: str, args: IacDriftArgs, report: Report, declared_code: DeclaredObjects, roots: dict[int, str]
 ) -> Result:
     counts = {
         state: sum(comparison.state == state for comparison in report.comparisons)
@@ -193,7 +195,7 @@ def _build_drift_result(
         for comparison in report.comparisons
         if comparison.state == "same" and comparison.expected_differences
     ]
-    limits = [*declared_code.notes, *report.limits]
+    limits = [*declared_code.notes, *declared_code.assumptions, *report.limits]
     remarks = (SECRET_VALUES_NOTE, *declared_code.assumptions)
     gap_count = _count_uncompared_parts([limit for limit in limits if limit not in remarks])
     headline = (

@@ -15,13 +15,13 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.file_tree import join_repository_path
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.edits.chart_values import NOT_RENDERED_NOTE, map_change_to_helm_value
-from interlock.tools.edits.deliveries import Delivery
 from interlock.tools.edits.embedded_values import EmbeddedValues
 from interlock.tools.edits.fields import EditRefused
 from interlock.tools.edits.inputs import compute_delivery_inputs_digest
 from interlock.tools.edits.rendering import DeliverySource
 from interlock.tools.edits.search import FileEdit, LiteralSearch, RenderBaseline
 from interlock.tools.edits.sharing import require_no_other_environment_affected
+from interlock.tools.rendering.kubernetes.deliveries import Delivery
 
 
 @dataclass(frozen=True)

@@ -15,18 +15,22 @@ from dataclasses import replace
 from interlock.approvals.framework.repositories import Snapshot, matches_repository_name
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
+from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.text_file import decode_text
-from interlock.tools.drift.comparison.render import KUSTOMIZATION_FILE_NAMES
-from interlock.tools.edits.deliveries import Delivery, parse_argocd_deliveries, parse_flux_delivery
 from interlock.tools.edits.fields import EditRefused
-from interlock.tools.edits.rendering import (
-    DeliverySource,
+from interlock.tools.edits.rendering import DeliverySource
+from interlock.tools.edits.search import FileEdit, RenderBaseline
+from interlock.tools.rendering.basis.manifests import parse_manifests
+from interlock.tools.rendering.kubernetes.deliveries import (
+    Delivery,
+    parse_argocd_deliveries,
+    parse_flux_delivery,
+)
+from interlock.tools.rendering.kubernetes.kustomizations import (
     collect_kustomization_files,
     find_kustomization_file,
 )
-from interlock.tools.edits.search import FileEdit, RenderBaseline
-from interlock.tools.rendering.basis.manifests import parse_manifests
 
 MAX_OTHER_ENVIRONMENTS = 8
 """Maximum number of other environments that are rendered. If more of them read the file, it counts as shared.

@@ -34,7 +34,6 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed, UnknownName
 from interlock.tools.edits.chart_values import map_change_to_helm_value
-from interlock.tools.edits.deliveries import Delivery, parse_argocd_deliveries, parse_flux_delivery
 from interlock.tools.edits.fields import EditRefused
 from interlock.tools.edits.inputs import compute_terraform_inputs_digest
 from interlock.tools.edits.manifests import CheckedEdit, build_manifest_edit
@@ -46,6 +45,11 @@ from interlock.tools.edits.value_owners import (
     map_changes_to_helm_release,
 )
 from interlock.tools.relations.owners import find_object_manager, list_custom_owners
+from interlock.tools.rendering.kubernetes.deliveries import (
+    Delivery,
+    parse_argocd_deliveries,
+    parse_flux_delivery,
+)
 from interlock.tools.terraform.workspaces import Workspaces
 
 _MAX_HOPS = 5

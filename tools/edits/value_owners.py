@@ -30,7 +30,6 @@ from interlock.tools.edits.chart_values import (
     map_change_to_helm_value,
     normalize_name,
 )
-from interlock.tools.edits.deliveries import merge_helm_values
 from interlock.tools.edits.embedded_values import get_embedded_value, parse_values_text
 from interlock.tools.edits.fields import (
     EditRefused,
@@ -39,6 +38,7 @@ from interlock.tools.edits.fields import (
     require_scalar_replacements,
 )
 from interlock.tools.edits.sharing import build_shared_value_error
+from interlock.tools.rendering.kubernetes.helm_values import merge_helm_values
 
 OPERATOR_NOTE = (
     "the operator was not run: the field of its resource was chosen by its keys and its live value"

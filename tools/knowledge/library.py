@@ -40,6 +40,7 @@ if TYPE_CHECKING:
     from interlock.core.identity import Principal
     from interlock.core.policy import Policy
     from interlock.index.chunks import ContentKind, FileWarning, RedactText
+    from interlock.index.code.cache_file import CacheFolder
     from interlock.index.code.redacted_files import RedactedFileCache, RedactedFiles
     from interlock.index.code.snapshots import CodeTracker
     from interlock.index.embedding import Embedder
@@ -289,6 +290,11 @@ class KnowledgeBase:
 
     def read_redacted_files(self, source: KnowledgeSource) -> RedactedFiles:
         """Return the redacted text of all files of one of `folders`."""
+        cache = self.open_file_cache(source)
+        return cache.read_files(source.path.resolve(), source.wanted, can_change=not source.commit)
+
+    def open_file_cache(self, source: KnowledgeSource) -> RedactedFileCache:
+        """Return the object that follows a source's files. It is the same for as long as the source is."""
         from interlock.index.code.redacted_files import RedactedFileCache
         from interlock.index.store.redactor_folders import locate_redactor_folder
 
@@ -300,8 +306,17 @@ class KnowledgeBase:
             file_name = f"text-{hashlib.sha256(source_id.encode()).hexdigest()[:32]}.json"
             cache_file = locate_redactor_folder(cache_dir, self.means.rules) / file_name
         empty_cache = RedactedFileCache(self.means.clean, self.means.rules, cache_file)
-        cache = self._shared_state.file_caches.setdefault(source_id, empty_cache)
-        return cache.read_files(source.path.resolve(), source.wanted, can_change=not source.commit)
+        return self._shared_state.file_caches.setdefault(source_id, empty_cache)
+
+    def open_result_cache(self, source: KnowledgeSource) -> CacheFolder | None:
+        """Return the folder for what is computed from a source's redacted files, if that may be stored."""
+        from interlock.index.code.cache_file import CacheFolder
+        from interlock.index.store.redactor_folders import locate_redactor_folder
+
+        cache_dir = self._claim_cache()
+        if cache_dir is None or source.remote:
+            return None
+        return CacheFolder(locate_redactor_folder(cache_dir, self.means.rules) / "results")
 
     def _claim_cache(self) -> Path | None:
         """Mark this redactor as in use, delete the text of unused ones, and return the cache to write to."""

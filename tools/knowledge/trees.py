@@ -7,22 +7,22 @@ Mechanism: the programs get only redacted files, so no result can depend on a se
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from posixpath import join
 from weakref import WeakKeyDictionary
 
-from interlock.index.code.redacted_files import RedactedFiles
+from interlock.core.formats.file_tree import Files, FileTree, list_folder_files
+from interlock.index.code.redacted_files import RedactedFileCache
 from interlock.index.folder import MAX_FILES
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.repositories import NamedSource
 from interlock.tools.rendering.evaluator import Evaluator
 
-_EVALUATORS: WeakKeyDictionary[RedactedFiles, dict[str, tuple[Mapping[str, str], Evaluator]]] = (
-    WeakKeyDictionary()
-)
-"""Results live as long as the state of the files that they came from."""
+_LATEST_TREES: WeakKeyDictionary[RedactedFileCache, dict[str, tuple[Files, Evaluator]]] = WeakKeyDictionary()
+"""The files and results of each repository, for as long as its source is followed."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -43,41 +43,51 @@ def iter_trees(library: KnowledgeBase) -> Iterator[Tree]:
 
 def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tree]:
     files = library.read_redacted_files(named.source)
-    real_paths = {path: path for path in files.texts} | dict(
-        _iter_linked_files(named.source.path.resolve(), files)
-    )
-    evaluators = _EVALUATORS.setdefault(files, {})
-    clones = named.list_nested_clones()
-    for folder in ("", *clones):
-        source_paths = {
-            join(named.source.inside, path.removeprefix(join(folder, ""))): real_path
-            for path, real_path in real_paths.items()
-            if _find_clone(path, clones) == folder
-        }
-        if folder not in evaluators or evaluators[folder][0] != source_paths:
-            evaluators[folder] = (
-                source_paths,
-                Evaluator({path: files.texts[real] for path, real in source_paths.items()}),
-            )
-        yield Tree(named.qualify_path(folder), named, *evaluators[folder])
+    earlier_trees = _LATEST_TREES.setdefault(library.open_file_cache(named.source), {})
+    real_paths = map_linked_paths(named.source.path.resolve(), files.texts)
+    for name, source_paths in split_into_repositories(named, real_paths).items():
+        texts = {path: files.texts[real_path] for path, real_path in source_paths.items()}
+        if name not in earlier_trees:
+            evaluator = Evaluator(texts, cache=library.open_result_cache(named.source))
+        else:
+            old_texts, evaluator = earlier_trees[name]
+            if changed_paths := {path for path, _ in old_texts.items() ^ texts.items()}:
+                evaluator = evaluator.apply_changes({path: texts.get(path) for path in changed_paths})
+        earlier_trees[name] = (texts, evaluator)
+        yield Tree(name, named, source_paths, evaluator)
 
 
-def _find_clone(path: str, clones: list[str]) -> str:
-    top_folder = path.partition("/")[0]
-    return top_folder if top_folder in clones else ""
+def split_into_repositories(named: NamedSource, real_paths: Mapping[str, str]) -> dict[str, dict[str, str]]:
+    """Return the `source_paths` of the source itself and of each clone in it, by their names."""
+    clones = set(named.list_nested_clones())
+    repositories: dict[str, dict[str, str]] = {clone: {} for clone in ("", *sorted(clones))}
+    prefix = join(named.source.inside, "")
+    for path, real_path in real_paths.items():
+        top_folder, _, rest = path.partition("/")
+        if top_folder in clones:
+            repositories[top_folder][prefix + rest] = real_path
+        else:
+            repositories[""][prefix + path] = real_path
+    return {named.qualify_path(clone): source_paths for clone, source_paths in repositories.items()}
 
 
-def _iter_linked_files(root: Path, files: RedactedFiles) -> Iterator[tuple[str, str]]:
-    """Yield the paths that symbolic links give to readable files. Terraform roots share files this way."""
-    count = 0
-    for folder, subfolders, names in os.walk(root):
-        subfolders[:] = [name for name in subfolders if not name.startswith(".") and name != "node_modules"]
-        prefix = join(folder, "").removeprefix(f"{root}/")
-        for name in (*subfolders, *names):
-            if prefix + name in files.texts or not Path(folder, name).is_symlink() or count > MAX_FILES:
-                continue
-            target = os.path.realpath(Path(folder, name)).removeprefix(f"{root}/")
-            for path in files.texts:
-                if path == target or path.startswith(f"{target}/"):
-                    count += 1
-                    yield prefix + name + path.removeprefix(target), path
+def map_linked_paths(root: Path, paths: Collection[str]) -> dict[str, str]:
+    """Return each path with itself, and the paths that symbolic links give them. Terraform roots share files so."""
+    real_paths = {path: path for path in paths}
+    tree = FileTree(dict.fromkeys(paths, b""))
+    pending_prefixes = [""]
+    while pending_prefixes and len(real_paths) <= len(paths) + MAX_FILES:
+        prefix = pending_prefixes.pop()
+        with suppress(OSError), os.scandir(f"{root}/{prefix}") as entries:
+            for entry in entries:
+                if entry.is_symlink() and prefix + entry.name not in tree:
+                    target = os.path.realpath(entry.path).removeprefix(f"{root}/")
+                    for path in [target] if target in tree else list_folder_files(tree, target):
+                        real_paths[prefix + entry.name + path.removeprefix(target)] = path
+                elif (
+                    entry.is_dir(follow_symlinks=False)
+                    and not entry.name.startswith(".")
+                    and entry.name != "node_modules"
+                ):
+                    pending_prefixes.append(f"{prefix}{entry.name}/")
+    return real_paths

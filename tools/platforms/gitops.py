@@ -5,7 +5,6 @@ Flux and Helm share these data types.
 
 from __future__ import annotations
 
-import posixpath
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
@@ -16,6 +15,7 @@ from pydantic import JsonValue
 from interlock.core.clusters.gitops import (
     ARGO_APPLICATIONS,
     list_sync_revisions,
+    list_value_files,
 )
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.formats.json_view import JsonView
@@ -237,19 +237,14 @@ def _get_source_key(source: JsonView) -> str:
 
 def _iter_values_paths(source: JsonView, all_sources: Sequence[JsonView]) -> Iterator[str]:
     """Yield the values files that are read from a source's repository. A glob gives its folder."""
-    own_files = [
-        name[1:] if name.startswith("/") else posixpath.join(source.get_text("path"), name)
-        for name in source.get_string_list("helm", "valueFiles")
-        if not name.startswith("$") and "://" not in name
-    ]
-    prefix = f"${source.get_text('ref')}/"
-    lent_files = [
-        name.removeprefix(prefix)
+    own_paths = [path for reference, path in list_value_files(source) if not reference and "://" not in path]
+    lent_paths = [
+        path
         for other_source in all_sources
-        for name in other_source.get_string_list("helm", "valueFiles")
-        if name.startswith(prefix)
+        for reference, path in list_value_files(other_source)
+        if reference and reference == source.get_text("ref")
     ]
-    for path in map(posixpath.normpath, (*own_files, *lent_files)):
+    for path in (*own_paths, *lent_paths):
         yield "/".join(takewhile(lambda part: not set(part) & set("*?[$"), path.split("/")))
 
 

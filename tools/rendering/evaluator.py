@@ -1,20 +1,24 @@
-"""Lists the environments of a tree of files and evaluates them.
+"""Lists the targets of a tree of files and evaluates them.
 
-Nothing but the files is read: no cluster, cloud, state or network. To preview an edit, evaluate the tree
-before and after it, and pair the results by `Target.identity`. The results hold whatever the files hold, so
-pass redacted files if people will see them.
+Nothing but the files is read: no cluster, cloud, state or network. To preview an edit, evaluate the tree before it
+and the one that `apply_changes` gives, and pair the results by `Target.identity`. The results hold whatever the
+files hold, so the files must be redacted if people will see them.
 """
 
 from __future__ import annotations
 
+import copy
 import math
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
+from posixpath import join
 
 from interlock.core.errors import BadInput, InterlockError, Unreachable
+from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.formats.file_tree import Files, FileTree
+from interlock.core.progress import report_progress
+from interlock.index.code.cache_file import CacheFolder
 from interlock.tools.rendering.ansible.discovery import find_ansible_targets
 from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
@@ -22,74 +26,142 @@ from interlock.tools.rendering.basis.environments import (
     matches_environment,
 )
 from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.basis.programs import use_result_cache
 from interlock.tools.rendering.basis.unknowns import prepare_redacted_file
 from interlock.tools.rendering.kubernetes.discovery import find_kubernetes_targets
 from interlock.tools.rendering.kubernetes.gitops import add_gitops_children
+from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.terraform.roots import find_terraform_targets
 from interlock.tools.rendering.terraform.terragrunt import find_terragrunt_targets
 
 _MAX_DEPTH = 5
+_Finder = Callable[[Files], Sequence[Target]]
 
 
 class Evaluator:
-    """One tree of files, with the results computed so far. Creating it runs no program."""
+    """One tree of files, with the results computed so far. Creating it runs no program.
 
-    def __init__(self, files: Files) -> None:
-        self.files: Files = FileTree(files, prepare_redacted_file)
-        self._evaluations: dict[Target, Evaluation] = {}
-        self._renderings: dict[Target, Evaluation] = {}
+    `redact` is applied to a file when a target first reads it. Pass a `cache` only if the files are redacted,
+    before or by `redact`.
+    """
 
-    @cached_property
-    def terraform_targets(self) -> list[Target]:
-        units = find_terragrunt_targets(self.files)
-        return [*units, *find_terraform_targets(self.files, {unit.folder for unit in units})]
+    def __init__(
+        self,
+        files: Files,
+        *,
+        redact: Callable[[str, bytes], bytes] | None = None,
+        cache: CacheFolder | None = None,
+    ) -> None:
+        def prepare_file(path: str, content: bytes) -> bytes:
+            return prepare_redacted_file(path, redact(path, content) if redact else content)
 
-    @cached_property
-    def kubernetes_targets(self) -> list[Target]:
-        return find_kubernetes_targets(self.files)
+        self.files = FileTree(files, prepare_file)
+        self._cache = cache
+        self._discoveries: dict[_Finder, tuple[FileTree, Sequence[Target]]] = {}
+        self._renderings: dict[str, tuple[Target, Evaluation]] = {}
+        self._evaluations: dict[str, Evaluation] = {}
 
-    @cached_property
-    def ansible_targets(self) -> list[Target]:
-        return find_ansible_targets(self.files)
+    def apply_changes(self, changes: Mapping[str, bytes | None]) -> Evaluator:
+        """Return the evaluator of the changed tree, with every result that the change cannot affect."""
+        changed_paths = frozenset(changes)
+        other = copy.copy(self)
+        other.files = self.files.replace_files(changes)
+        other._discoveries = {}
+        other._evaluations = {}
+        other._renderings = {
+            fingerprint: (target, rendering)
+            for fingerprint, (target, rendering) in list(self._renderings.items())
+            if not target.select_inputs(self.files, changed_paths)
+        }
+        if not self.files.has_same_paths_after(changes):
+            return other
+        for find_targets, (view, targets) in list(self._discoveries.items()):
+            new_view = view.replace_files(changes)
+            if view.has_same_results(new_view, changed_paths):
+                other._discoveries[find_targets] = (new_view, targets)
+        for fingerprint, evaluation in list(self._evaluations.items()):
+            kept_rendering = other._renderings.get(fingerprint)
+            if kept_rendering and not _can_children_change(kept_rendering[0], evaluation, changed_paths):
+                other._evaluations[fingerprint] = evaluation
+        return other
+
+    @property
+    def terraform_targets(self) -> Sequence[Target]:
+        return self._discover_targets(_find_roots_and_units)
+
+    @property
+    def kubernetes_targets(self) -> Sequence[Target]:
+        return self._discover_targets(find_kubernetes_targets)
+
+    @property
+    def ansible_targets(self) -> Sequence[Target]:
+        return self._discover_targets(find_ansible_targets)
 
     @property
     def top_targets(self) -> list[Target]:
         return [*self.terraform_targets, *self.kubernetes_targets, *self.ansible_targets]
 
-    def list_targets(self, environments: Sequence[str] = (), deadline: float = math.inf) -> list[Target]:
+    def list_targets(
+        self,
+        environments: Sequence[str] = (),
+        deadline: float = math.inf,
+        top_targets: Iterable[Target] | None = None,
+    ) -> list[Target]:
         """Return the targets of some or all environments, with those that Argo CD, Flux or Helmfile deploy.
 
         Parents are rendered to find their children, until `deadline` on the monotonic clock. A folder that a
-        parent deploys is listed only with that parent's settings.
+        parent deploys is listed only with that parent's settings. `top_targets` narrows where the search starts.
         """
         families: dict[Target, list[Target]] = {}
-        for top_target in self.top_targets:
-            if not any(
-                _is_deployed_by(top_target, family) for family in families.values() if len(family) > 1
-            ):
-                family = list(self._iter_family(top_target, environments, deadline, ()))
-                if len(family) > 1:
-                    families = {
-                        top: members for top, members in families.items() if not _is_deployed_by(top, family)
-                    }
-                families[top_target] = family
+        users: dict[str | None, list[tuple[Target, Target]]] = {}
+
+        def is_deployed(target: Target) -> bool:
+            pairs = users.get(target.source, ()) if target.source is not None else ()
+            return _is_covered_by(target, [user for parent, user in pairs if parent.source != target.source])
+
+        for top_target in self.top_targets if top_targets is None else top_targets:
+            if not is_deployed(top_target):
+                families[top_target] = list(self._iter_family(top_target, environments, deadline, ()))
+                for descendant in families[top_target][1:]:
+                    users.setdefault(descendant.source, []).append((top_target, descendant))
         targets = {
             (target.identity, target.paths, target.inline_text): target
-            for family in families.values()
+            for top_target, family in families.items()
+            if not is_deployed(top_target)
             for target in family
             if not environments or matches_environment(target.environment, environments)
         }
         return list(targets.values())
 
+    def is_stand_in(self, target: Target, neighbours: Iterable[Target]) -> bool:
+        """Return whether a chart with assumed values is one that a neighbour renders through a HelmRelease."""
+        if target.deployer != "helm":
+            return False
+        chart_file = join(target.folder or "", CHART_FILE_NAME)
+        overlays = (
+            other for other in neighbours if isinstance(other, Overlay) and chart_file in other.chart_paths
+        )
+        users = [
+            overlay
+            for overlay in overlays
+            if any(
+                manifest.path == chart_file for manifest in self.evaluate_target(overlay).manifests.values()
+            )
+        ]
+        return _is_covered_by(target, users)
+
     def is_evaluated(self, target: Target) -> bool:
-        return target in self._evaluations
+        return target.fingerprint in self._evaluations
 
     def evaluate_target(self, target: Target) -> Evaluation:
         """Return the settings and objects of a target. A failure is a note of an incomplete result."""
-        if target in self._evaluations:
-            return self._evaluations[target]
+        if target.fingerprint in self._evaluations:
+            return self._evaluations[target.fingerprint]
         try:
-            evaluation = add_gitops_children(self.files, target, self.render_target(target))
+            with use_result_cache(self._cache):
+                if target.fingerprint not in self._renderings:
+                    self._renderings[target.fingerprint] = (target, target.evaluate(self.files))
+                evaluation = add_gitops_children(self.files, target, self._renderings[target.fingerprint][1])
         except Unreachable as error:  # a busy machine may succeed next time
             return Evaluation(notes=(f"not evaluated: {error.message}",), is_complete=False)
         except InterlockError as error:
@@ -101,13 +173,15 @@ class Evaluator:
         except RecursionError:
             evaluation = Evaluation(notes=("not evaluated: it is nested too deeply",), is_complete=False)
         notes = tuple(dict.fromkeys((*target.notes, *evaluation.notes)))
-        return self._evaluations.setdefault(target, replace(evaluation, notes=notes))
+        return self._evaluations.setdefault(target.fingerprint, replace(evaluation, notes=notes))
 
-    def render_target(self, target: Target) -> Evaluation:
-        """Return a target's own result, without what its objects deploy. Raises InterlockError."""
-        if target not in self._renderings:
-            self._renderings[target] = target.evaluate(self.files)
-        return self._renderings[target]
+    def _discover_targets(self, find_targets: _Finder) -> Sequence[Target]:
+        """Each finder reads through its own view, which so records what its result depends on."""
+        if find_targets not in self._discoveries:
+            view = self.files.open_view()
+            with use_result_cache(self._cache):
+                self._discoveries[find_targets] = (view, find_targets(view))
+        return self._discoveries[find_targets][1]
 
     def _iter_family(
         self, target: Target, environments: Sequence[str], deadline: float, ancestors: tuple[object, ...]
@@ -117,29 +191,42 @@ class Evaluator:
         yield target
         if environments and not matches_environment(target.environment, [*environments, DEFAULT_ENVIRONMENT]):
             return
-        if self.is_evaluated(target) or (
-            time.monotonic() < deadline and target.can_have_children(self.files)
-        ):
-            for child in self.evaluate_target(target).children if len(ancestors) < _MAX_DEPTH else ():
-                yield from self._iter_family(child, environments, deadline, (*ancestors, target.identity))
+        if not target.can_have_children(self.files) or len(ancestors) >= _MAX_DEPTH:
+            return
+        if not self.is_evaluated(target):
+            if time.monotonic() >= deadline:
+                return
+            report_progress(f"finding what is deployed: {len(self._evaluations)} units rendered")
+        for child in self.evaluate_target(target).children:
+            yield from self._iter_family(child, environments, deadline, (*ancestors, target.identity))
 
 
-def _is_deployed_by(target: Target, family: Sequence[Target]) -> bool:
-    """Return whether a parent's descendants stand for a target.
+def _find_roots_and_units(files: Files) -> list[Target]:
+    units = find_terragrunt_targets(files)
+    return [*units, *find_terraform_targets(files, {unit.folder for unit in units})]
 
-    A chart's values file for a usual environment stays a target until a descendant covers that environment.
+
+def _can_children_change(target: Target, evaluation: Evaluation, changed_paths: frozenset[str]) -> bool:
+    """Return whether a change can affect what the objects of an unchanged target deploy."""
+    if any(child.paths & changed_paths for child in evaluation.children):
+        return True
+    return any(
+        manifest.kind == "ApplicationSet"
+        or (manifest.path.endswith(CHART_FILE_NAME) and manifest.path not in target.paths)
+        for manifest in evaluation.manifests.values()
+    )
+
+
+def _is_covered_by(target: Target, users: Sequence[Target]) -> bool:
+    """Return whether the targets that deploy a target's source stand for it.
+
+    A chart's values file for a usual environment stays a target until a user covers that environment.
     """
-    parent, *descendants = family
-    if target.folder in (None, parent.folder) or target.deployer in ("terraform", "terragrunt"):
+    if target.deployer in ("terraform", "terragrunt"):
         return False
-    users = [descendant for descendant in descendants if descendant.folder == target.folder]
     if target.deployer == "helm" and find_environment_word(target.environment):
         return any(matches_environment(user.environment, [target.environment]) for user in users)
     return bool(users)
-
-
-def list_environments(files: Files) -> list[str]:
-    return sorted({target.environment for target in Evaluator(files).list_targets()})
 
 
 def evaluate_environment(files: Files, environment: str) -> dict[Target, Evaluation]:

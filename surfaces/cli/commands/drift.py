@@ -70,17 +70,20 @@ def drift(
 ) -> None:
     """Compare manifests, a kustomization or a chart with the cluster.
 
-    Only fields that the code sets and fields that were set by hand are compared.
+    Argo CD's, Flux's and Helmfile's settings apply, unless --values or --release is given. Only fields that the code sets and fields that were set by hand are compared.
     """
+    from interlock.surfaces.cli.live_status import show_work_progress
+
     root, path = _resolve_drift_root_and_path(folder, file, values)
     chart_arguments: dict[str, JsonValue] = {
         "release": release,
         "values": [str(values_file.resolve().relative_to(root.resolve())) for values_file in values],
     }
     click.echo("comparing with the cluster", err=True)
-    with open_cli_runtime(
-        config=config, replay=replay, cluster_url=cluster_url, knowledge=(root,)
-    ) as runtime:
+    with (
+        open_cli_runtime(config=config, replay=replay, cluster_url=cluster_url, knowledge=(root,)) as runtime,
+        show_work_progress(),
+    ):
         evidence = runtime.call_tool(
             "iac_drift",
             {"path": path, "namespace": namespace, "beside": beside, "cluster": cluster, **chart_arguments},
@@ -104,7 +107,7 @@ def _resolve_drift_root_and_path(
 
     Raises BadInput unless exactly one of `folder` and `file` is given and exists as such.
     """
-    from interlock.tools.drift.comparison.sources import find_common_root_folder
+    from interlock.tools.drift.code.folder_files import find_drift_root
 
     if (folder is None) == (file is None):
         raise BadInput("give a folder, or -f FILE", hint="interlock drift ./deploy")
@@ -112,5 +115,5 @@ def _resolve_drift_root_and_path(
     if not target.exists() or target.is_dir() != (folder is not None):
         raise BadInput(f"{target} is no {'folder' if folder else 'file'}")
     absolute_target = target.resolve()
-    root = find_common_root_folder(absolute_target if folder else absolute_target.parent, values_files)
+    root = find_drift_root(absolute_target if folder else absolute_target.parent, values_files)
     return (target, ".") if root == absolute_target else (root, absolute_target.relative_to(root).as_posix())

@@ -51,6 +51,8 @@ def values(
 
     SETTING is a part of the setting's name. Without it, --where or --diff, the environments are listed.
     """
+    from interlock.surfaces.cli.live_status import show_work_progress
+
     arguments: dict[str, JsonValue] = {
         "setting": setting,
         "where": where,
@@ -64,7 +66,8 @@ def values(
         if not runtime.knowledge.folders and not runtime.knowledge.unread():
             raise BadInput("no repository is configured", hint="interlock values --knowledge .")
         click.echo("evaluating the code", err=True)
-        evidence = runtime.call_tool("iac_values", arguments)
+        with show_work_progress():
+            evidence = runtime.call_tool("iac_values", arguments)
     if as_json:
         click.echo(json.dumps({"report": evidence.data, "limits": list(evidence.limits), "ref": evidence.id}))
         return

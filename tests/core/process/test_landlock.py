@@ -14,7 +14,7 @@ from interlock.core.errors import PolicyDenied
 from interlock.core.process import Sandbox, run
 from interlock.core.process.run import find_landlock_problem
 from interlock.core.settings import Settings
-from interlock.tools.drift.comparison.render import render_kustomization
+from interlock.tools.rendering.kubernetes.kustomizations import run_kustomize
 from tests.support.lanes import missing
 
 pytestmark = pytest.mark.system
@@ -90,12 +90,11 @@ def test_a_sandbox_that_needs_mounts_or_writes_is_still_refused(chart, options):
         run(["/bin/true"], sandbox=Sandbox((chart,), **options))
 
 
-def test_kustomize_renders_without_bubblewrap(chart):
+def test_kustomize_renders_without_bubblewrap():
     if not shutil.which("kubectl"):
         missing("kubectl is not installed")
-    (chart / "kustomization.yaml").write_text("configMapGenerator: [{name: settings, files: [values.yaml]}]")
-    manifests, problem = render_kustomization(chart, chart)
-    assert (problem, [manifest.kind for manifest in manifests]) == ("", ["ConfigMap"])
+    files = {"kustomization.yaml": b"configMapGenerator: [{name: settings, files: [a.txt]}]", "a.txt": b"a"}
+    assert "kind: ConfigMap" in run_kustomize(files, "")
 
 
 def test_a_pod_is_healthy_unless_its_settings_need_bubblewrap(monkeypatch):

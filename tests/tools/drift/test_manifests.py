@@ -45,8 +45,8 @@ def test_values_are_read_as_kubernetes_reads_them() -> None:
 
 
 def test_anchors_and_merges_are_followed() -> None:
-    text = "apiVersion: v1\nkind: X\nmetadata: {name: a}\nbase: &b {x: 1}\nspec:\n  <<: *b\n  y: 2\n"
-    assert parse_manifests("a.yaml", text)[0][0].document["spec"] == {"x": 1, "y": 2}
+    text = "apiVersion: v1\nkind: X\nmetadata: {name: a}\nbase: &b {x: 1}\nspec:\n  <<: *b\n  z: 2\n"
+    assert parse_manifests("a.yaml", text)[0][0].document["spec"] == {"x": 1, "z": 2}
 
 
 def test_aliases_that_unfold_without_end_are_refused() -> None:
@@ -71,7 +71,7 @@ def test_what_is_no_object_is_passed_over_and_what_cannot_be_read_is_said() -> N
 
 @given(
     st.recursive(
-        st.none() | st.booleans() | st.integers() | st.text(PRINTED, max_size=8),
+        st.none() | st.booleans() | st.integers(-(2**63), 2**63) | st.text(PRINTED, max_size=8),
         lambda inner: (
             st.lists(inner, max_size=3) | st.dictionaries(st.text(PRINTED, max_size=6), inner, max_size=3)
         ),
@@ -81,6 +81,6 @@ def test_what_is_no_object_is_passed_over_and_what_cannot_be_read_is_said() -> N
 @settings(deadline=None)
 def test_any_data_comes_back_as_it_was_written(spec: object) -> None:
     whole = {"apiVersion": "v1", "kind": "X", "metadata": {"name": "a"}, "spec": spec}
-    for text in (json.dumps(whole, ensure_ascii=False), yaml.safe_dump(whole)):
+    for text in (json.dumps(whole, ensure_ascii=False), yaml.safe_dump(whole, default_style='"')):
         found, said = parse_manifests("a.yaml", text)
         assert (said, dict(found[0].document)) == ("", whole)

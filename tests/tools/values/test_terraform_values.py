@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from interlock.tools.rendering.evaluator import list_environments
+from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.terraform.console import ConsoleInput, compute_values, format_hcl_value
 from tests.tools.values.conftest import evaluate_files
 
@@ -86,7 +86,8 @@ def test_a_root_is_evaluated_with_its_files_loops_and_modules(only_tofu, monkeyp
 
 
 def test_a_block_with_a_count_of_zero_has_no_arguments():
-    assert list_environments({path: text.encode() for path, text in ROOT.items()}) == ["dev", "prod"]
+    targets = Evaluator({path: text.encode() for path, text in ROOT.items()}).list_targets()
+    assert sorted(target.environment for target in targets) == ["dev", "prod"]
     values = evaluate_files(ROOT, "dev")
     assert {key: value[0] for key, value in values.items() if "x_disk" in key} == {"x_disk.spare count": 0}
 

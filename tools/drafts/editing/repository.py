@@ -7,19 +7,22 @@ from __future__ import annotations
 
 import re
 import stat
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from functools import cached_property
 from pathlib import Path
 from posixpath import join
 
 from interlock.core.drafts.model import EXECUTABLE_MODE, is_plain_path
 from interlock.core.errors import BadInput, NotServed, UnknownName
+from interlock.index.folder import walk_source_files
+from interlock.index.formats import find_file_refusal_reason
 from interlock.index.git import repository_of
 from interlock.index.git.forge_links import find_local_clone
 from interlock.index.git.revisions import read_blobs
 from interlock.tools.drafts.editing.view import FileView
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.repositories import NamedSource
-from interlock.tools.knowledge.trees import iter_source_trees
+from interlock.tools.knowledge.trees import Tree, iter_source_trees, map_linked_paths, split_into_repositories
 
 MAX_FILE_BYTES = 2_000_000
 
@@ -31,8 +34,7 @@ class DraftRepository:
         self.named = named
         self.name = named.qualify_path(clone)
         self.redact = library.means.clean
-        self.tree = next(tree for tree in iter_source_trees(library, named) if tree.name == self.name)
-        self.texts = library.read_redacted_files(named.source).texts
+        self._library = library
         self._clone = clone
         self._folder = named.source.path.resolve() / clone
         self.git_hint: str | None = None
@@ -42,6 +44,24 @@ class DraftRepository:
             self.git = None
             self.git_hint = error.hint
         self.prefix = self.git.inside(self._folder) if self.git else ""
+
+    @cached_property
+    def tree(self) -> Tree:
+        return next(tree for tree in iter_source_trees(self._library, self.named) if tree.name == self.name)
+
+    @cached_property
+    def texts(self) -> Mapping[str, bytes]:
+        """The redacted files of the whole source."""
+        return self._library.read_redacted_files(self.named.source).texts
+
+    def list_working_paths(self) -> list[str]:
+        """Return the paths of the shared files on the disk, without reading or redacting them."""
+        root = self.named.source.path.resolve()
+        files = walk_source_files(root, [], self.named.source.wanted)
+        paths = [file.path for file in files if not find_file_refusal_reason(file.path)]
+        inside = join(self.named.source.inside, "")
+        source_paths = split_into_repositories(self.named, map_linked_paths(root, paths))[self.name]
+        return [path.removeprefix(inside) for path in source_paths]
 
     def find_address(self) -> str:
         """Return the clone address without credentials, or the name if there is none."""

@@ -7,17 +7,19 @@ a gap, and never counts as unchanged.
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from interlock.core.drafts.preview import ChangePreview, FileDiff, TerraformCheck, UnitEffect
 from interlock.core.formats.file_tree import Files
+from interlock.core.progress import report_progress
 from interlock.index.chunks import RedactText
+from interlock.index.code.cache_file import CacheFolder
 from interlock.tools.drafts.preview.differences import compare_expressions
-from interlock.tools.drafts.preview.files import ChangedFile, redact_file
+from interlock.tools.drafts.preview.files import ChangedFile, extract_file_text
 from interlock.tools.drafts.preview.loose_manifests import list_loose_units
 from interlock.tools.drafts.preview.secret_fields import find_secret_fields
 from interlock.tools.drafts.preview.secret_files import iter_secret_source_paths
-from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedEvaluator
+from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
 from interlock.tools.drafts.preview.terraform import TerraformChecker
 from interlock.tools.drafts.preview.units import UnitComparison, compare_unit
 from interlock.tools.drafts.preview.warnings import (
@@ -52,56 +54,73 @@ class TreeComparison:
         changes: Sequence[ChangedFile],
         redact: RedactText,
         seconds: float = MAX_SECONDS,
+        new_texts: Mapping[str, bytes | None] | None = None,
     ) -> None:
+        """`new_texts` are the changed files for an evaluator that redacts them itself."""
         self.changes = changes
         self._redact = redact
         self._deadline = time.monotonic() + seconds
-        self._evaluator = ChangedEvaluator(base, changes)
-        pairs = self._evaluator.list_affected_pairs(self._deadline)
+        texts = new_texts or {file.path: file.redacted_after for file in changes}
+        self._tree = ChangedTree(base, texts, self._deadline)
         self.is_listing_complete = self._has_time()
         code_differences = {
-            file.path: compare_expressions(file.path, base.files, self._evaluator.files)
+            file.path: compare_expressions(file.path, base.files, self._tree.head.files)
             for file in changes
             if file.path.endswith((".tf", ".tofu", ".hcl"))
         }
         self._target_units: list[UnitComparison] = []
-        for pair in pairs:
+        for number, pair in enumerate(self._tree.pairs, 1):
+            report_progress(f"comparing unit {number} of {len(self._tree.pairs)}")
             is_evaluated = (
                 pair.before
                 and pair.after
                 and base.is_evaluated(pair.before)
-                and self._evaluator.is_evaluated(pair.after)
+                and self._tree.head.is_evaluated(pair.after)
             )
             if not is_evaluated and not self._has_time():
                 self._target_units.append(UnitComparison(pair, Evaluation(), Evaluation(), gap=_LATE_NOTE))
                 continue
             own_paths = pair.changed_paths & pair.target.paths.union(pair.before.paths if pair.before else ())
             code = [difference for path in sorted(own_paths) for difference in code_differences.get(path, ())]
-            self._target_units.append(compare_unit(self._evaluator, pair, code))
-        loose_units = list_loose_units(self._evaluator, changes, self._target_units)
+            self._target_units.append(compare_unit(self._tree, pair, code))
+        loose_units = list_loose_units(self._tree, changes, self._target_units)
         self.units = [*self._target_units, *loose_units]
 
     @property
     def old_files(self) -> Files:
         """The redacted tree before the change."""
-        return self._evaluator.base.files
+        return self._tree.base.files
 
     @property
     def new_files(self) -> Files:
         """The redacted tree after the change."""
-        return self._evaluator.files
+        return self._tree.head.files
 
     @classmethod
-    def from_trees(cls, before: Files, after: Files, redact: RedactText) -> TreeComparison:
-        """Compare two trees of unredacted files."""
+    def from_trees(
+        cls, before: Files, after: Files, redact: RedactText, cache: CacheFolder | None = None
+    ) -> TreeComparison:
+        """Compare two trees of unredacted files. Only the files that an affected target reads are redacted.
+
+        The `cache` must be that of this redactor.
+        """
+
+        def redact_text(_path: str, text: bytes) -> bytes:
+            def compute_text() -> bytes:
+                return redact(text.decode()).encode()
+
+            return cache.read_or_compute((b"redacted", text), compute_text) if cache else compute_text()
+
         changes = [
             ChangedFile.from_contents(path, before.get(path), after.get(path), redact)
             for path in sorted({*before, *after})
             if before.get(path) != after.get(path)
         ]
-        texts = {path: redact_file(path, before[path], redact) for path in sorted(before)}
+        texts = {path: extract_file_text(path, before[path]) for path in sorted(before)}
+        readable_texts = {path: text for path, text in texts.items() if text is not None}
+        new_texts = {file.path: extract_file_text(file.path, file.after) for file in changes}
         return cls(
-            Evaluator({path: text for path, text in texts.items() if text is not None}), changes, redact
+            Evaluator(readable_texts, redact=redact_text, cache=cache), changes, redact, new_texts=new_texts
         )
 
     def build_preview(
@@ -119,7 +138,7 @@ class TreeComparison:
         nothing is no gap. Drafts keep that gap, because it raises their number of approvers.
         """
         checker = TerraformChecker(
-            self._evaluator,
+            self._tree,
             self.changes,
             workspaces or Workspaces(TerraformSettings.model_validate({})),
             permit,
@@ -141,7 +160,7 @@ class TreeComparison:
             gaps.insert(0, f"other environments may change too: {_LATE_NOTE}")
         secret_paths = {
             *iter_secret_source_paths(self.old_files),
-            *iter_secret_source_paths(self._evaluator.files),
+            *iter_secret_source_paths(self._tree.head.files),
         }
         gaps += [f"{file.path}: {_SECRET_FILE_NOTE}" for file in self.changes if file.path in secret_paths]
         return ChangePreview(

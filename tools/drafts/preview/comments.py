@@ -6,7 +6,7 @@ import re
 
 import yaml
 
-from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES
+from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
 
 # Tools mark their directives with other characters, or leave out the space.
 _PROSE_COMMENT_PATTERN = re.compile(r"(?:^|\s)#(?: [\w .,;'()?!%/-]*)?$")

@@ -15,9 +15,7 @@ from interlock.index.formats import find_file_refusal_reason, select_file_reader
 from interlock.index.sources import extract_redacted_lines
 from interlock.tools.drafts.editing.addresses import ReadableText, describe_address_changes
 from interlock.tools.drafts.editing.lines import format_unified_diff
-
-HCL_SUFFIXES = (".tf", ".tofu", ".tfvars", ".hcl")
-DOCUMENT_SUFFIXES = (".md", ".markdown", ".rst", ".adoc")
+from interlock.tools.rendering.terraform.named_files import HCL_SUFFIXES
 
 
 @dataclass(frozen=True, repr=False)
@@ -78,6 +76,12 @@ def redact_file(path: str, content: bytes | None, redact: RedactText) -> bytes |
         return None
     redacted = extract_redacted_lines(path, content, redact)
     return None if isinstance(redacted, FileWarning) else "\n".join(redacted.lines).encode()
+
+
+def extract_file_text(path: str, content: bytes | None) -> bytes | None:
+    """Return a file as `redact_file` does, but not yet redacted."""
+    text = redact_file(path, content, lambda text: text)
+    return content if text == content else text  # keep one copy in memory
 
 
 def _find_syntax_error(path: str, content: bytes | None) -> str:

@@ -10,25 +10,22 @@ from contextlib import suppress
 from posixpath import basename, dirname
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files, join_repository_path
+from interlock.core.formats.file_tree import Files, join_repository_path, skim_file
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.drafts.preview.differences import compare_evaluations
 from interlock.tools.drafts.preview.files import ChangedFile
-from interlock.tools.drafts.preview.targets import ChangedEvaluator, TargetPair
+from interlock.tools.drafts.preview.targets import ChangedTree, TargetPair
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.rendering.basis.environments import split_environment
 from interlock.tools.rendering.basis.layers import read_yaml_layer
-from interlock.tools.rendering.basis.manifests import parse_manifests
+from interlock.tools.rendering.basis.manifests import DEFINITION_KIND, parse_manifests
 from interlock.tools.rendering.basis.model import Evaluation
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.objects import list_object_settings, name_objects
 
-_DEFINITION_KIND = "CustomResourceDefinition"
-"""Renderings leave this kind out."""
-
 
 def list_loose_units(
-    evaluator: ChangedEvaluator, changes: Sequence[ChangedFile], units: Sequence[UnitComparison]
+    tree: ChangedTree, changes: Sequence[ChangedFile], units: Sequence[UnitComparison]
 ) -> list[UnitComparison]:
     """Return one unit for each such file. Of a rendered file it has only the definitions of custom resources."""
     rendered_paths = {
@@ -38,18 +35,18 @@ def list_loose_units(
         for path in unit.pair.changed_paths
     }
     loose_units = [
-        _compare_file(evaluator, file.path, is_rendered=file.path in rendered_paths)
+        _compare_file(tree, file.path, is_rendered=file.path in rendered_paths)
         for file in changes
         if file.path.endswith((".yaml", ".yml", ".json"))
     ]
     loose_units = [unit for unit in loose_units if unit.differences]
     if not loose_units:
         return []
-    patch_paths = {*_iter_patch_paths(evaluator.base.files), *_iter_patch_paths(evaluator.files)}
+    patch_paths = {*_iter_patch_paths(tree.base.files), *_iter_patch_paths(tree.head.files)}
     return [unit for unit in loose_units if unit.pair.changed_paths.isdisjoint(patch_paths)]
 
 
-def _compare_file(evaluator: ChangedEvaluator, path: str, *, is_rendered: bool) -> UnitComparison:
+def _compare_file(tree: ChangedTree, path: str, *, is_rendered: bool) -> UnitComparison:
     environment, _ = split_environment(dirname(path))
     paths = frozenset({path})
     target = Overlay(
@@ -60,8 +57,8 @@ def _compare_file(evaluator: ChangedEvaluator, path: str, *, is_rendered: bool) 
         paths=paths,
         resources=(path,),
     )
-    before = _read_objects(evaluator.base.files, path, is_rendered=is_rendered)
-    after = _read_objects(evaluator.files, path, is_rendered=is_rendered)
+    before = _read_objects(tree.base.files, path, is_rendered=is_rendered)
+    after = _read_objects(tree.head.files, path, is_rendered=is_rendered)
     differences = compare_evaluations(before, after) if before.is_complete and after.is_complete else []
     return UnitComparison(TargetPair(target, target, target, paths), before, after, differences)
 
@@ -69,13 +66,13 @@ def _compare_file(evaluator: ChangedEvaluator, path: str, *, is_rendered: bool) 
 def _read_objects(files: Files, path: str, *, is_rendered: bool) -> Evaluation:
     """Return the objects of a file. The result is incomplete for a template."""
     text = files.get(path, b"").decode(errors="replace")
-    if is_rendered and _DEFINITION_KIND not in text:
+    if is_rendered and DEFINITION_KIND not in text:
         return Evaluation()
     manifests, problem = parse_manifests(path, text)
     if problem or ("{{" in text and "templates" in path.split("/")):
         return Evaluation(is_complete=False)
     if is_rendered:
-        manifests = [manifest for manifest in manifests if manifest.kind == _DEFINITION_KIND]
+        manifests = [manifest for manifest in manifests if manifest.kind == DEFINITION_KIND]
     objects = name_objects(
         [manifest for manifest in manifests if manifest.api_group != "kustomize.config.k8s.io"]
     )
@@ -84,11 +81,15 @@ def _read_objects(files: Files, path: str, *, is_rendered: bool) -> Evaluation:
 
 def _iter_patch_paths(files: Files) -> Iterator[str]:
     """Yield the files that Kustomize applies as patches. They look like objects, but are only parts of them."""
-    for path, content in files.items():
-        if not basename(path).lower().startswith("kustomization") or b"patches" not in content:
+    for path in files:
+        if "ustomization" not in basename(path) or not skim_file(files, path, _has_patches):
             continue
         with suppress(BadInput):  # the evaluation reports a broken file
             kustomization = JsonView(read_yaml_layer(files, path).values)
             names = list(kustomization.get_string_list("patchesStrategicMerge"))
             names += [patch.get_text("path") for patch in kustomization.get_children("patches")]
             yield from (join_repository_path(dirname(path), name) for name in names)
+
+
+def _has_patches(_path: str, content: bytes) -> bool:
+    return b"patches" in content

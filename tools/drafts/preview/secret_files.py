@@ -7,20 +7,25 @@ from posixpath import dirname, join, normpath
 
 import yaml
 
-from interlock.core.formats.file_tree import Files
+from interlock.core.formats.file_tree import Files, skim_file
 from interlock.core.formats.json_view import JsonView
 
 
 def iter_secret_source_paths(files: Files) -> Iterator[str]:
     """Yield the paths that a `secretGenerator` reads. If it cannot be parsed, yield all that its file names."""
-    for path, content in files.items():
-        if b"secretGenerator" not in content or not path.endswith((".yaml", ".yml", "Kustomization")):
-            continue
-        try:
-            sources = list(_iter_generator_sources(content))
-        except (yaml.YAMLError, ValueError, RecursionError):
-            sources = [word.strip("[]{},\"'") for word in content.decode(errors="replace").split()]
-        yield from (normpath(join(dirname(path), source.rpartition("=")[2])) for source in sources)
+    for path in files:
+        if path.endswith((".yaml", ".yml", "Kustomization")):
+            yield from skim_file(files, path, _list_secret_sources)
+
+
+def _list_secret_sources(path: str, content: bytes) -> list[str]:
+    if b"secretGenerator" not in content:
+        return []
+    try:
+        sources = list(_iter_generator_sources(content))
+    except (yaml.YAMLError, ValueError, RecursionError):
+        sources = [word.strip("[]{},\"'") for word in content.decode(errors="replace").split()]
+    return [normpath(join(dirname(path), source.rpartition("=")[2])) for source in sources]
 
 
 def _iter_generator_sources(content: bytes) -> Iterator[str]:

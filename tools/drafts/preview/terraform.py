@@ -26,7 +26,7 @@ from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.editing.lines import transfer_change
 from interlock.tools.drafts.preview.files import ChangedFile, redact_file
-from interlock.tools.drafts.preview.targets import ChangedEvaluator
+from interlock.tools.drafts.preview.targets import ChangedTree
 from interlock.tools.rendering.basis.model import Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders, prepare_redacted_file
 from interlock.tools.rendering.terraform.roots import TerraformRoot
@@ -57,7 +57,7 @@ _OFFLINE_AWS_ARGUMENTS = """
 class TerraformChecker:
     """Checks the roots of one change, and collects their `warnings`."""
 
-    evaluator: ChangedEvaluator
+    tree: ChangedTree
     changes: Sequence[ChangedFile]
     workspaces: Workspaces
     permit: Permit
@@ -105,7 +105,7 @@ class TerraformChecker:
                 continue
             if isinstance(target, TerraformRoot):
                 variable_files = {join_repository_path(folder, path) for path in settings.var_files}
-                variable_files.update(list_variable_files(self.evaluator.base.files, folder))
+                variable_files.update(list_variable_files(self.tree.base.files, folder))
                 if variable_files != set(target.variable_files):
                     continue
             if self._has_same_code(self.workspaces.load_local_files(name).job, target):
@@ -120,15 +120,15 @@ class TerraformChecker:
                 path, redact_file(path, job.inputs.files.get(name), self.redact) or b""
             )
             if format_placeholders(content.decode()) != format_placeholders(
-                self.evaluator.base.files[path].decode()
+                self.tree.base.files[path].decode()
             ):
                 return False
         return True
 
     def _list_new_errors(self, folder: str, workspace: Workspace | None) -> list[str]:
         """Validate the code. Errors of the old code do not count, because redaction can cause them."""
-        old_job = TerraformRun(Inputs(self.evaluator.base.files, {}), folder)
-        new_job = TerraformRun(Inputs(self.evaluator.files, {}), folder)
+        old_job = TerraformRun(Inputs(self.tree.base.files, {}), folder)
+        new_job = TerraformRun(Inputs(self.tree.head.files, {}), folder)
         if workspace:
             new_job = self._redact_job(self._apply_changes(workspace.job, folder), folder)
         errors = self._create_runner().validate_configuration(new_job).errors
@@ -145,7 +145,7 @@ class TerraformChecker:
     def _redact_job(self, job: TerraformRun, folder: str) -> TerraformRun:
         """Keep only the modules and the files that the person may read, redacted."""
         readable_names = {
-            _to_job_path(job, folder, path) for path in {*self.evaluator.files, *self.evaluator.base.files}
+            _to_job_path(job, folder, path) for path in {*self.tree.head.files, *self.tree.base.files}
         }
         files = {
             name: prepare_redacted_file(name, redact_file(name, content, self.redact) or b"")
@@ -213,7 +213,7 @@ class TerraformChecker:
 
 
 def _get_run_folder(target: Target) -> str:
-    return target.config.path if isinstance(target, TerragruntUnit) else target.folder or ""
+    return target.unit_folder if isinstance(target, TerragruntUnit) else target.folder or ""
 
 
 def _to_job_path(job: TerraformRun, folder: str, path: str) -> str:

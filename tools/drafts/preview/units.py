@@ -12,12 +12,10 @@ from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import changes_only_prose
-from interlock.tools.drafts.preview.deployed_documents import list_named_documents
 from interlock.tools.drafts.preview.differences import compare_evaluations, is_input, select_unevaluated_code
-from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedEvaluator, TargetPair
+from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree, TargetPair
 from interlock.tools.drafts.preview.unrendered_branches import ReleaseInputs, describe_changed_branches
 from interlock.tools.drafts.preview.unrendered_charts import (
-    describe_changed_schemas,
     iter_changed_dependencies,
 )
 from interlock.tools.drafts.preview.unrendered_sources import (
@@ -33,6 +31,7 @@ from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.kubernetes.helm import REMOTE_CHART_NOTE, HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
+from interlock.tools.rendering.terraform.named_files import list_named_documents
 
 
 @dataclass
@@ -61,18 +60,18 @@ class UnitComparison:
 
 
 def compare_unit(
-    evaluator: ChangedEvaluator, pair: TargetPair, code_differences: Sequence[Difference]
+    tree: ChangedTree, pair: TargetPair, code_differences: Sequence[Difference]
 ) -> UnitComparison:
-    before = evaluator.base.evaluate_target(pair.before) if pair.before else Evaluation()
-    after = evaluator.evaluate_target(pair.after) if pair.after else Evaluation()
+    before = tree.base.evaluate_target(pair.before) if pair.before else Evaluation()
+    after = tree.head.evaluate_target(pair.after) if pair.after else Evaluation()
     unit = UnitComparison(pair, before, after)
     if after.error and pair.before and not before.error:
         unit.error = after.error
         return unit
     unit.differences = compare_evaluations(before, after)
     unit.unrendered_namespaces = {
-        *_list_unrendered_namespaces(pair.before, evaluator.base.files, before),
-        *_list_unrendered_namespaces(pair.after, evaluator.files, after),
+        *_list_unrendered_namespaces(pair.before, tree.base.files, before),
+        *_list_unrendered_namespaces(pair.after, tree.head.files, after),
     }
     for evaluation in (before, after):
         if not evaluation.is_complete:
@@ -84,23 +83,23 @@ def compare_unit(
             difference for difference in unit.differences if difference.before and difference.after
         ]
     if pair.target.deployer in TERRAFORM_DEPLOYERS:
-        unit.moves = list(_iter_moves(pair.after, evaluator.files))
+        unit.moves = list(_iter_moves(pair.after, tree.head.files))
         _select_terraform_differences(unit, code_differences)
         unit.gap = unit.gap or format_unrendered_note(iter_changed_modules(unit.differences, pair.target))
-        unit.gap = unit.gap or _describe_loaded_files(evaluator.files, unit)
+        unit.gap = unit.gap or _describe_loaded_files(tree.head.files, unit)
         return unit
     if isinstance(pair.target, HelmfileEnvironment):
         unit.differences = [difference for difference in unit.differences if not is_input(difference.subject)]
         unit.gap = unit.gap or format_unrendered_note(iter_changed_releases(unit.differences))
     else:
         if isinstance(pair.target, HelmRelease):
-            _select_helm_differences(unit, evaluator.files)
-        unit.gap = unit.gap or _describe_unrendered_inputs(evaluator, unit)
+            _select_helm_differences(unit, tree.head.files)
+        unit.gap = unit.gap or _describe_unrendered_inputs(tree, unit)
     if not unit.gap and isinstance(pair.after, HelmRelease):
-        old_inputs = ReleaseInputs(evaluator.base.files, pair.before, before)
-        new_inputs = ReleaseInputs(evaluator.files, pair.after, after)
+        old_inputs = ReleaseInputs(tree.base.files, pair.before, before)
+        new_inputs = ReleaseInputs(tree.head.files, pair.after, after)
         unit.gap = describe_changed_branches(old_inputs, new_inputs)
-    if unit.gap and _has_only_prose_edits(evaluator, pair):
+    if unit.gap and _has_only_prose_edits(tree, pair):
         unit.gap = ""
     return unit
 
@@ -122,17 +121,17 @@ def _iter_moves(target: Target | None, files: Files) -> Iterator[tuple[str, str]
                 yield addresses["from"], addresses["to"]
 
 
-def _describe_unrendered_inputs(evaluator: ChangedEvaluator, unit: UnitComparison) -> str:
+def _describe_unrendered_inputs(tree: ChangedTree, unit: UnitComparison) -> str:
     """Return the gap that changed files and objects leave where they feed something unrendered, or ''."""
-    paths = frozenset(path for path in unit.pair.changed_paths if not _is_prose_edit(evaluator, path))
+    paths = frozenset(path for path in unit.pair.changed_paths if not _is_prose_edit(tree, path))
     subjects = [
-        *iter_changed_dependencies(evaluator.base.files, evaluator.files, paths),
+        *iter_changed_dependencies(tree.base.files, tree.head.files, paths),
         *iter_changed_deployers(unit.differences, unit.before, unit.after),
         *iter_users_of_changed_charts(unit.after, paths),
     ]
     if not subjects:
-        subjects += iter_readers_of_changed_data(evaluator, unit.pair.target, unit.before, unit.after)
-    return format_unrendered_note(subjects) or describe_changed_schemas(paths)
+        subjects += iter_readers_of_changed_data(tree.head, unit.pair.target, unit.before, unit.after)
+    return format_unrendered_note(subjects) or "; ".join(unit.after.gaps)
 
 
 def _describe_loaded_files(files: Files, unit: UnitComparison) -> str:
@@ -147,18 +146,18 @@ def _describe_loaded_files(files: Files, unit: UnitComparison) -> str:
     return ""
 
 
-def _has_only_prose_edits(evaluator: ChangedEvaluator, pair: TargetPair) -> bool:
+def _has_only_prose_edits(tree: ChangedTree, pair: TargetPair) -> bool:
     """Look at the whole tree, because a parent can pass changed values to the target."""
     if not (pair.before and pair.after):
         return False
-    if not all(_is_prose_edit(evaluator, path) for path in pair.changed_paths):
-        return False
-    changed_files = evaluator.base.files.items() ^ evaluator.files.items()
-    return all(_is_prose_edit(evaluator, path) for path, _ in changed_files)
+    edited_paths = (
+        path for path in tree.changed_paths if tree.base.files.get(path) != tree.head.files.get(path)
+    )
+    return all(_is_prose_edit(tree, path) for path in (*pair.changed_paths, *edited_paths))
 
 
-def _is_prose_edit(evaluator: ChangedEvaluator, path: str) -> bool:
-    return changes_only_prose(path, evaluator.base.files.get(path), evaluator.files.get(path))
+def _is_prose_edit(tree: ChangedTree, path: str) -> bool:
+    return changes_only_prose(path, tree.base.files.get(path), tree.head.files.get(path))
 
 
 def _select_terraform_differences(unit: UnitComparison, code_differences: Sequence[Difference]) -> None:
@@ -220,7 +219,7 @@ def _select_helm_differences(unit: UnitComparison, files: Files) -> None:
     unit.differences = [difference for difference in unit.differences if not is_input(difference.subject)]
     if not keys or not unit.pair.before:
         return
-    templates = b" ".join(content for path, content in files.items() if "templates/" in path)
+    templates = b" ".join(files.get(path, b"") for path in target.paths if "templates/" in path)
     documents = [manifest.document for manifest in unit.after.manifests.values()]
     old_keys = [setting.key for setting in unit.before.settings]
     known_text = f"{templates.decode(errors='replace')} {documents} {old_keys}"

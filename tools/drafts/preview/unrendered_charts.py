@@ -35,12 +35,6 @@ def iter_changed_dependencies(before: Files, after: Files, paths: frozenset[str]
                 yield f"dependency {name}"
 
 
-def describe_changed_schemas(paths: frozenset[str]) -> str:
-    """Return the gap of a changed schema, or ''. Helm gets no schema, because one can refer to the network."""
-    has_schema = any(basename(path) == "values.schema.json" for path in paths)
-    return "the values were not checked against the changed values.schema.json" if has_schema else ""
-
-
 def _read_remote_dependencies(files: Files, path: str) -> set[tuple[str, str, str]]:
     return {
         (dependency.get_text("name"), repository, dependency.get_text("version").removeprefix("v"))

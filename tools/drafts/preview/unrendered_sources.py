@@ -13,7 +13,7 @@ from posixpath import join
 from pydantic import JsonValue
 
 from interlock.core.drafts.preview import Difference
-from interlock.core.formats.file_tree import join_repository_path
+from interlock.core.formats.file_tree import join_repository_path, skim_file
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import remove_comments
@@ -228,10 +228,13 @@ def _find_other_readers(
     def may_refer_to_object(content: bytes) -> bool:
         return name in content and bool(_DEPLOYER_FILE_PATTERN.search(content))
 
-    paths = {path for path, content in evaluator.files.items() if may_refer_to_object(content)}
+    deployer_paths = (path for path in evaluator.files if skim_file(evaluator.files, path, _names_deployer))
+    paths = {path for path in deployer_paths if name in evaluator.files[path]}
     candidates = [
         other
-        for other in (evaluator.list_targets(deadline=0) if paths else ())
+        for other in (
+            evaluator.list_targets(deadline=0, top_targets=evaluator.kubernetes_targets) if paths else ()
+        )
         if other.identity != target.identity
         and _may_share_cluster(target, other)
         and (other.paths & paths or may_refer_to_object(other.inline_text.encode()))
@@ -241,6 +244,10 @@ def _find_other_readers(
         if subject not in evaluation.manifests and (readers := list(_iter_readers(evaluation, data_object))):
             return readers
     return [f"what may read {subject}"] if len(candidates) > _MAX_SEARCHED_TARGETS else []
+
+
+def _names_deployer(_path: str, content: bytes) -> bool:
+    return bool(_DEPLOYER_FILE_PATTERN.search(content))
 
 
 def _may_share_cluster(first: Target, second: Target) -> bool:

@@ -13,7 +13,7 @@ from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN, has_secret_marker
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import changes_only_plain_comments
-from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES, ChangedFile
+from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison, get_top_key
 from interlock.tools.rendering.basis.environments import (
@@ -24,6 +24,7 @@ from interlock.tools.rendering.basis.environments import (
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
+from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
 
 INERT_FILE_NAMES = (".gitignore", "LICENSE", "LICENSE.txt", "NOTICE", "COPYING")
 

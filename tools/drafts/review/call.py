@@ -47,7 +47,8 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
     else:
         commits = resolve_range(repository.git, args.revisions.strip())
     trees = read_changed_trees(repository, repository.git, commits)
-    comparison = TreeComparison.from_trees(trees.before, trees.after, repository.redact)
+    cache = library.open_result_cache(repository.named.source)
+    comparison = TreeComparison.from_trees(trees.before, trees.after, repository.redact, cache)
     preview = comparison.build_preview(
         workspaces=context.get_backend(Workspaces),
         permit=build_workspace_permission_check(TerraformPlan.name, context),

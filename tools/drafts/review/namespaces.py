@@ -13,7 +13,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.comments import changes_only_prose
-from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES, ChangedFile
+from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.preview.unrendered_sources import iter_changed_deployers
@@ -22,6 +22,7 @@ from interlock.tools.drafts.review.terraform_namespaces import (
     can_code_reach_cluster,
     iter_terraform_namespaces,
 )
+from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
 
 _DESTINATION_PATHS = (
     ("spec", "destination", "namespace"),

@@ -11,7 +11,7 @@ from interlock.core.errors import BadInput, InterlockError, NotServed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.findings import ChangeChecks
-from interlock.tools.drafts.preview.files import DOCUMENT_SUFFIXES, ChangedFile
+from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.review.query_documents import DeclaredQuery, iter_declared_queries
 from interlock.tools.grafana.reading.options import open_metric_store
@@ -21,6 +21,7 @@ from interlock.tools.grafana.servers import DataSource, GrafanaServers
 from interlock.tools.grafana.time_range import TimeRange
 from interlock.tools.metrics.promql.query import parse_promql
 from interlock.tools.metrics.sources import MetricSources
+from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
 from interlock.tools.tool import Context
 
 MAX_QUERIES = 40

@@ -15,13 +15,14 @@ from pydantic import JsonValue
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.differences import get_block_address, map_expressions
-from interlock.tools.drafts.preview.files import HCL_SUFFIXES, ChangedFile
+from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.preview.units import UnitComparison, get_top_key
 from interlock.tools.drafts.preview.unrendered_sources import is_deployer
 from interlock.tools.drafts.review.rendered_objects import is_cluster_scoped
 from interlock.tools.drafts.review.terraform import list_unread_modules
 from interlock.tools.rendering.basis.manifests import parse_manifests
 from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.terraform.named_files import HCL_SUFFIXES
 from interlock.tools.terraform.plan.changes import strip_instance_keys
 
 _PROVIDERS = "(?:kubernetes|kubectl|helm)"

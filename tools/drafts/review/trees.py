@@ -101,8 +101,7 @@ def _read_commit(repository: DraftRepository, git: Repository, commit: str) -> _
 
 
 def _read_work_tree(repository: DraftRepository, git: Repository, committed: _Tree) -> _Tree:
-    inside = join(repository.named.source.inside, "")
-    paths = {join(repository.prefix, path.removeprefix(inside)) for path in repository.tree.source_paths}
+    paths = {join(repository.prefix, path) for path in repository.list_working_paths()}
     paths.update(list(_iter_hidden_files(repository, git, committed, paths)))
     tree = _Tree({}, {}, committed.unread)
     for path in paths.union(committed.files, committed.links) - committed.unread.keys():

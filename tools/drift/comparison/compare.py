@@ -19,7 +19,7 @@ from pydantic import JsonValue
 
 from interlock.tools.drift.comparison.equality import is_same_field_value, split_into_word_set
 from interlock.tools.drift.comparison.unset_fields import is_equivalent_to_unset
-from interlock.tools.rendering.basis.manifests import FieldPath
+from interlock.tools.rendering.basis.yaml_dialects import FieldPath
 
 DriftType = Literal["changed", "not in the cluster", "not in the code"]
 Json = Mapping[str, JsonValue]

@@ -22,7 +22,7 @@ from interlock.tools.drift.comparison.compare import (
     SERVER_ASSIGNED_FIELDS,
     FieldDrift,
 )
-from interlock.tools.rendering.basis.manifests import FieldPath
+from interlock.tools.rendering.basis.yaml_dialects import FieldPath
 
 MANUAL_FIELD_MANAGERS = frozenset(
     {"kubectl-edit", "kubectl-patch", "kubectl-set", "kubectl-scale", "kubectl-label", "kubectl-annotate"}

@@ -16,6 +16,7 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.sanitize import SECRET_PLACEHOLDER
+from interlock.core.formats.placeholders import is_known
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drift.comparison.compare import FieldDrift, find_field_drift
@@ -28,12 +29,14 @@ from interlock.tools.drift.comparison.manual_edits import (
     read_last_restart_time,
 )
 from interlock.tools.rendering.basis.manifests import Manifest
+from interlock.tools.rendering.basis.unknowns import format_placeholders
 
 MAX_VALUE_LENGTH = 200
 SECRET_VALUES_NOTE = "values of Secrets are not read: only the names of their keys are compared"  # noqa: S105 - a sentence
 _SUBSTITUTION_PATTERN = re.compile(r"\$\{\w{1,200}[^{}]{0,200}\}")
 """Matches a `${...}` variable that Flux or envsubst substitutes."""
 _SECRET_KIND = "Secret"  # noqa: S105 - a kind
+_MASK = "(not shown)"
 _GROUPING_LABELS = (
     "app.kubernetes.io/instance",
     "app.kubernetes.io/part-of",
@@ -131,9 +134,11 @@ def _get_manifest_origin_path(manifest: Manifest) -> str:
 
 
 def _is_variable_substitution(difference: FieldDrift) -> bool:
-    """Return whether the code's value contains a variable and the live value has the same text around the
-    substituted part.
+    """Return whether the code's value is unknown before deployment, or contains a variable and the live value
+    has the same text around the substituted part.
     """
+    if not is_known(difference.code):
+        return True
     if (
         not isinstance(difference.code, str)
         or difference.live is None
@@ -151,6 +156,11 @@ def _build_object_identity_key(manifest: Manifest, live_objects: LiveObjects) ->
 def _compare_manifest_with_cluster(
     manifest: Manifest, live_objects: LiveObjects, limits: list[str]
 ) -> ObjectComparison | None:
+    if not is_known(f"{manifest.namespace} {manifest.name}"):
+        limits.append(
+            f"a {manifest.kind} ({manifest.path}) not compared: its name is unknown before deployment"
+        )
+        return None
     match = live_objects.find_live_object(manifest)
     if match.limit:
         limits.append(f"{manifest.kind} {manifest.name} ({manifest.path}) not compared: {match.limit}")
@@ -164,7 +174,7 @@ def _compare_manifest_with_cluster(
         *find_manually_added_fields(field_edits, code_fields, live_fields),
     ]
     limits += (
-        f"{manifest.kind} {manifest.name} {difference.path} not compared: a deployment tool fills in its variable"
+        f"{manifest.kind} {manifest.name} {_redact_code_value(difference, manifest).path} not compared: a deployment tool fills in its variable"
         for difference in differences
         if _is_variable_substitution(difference)
     )
@@ -177,8 +187,8 @@ def _compare_manifest_with_cluster(
         )
     changes = tuple(
         LocatedDrift(
-            _mask_secret_values(difference, manifest.kind),
-            manifest.find_field_line(_get_drift_code_location(difference)),
+            _mask_secret_values(_redact_code_value(difference, manifest), manifest.kind),
+            manifest.find_field_line(difference.code_location),
             find_edit_that_changed_field(field_edits, live_fields, difference.live_location),
         )
         for difference in _deduplicate_differences(differences)
@@ -209,10 +219,6 @@ def _prepare_fields_for_comparison(
         if secret_key_names:
             code["data"] = dict.fromkeys(secret_key_names, SECRET_PLACEHOLDER)
     return code, live
-
-
-def _get_drift_code_location(difference: FieldDrift) -> tuple[str | int, ...]:
-    return difference.code_location
 
 
 def _iter_restart_notes(live_object: KubeObject) -> Iterator[str]:
@@ -246,16 +252,35 @@ def _deduplicate_differences(differences: list[FieldDrift]) -> Iterator[FieldDri
             added_paths.add(difference.live_location)
 
 
+def _redact_code_value(difference: FieldDrift, manifest: Manifest) -> FieldDrift:
+    """Return the difference with the value that the redacted files render."""
+    if manifest.redacted_document is None or difference.code is None or manifest.kind == _SECRET_KIND:
+        return difference
+    value: JsonValue = dict(manifest.redacted_document)
+    for step in difference.code_location:
+        children = dict(enumerate(value)) if isinstance(value, list) else value
+        if not isinstance(children, dict) or step not in children:
+            return replace(difference, path="a field that depends on a secret", code=_MASK)
+        value = children[step]  # type: ignore[index]
+    if value == difference.code:
+        return difference
+    shown_value = json.loads(format_placeholders(json.dumps(value)))
+    live = difference.live
+    if isinstance(live, str) and isinstance(shown_value, str):  # a hidden line that is equal is no difference
+        shown_lines = dict(zip(str(difference.code).split("\n"), shown_value.split("\n"), strict=False))
+        live = "\n".join(shown_lines.get(line, line) for line in live.split("\n"))
+    return replace(difference, code=shown_value, live=live)
+
+
 def _mask_secret_values(difference: FieldDrift, kind: str) -> FieldDrift:
     """Return the difference with its values masked if they belong to a Secret or their name suggests a
     secret.
     """
     if kind == _SECRET_KIND or _has_secret_like_name(difference):
-        mask: JsonValue = "(not shown)"
         return replace(
             difference,
-            code=None if difference.code is None else mask,
-            live=None if difference.live is None else mask,
+            code=None if difference.code is None else _MASK,
+            live=None if difference.live is None else _MASK,
         )
     return difference
 

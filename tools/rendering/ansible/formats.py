@@ -55,10 +55,10 @@ def parse_variable_file(path: str, text: str) -> Layer:
 
 def _parse_yaml(path: str, text: str) -> Manifest:
     text = _VAULT_TAG_PATTERN.sub("", text)
-    manifest = parse_first_document(path, _UNSAFE_TAG_PATTERN.sub(r"\1!!str", text))
+    manifest = parse_first_document(path, _UNSAFE_TAG_PATTERN.sub(r"\1!!str", text), "ansible")
     if "!unsafe" in text:
         # The parser keeps no tags. Read as null, the tagged values differ from all others.
-        blanked = parse_first_document(path, _UNSAFE_TAG_PATTERN.sub(r"\1!!null", text))
+        blanked = parse_first_document(path, _UNSAFE_TAG_PATTERN.sub(r"\1!!null", text), "ansible")
         manifest.document.update(_convert_to_mapping(_mark_unsafe_texts(manifest.document, blanked.document)))
     return manifest
 

@@ -12,10 +12,11 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import describe_yaml_error
 from interlock.core.formats.file_tree import Files
-from interlock.core.formats.plain_yaml import PlainLoader
+from interlock.core.formats.placeholders import is_known
 from interlock.core.formats.text_file import decode_text
-from interlock.tools.rendering.basis.manifests import FieldPath, Manifest, parse_yaml_documents
+from interlock.tools.rendering.basis.manifests import Manifest, parse_yaml_documents
 from interlock.tools.rendering.basis.model import Assignment, Setting
+from interlock.tools.rendering.basis.yaml_dialects import Dialect, FieldPath
 
 
 @dataclass(frozen=True)
@@ -60,33 +61,16 @@ def decode_file(files: Files, path: str) -> str:
     return decode_text(files[path], path).replace("\r\n", "\n") if files[path].strip() else ""
 
 
-def parse_documents(path: str, text: str) -> list[Manifest]:
+def parse_documents(path: str, text: str, dialect: Dialect = "kubernetes") -> list[Manifest]:
     """Parse the mappings of a YAML text. Raises BadInput if it is invalid."""
     try:
-        return parse_yaml_documents(path, _number_repeated_anchors(text))
-    except (yaml.YAMLError, RecursionError, ValueError) as error:
+        return parse_yaml_documents(path, text, dialect)
+    except yaml.YAMLError as error:
         raise BadInput(f"{path} cannot be read: {describe_yaml_error(error)}") from None
 
 
-def _number_repeated_anchors(text: str) -> str:
-    """Give each anchor its own name. YAML and Helm let a name be defined again, and PyYAML does not."""
-    names = re.findall(r"(?<=\s)&[\w-]+", text)
-    if len(set(names)) == len(names):
-        return text
-    definition_lines: dict[str, int] = {}
-    pieces = []
-    position = 0
-    for token in yaml.scan(text, PlainLoader):
-        if isinstance(token, yaml.AnchorToken):
-            definition_lines[token.value] = token.end_mark.line + 1
-        if isinstance(token, yaml.AnchorToken | yaml.AliasToken):
-            pieces += [text[position : token.end_mark.index], f"-{definition_lines.get(token.value, 0)}"]
-            position = token.end_mark.index
-    return "".join([*pieces, text[position:]])
-
-
-def parse_first_document(path: str, text: str) -> Manifest:
-    return next(iter(parse_documents(path, text)), Manifest(path, {}))
+def parse_first_document(path: str, text: str, dialect: Dialect = "kubernetes") -> Manifest:
+    return next(iter(parse_documents(path, text, dialect)), Manifest(path, {}))
 
 
 def read_yaml_layer(files: Files, path: str) -> Layer:
@@ -97,15 +81,20 @@ def read_yaml_layer(files: Files, path: str) -> Layer:
 def list_layered_settings(
     subject: str, values: dict[str, JsonValue], layers: Sequence[Layer]
 ) -> list[Setting]:
-    """Return the leaves of merged values, each with its assignments in the layers, lowest first."""
+    """Return the leaves of computed values, each with its assignments in the layers, lowest first.
+
+    If the last assignment disagrees with the value, the value stands and its lines are unknown.
+    """
     assignments_by_key: dict[str, list[Assignment]] = {}
     for layer in layers:
         for key, assignment in layer.assignments.items():
             assignments_by_key.setdefault(key, []).append(assignment)
-    return [
-        Setting(subject, key, value, tuple(assignments_by_key.get(key, ())))
-        for key, _, value in iter_leaves(values)
-    ]
+    settings = []
+    for key, _, value in iter_leaves(values):
+        assignments = assignments_by_key.get(key, [])
+        is_explained = assignments and (is_same_scalar(assignments[-1].value, value) or not is_known(value))
+        settings.append(Setting(subject, key, value, tuple(assignments) if is_explained else ()))
+    return settings
 
 
 def get_leaf_name(key: str) -> str:
@@ -115,4 +104,4 @@ def get_leaf_name(key: str) -> str:
 
 def is_same_scalar(first: JsonValue, second: JsonValue) -> bool:
     """Compare values whose type a template may have changed."""
-    return str(first).lower() == str(second).lower()
+    return first == second or str(first).lower() == str(second).lower()

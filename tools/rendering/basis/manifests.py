@@ -1,6 +1,5 @@
-"""Parses manifests and records the line of every field, so that a difference can be cited.
+"""Parses manifests and records the line of every field, so that a value can be cited.
 
-Guarantees: A document is plain data of bounded size, because YAML aliases are expanded only up to a limit.
 Documents that are not Kubernetes objects are skipped. Text that cannot be parsed is reported in a note.
 """
 
@@ -8,26 +7,23 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
+import yaml
 from pydantic import JsonValue
 
-if TYPE_CHECKING:
-    import yaml
+from interlock.tools.rendering.basis.yaml_dialects import Dialect, FieldPath, iter_yaml_documents
 
-FieldPath = tuple[str | int, ...]
-"""The path to a field, as map keys and list indexes."""
-MAX_YAML_NODES = 200_000
-_YAML_MERGE_TAG = "tag:yaml.org,2002:merge"
-_YAML_VALUE_TAG = "tag:yaml.org,2002:value"
-_YAML_NUMBER_TAGS = ("tag:yaml.org,2002:int", "tag:yaml.org,2002:float")
+DEFINITION_KIND = "CustomResourceDefinition"
+_MAX_FIELDS = 400_000
+"""Each field costs about half a kilobyte in the end."""
 
 
 @dataclass(frozen=True)
 class Manifest:
     """A Kubernetes object as the code declares it.
 
-    `field_lines` gives the line of each field in the file `path`. `end_line` is the object's last line.
+    `field_lines` gives the line of each field in the file `path`. `end_line` is the object's last line. If
+    `document` comes from files with secrets, only `redacted_document` may be shown.
     """
 
     path: str
@@ -36,6 +32,7 @@ class Manifest:
     end_line: int = 0
     note: str = ""
     rendered_by: str = ""
+    redacted_document: Mapping[str, JsonValue] | None = None
 
     def find_field_line(self, field_path: FieldPath) -> int:
         """Return the line number of a field, or of its nearest parent if the field is not in the file."""
@@ -68,50 +65,37 @@ class Manifest:
         return self.get_string("apiVersion").rpartition("/")[0]
 
 
-def parse_manifests(path: str, text: str) -> tuple[list[Manifest], str]:
+def parse_manifests(path: str, text: str, *, keeps_definitions: bool = True) -> tuple[list[Manifest], str]:
     """Parse the Kubernetes objects in a file's text.
 
     Also return a note about a parse error, or '' if there was none.
     """
-    import yaml
-
-    from interlock.core.formats.plain_yaml import PlainLoader
-
     manifests: list[Manifest] = []
-    loader = PlainLoader(text)
+    field_count = 0
     try:
-        while loader.check_node() and (node := loader.get_node()) is not None:
-            reader = _ManifestReader(loader)
-            document = reader.convert_yaml_node(node, ())
-            manifests += _iter_document_manifests(path, document, reader.field_lines, node.end_mark.line + 1)
-    except (yaml.YAMLError, RecursionError, _NotPlain) as error:
+        for document, field_lines, end_line in iter_yaml_documents(text, "kubernetes"):
+            for manifest in _iter_document_manifests(path, document, field_lines, end_line):
+                if keeps_definitions or manifest.kind != DEFINITION_KIND:
+                    manifests.append(manifest)
+                    field_count += len(manifest.field_lines)
+            if field_count > _MAX_FIELDS:
+                raise yaml.YAMLError(f"its objects have more than {_MAX_FIELDS:,} fields")
+    except yaml.YAMLError as error:
         return manifests, f"{path}: not read from here on: {_describe_yaml_error(error)}"
-    finally:
-        loader.dispose()
     return manifests, ""
 
 
-def parse_yaml_documents(path: str, text: str) -> list[Manifest]:
+def parse_yaml_documents(path: str, text: str, dialect: Dialect) -> list[Manifest]:
     """Parse every mapping of a text with its lines, whether or not it is a Kubernetes object.
 
     Raises yaml.YAMLError if the text is invalid.
     """
-    import yaml
-
-    from interlock.core.formats.plain_yaml import PlainLoader
-
-    documents: list[Manifest] = []
-    loader = PlainLoader(text)
-    try:
-        while loader.check_node() and (node := loader.get_node()) is not None:
-            reader = _ManifestReader(loader)
-            if isinstance(document := reader.convert_yaml_node(node, ()), dict):
-                documents.append(Manifest(path, document, reader.field_lines, node.end_mark.line + 1))
-    except _NotPlain as error:
-        raise yaml.YAMLError(str(error)) from None
-    finally:
-        loader.dispose()
-    return documents
+    documents = iter_yaml_documents(text, dialect)
+    return [
+        Manifest(path, document, lines, end)
+        for document, lines, end in documents
+        if isinstance(document, dict)
+    ]
 
 
 def parse_yaml_mapping(text: str) -> dict[str, JsonValue]:
@@ -119,70 +103,13 @@ def parse_yaml_mapping(text: str) -> dict[str, JsonValue]:
 
     An empty text gives an empty dict. Raises yaml.YAMLError if the text is not such a mapping.
     """
-    import yaml
-
-    from interlock.core.formats.plain_yaml import PlainLoader
-
-    loader = PlainLoader(text)
-    try:
-        node = loader.get_single_node()
-        document = None if node is None else _ManifestReader(loader).convert_yaml_node(node, ())
-    except _NotPlain as error:
-        raise yaml.YAMLError(str(error)) from None
-    finally:
-        loader.dispose()
-    if not isinstance(document, dict | None):
-        raise yaml.YAMLError("it is no mapping")
-    return document or {}
-
-
-class _NotPlain(Exception):
-    """Raised for YAML data that a Kubernetes object cannot contain."""
-
-
-class _ManifestReader:
-    """Converts the YAML nodes of one document to plain data and records their line numbers."""
-
-    def __init__(self, loader: yaml.SafeLoader) -> None:
-        self.field_lines: dict[FieldPath, int] = {}
-        self._loader = loader
-        self._remaining_nodes = MAX_YAML_NODES
-
-    def convert_yaml_node(self, node: yaml.Node, field_path: FieldPath) -> JsonValue:
-        import yaml
-
-        self._remaining_nodes -= 1
-        if self._remaining_nodes < 0:
-            raise _NotPlain(f"more than {MAX_YAML_NODES} fields in one document")
-        self.field_lines.setdefault(field_path, node.start_mark.line + 1)
-        if isinstance(node, yaml.MappingNode):
-            return self._convert_mapping_node(node, field_path)
-        if isinstance(node, yaml.SequenceNode):
-            return [
-                self.convert_yaml_node(child_node, (*field_path, index))
-                for index, child_node in enumerate(node.value)
-            ]
-        return self._convert_scalar_node(node)
-
-    def _convert_mapping_node(self, node: yaml.MappingNode, field_path: FieldPath) -> JsonValue:
-        if any(key.tag == _YAML_MERGE_TAG for key, _ in node.value):
-            self._loader.flatten_mapping(node)
-        mapping: dict[str, JsonValue] = {}
-        for key_node, value_node in node.value:
-            if not isinstance(key_node.value, str):
-                raise _NotPlain(f"line {key_node.start_mark.line + 1}: a key that is no text")
-            key = key_node.value
-            self.field_lines[(*field_path, key)] = key_node.start_mark.line + 1
-            mapping[key] = self.convert_yaml_node(value_node, (*field_path, key))
-        return mapping
-
-    def _convert_scalar_node(self, node: yaml.Node) -> JsonValue:
-        # YAML 1.1 reads `1:30` as a number, but Kubernetes reads it as a string. A lone `=` has its own YAML
-        # type.
-        if node.tag == _YAML_VALUE_TAG or (node.tag in _YAML_NUMBER_TAGS and ":" in node.value):
-            return str(node.value)
-        value = self._loader.construct_object(node)
-        return value if value is None or isinstance(value, str | int | float | bool) else str(node.value)
+    documents = [
+        document for document, _, _ in iter_yaml_documents(text, "kubernetes") if document is not None
+    ]
+    mapping = documents[0] if documents else {}
+    if len(documents) > 1 or not isinstance(mapping, dict):
+        raise yaml.YAMLError("it is not one mapping")
+    return mapping
 
 
 def _iter_document_manifests(
@@ -209,5 +136,5 @@ def _iter_document_manifests(
 
 def _describe_yaml_error(error: Exception) -> str:
     mark = getattr(error, "problem_mark", None)
-    message = getattr(error, "problem", None) or str(error) or "nested too deep"
+    message = getattr(error, "problem", None) or str(error)
     return f"line {mark.line + 1}: {message}" if mark else message

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import Literal
 
 from pydantic import JsonValue
@@ -58,7 +59,7 @@ class Evaluation:
     `children` are the targets that it deploys. `notes` state assumptions and what was not read. If
     `is_complete` is false, a missing setting may exist all the same. `error` says why the files were rejected.
     `followed_subjects` are the Argo CD and Flux objects whose chart or folders are in the repository and were
-    followed.
+    followed. `gaps` say what was not checked or rendered although the settings are complete.
     """
 
     settings: tuple[Setting, ...] = ()
@@ -68,6 +69,7 @@ class Evaluation:
     is_complete: bool = True
     error: str = ""
     followed_subjects: frozenset[str] = frozenset()
+    gaps: tuple[str, ...] = ()
     _unknown_keys: dict[str, list[str]] = field(init=False, repr=False, default_factory=dict)
 
     def __post_init__(self) -> None:
@@ -88,9 +90,9 @@ class Evaluation:
 class Target(ABC):
     """One unit (a root module, a release, an overlay) in one environment.
 
-    `unit` is the same in all environments. A target holds data from its tree of files, so list the targets
-    again after an edit, and pair them by `identity`. The names of its settings occur in the files at `paths`
-    or in `inline_text`.
+    `unit` is the same in all environments. After an edit, pair the old and new targets by `identity`. `paths` are
+    the files that it is known to read. The names of its settings occur in them or in `inline_text`.
+    CustomResourceDefinitions are rendered only with `keeps_definitions`, because they cost most of the time.
     """
 
     deployer: Deployer
@@ -101,13 +103,28 @@ class Target(ABC):
     namespace: str = ""
     inline_text: str = ""
     notes: tuple[str, ...] = ()
+    keeps_definitions: bool = False
 
     @property
     def identity(self) -> tuple[str, str, str]:
         return self.deployer, self.unit, self.environment
 
+    @property
+    def source(self) -> str | None:
+        """What a parent names to deploy it."""
+        return self.folder
+
+    @cached_property
+    def fingerprint(self) -> str:
+        """Two targets with the same fingerprint give the same result for the same files."""
+        return repr(replace(self, paths=frozenset())) + repr(sorted(self.paths))
+
     def can_have_children(self, files: Files) -> bool:
         return False
+
+    def select_inputs(self, files: Files, paths: frozenset[str]) -> frozenset[str]:
+        """Return those of `paths` that it can read, also by a name that it computes. They need not exist."""
+        return paths & self.paths
 
     @abstractmethod
     def evaluate(self, files: Files) -> Evaluation:

@@ -1,28 +1,48 @@
 """Runs a renderer on a copy of chosen files.
 
-Threat: the files make the program run commands, read this machine or call the network.
-Mechanism: the sandbox shows it only the read-only copy, with no network and no inherited variable.
+Threat: the files make the program run commands, read this machine, call the network or fill the memory.
+Mechanism: the sandbox shows it only the read-only copy, with no network and no inherited variable. All renderers of
+this process share one budget of memory.
 """
 
 from __future__ import annotations
 
+import os
 import re
 import shutil
-from collections.abc import Mapping, Sequence
+import tempfile
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
+from contextvars import ContextVar
+from dataclasses import dataclass
 from pathlib import Path
 
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.formats.file_tree import Files
-from interlock.core.process import Sandbox, run
+from interlock.core.process import Finished, Sandbox, run
 from interlock.core.process.sandbox import resolve_program_path
 from interlock.core.process.scratch import move_to_scratch, open_scratch_folder
-from interlock.tools.drift.comparison.render import MAX_OUTPUT_BYTES, RENDER_TIMEOUT_SECONDS
-from interlock.tools.edits.rendering import copy_to_temp_directory
+from interlock.core.slots import SlotPool
+from interlock.index.code.cache_file import CacheFolder
 
-_MAX_MEMORY_BYTES = 4_000_000_000
+MEMORY_VARIABLE = "INTERLOCK_RENDER_MEMORY_MB"
+_DEFAULT_MEMORY_MB = 450
+"""With the service itself, this fits the chart's pod of 1Gi."""
+_MIN_MEMORY_MB = 300
+_MAX_ADDRESS_BYTES = 16_000_000_000
+"""Go reserves far more addresses than it uses."""
+_TIMEOUT_SECONDS = 30.0
+_MAX_OUTPUT_BYTES = 20_000_000
 _MAX_REASON_CHARS = 240
 _KUSTOMIZE_WRAPPER_PATTERN = re.compile(r"recursed accumulation of path '[^']{1,500}': ")
 """Kustomize puts this before the cause, once for each overlay that it passed."""
+_OUT_OF_MEMORY_PATTERN = re.compile(
+    rb"(?m)^(?:fatal error: .*(?:out of|allocate) memory|runtime(?:/cgo)?: (?:out of memory|pthread_create failed)|SIGSEGV)"
+)
+_SLOTS = SlotPool(2)
+_ALL_SLOTS_LOCK = threading.Lock()
+_RESULT_CACHE: ContextVar[CacheFolder | None] = ContextVar("renderings", default=None)
 
 
 class ProgramFailed(BadInput):
@@ -35,6 +55,39 @@ class ProgramFailed(BadInput):
             cause = "… " + cause[-_MAX_REASON_CHARS:].split(" ", 1)[-1]
         super().__init__(f"{program} failed: {cause}")
         self.stderr = stderr
+
+
+@dataclass(frozen=True)
+class _Job:
+    argv: Sequence[str | Path]
+    files: Files
+    stdin: str
+    variables: Mapping[str, str]
+    only_reads: bool
+
+    @property
+    def programs(self) -> list[Path]:
+        return [argument for argument in self.argv if isinstance(argument, Path)]
+
+    def iter_cache_key(self) -> Iterator[bytes]:
+        versions = [(status.st_size, status.st_mtime_ns) for status in map(os.stat, self.programs)]
+        yield ascii((versions, self.argv, self.stdin, self.variables)).encode()
+        for path in sorted(self.files):
+            yield from (os.fsencode(path), self.files[path])
+
+
+@contextmanager
+def use_result_cache(cache: CacheFolder | None) -> Iterator[None]:
+    """Reuse and store what the programs print and what discovery finds. The files must be redacted."""
+    token = _RESULT_CACHE.set(cache)
+    try:
+        yield
+    finally:
+        _RESULT_CACHE.reset(token)
+
+
+def get_result_cache() -> CacheFolder | None:
+    return _RESULT_CACHE.get()
 
 
 def find_program(*names: str) -> Path:
@@ -56,26 +109,92 @@ def run_on_files(
 ) -> str:
     """Run a program in the root of the files, and return its output. Each `Path` in `argv` is a program.
 
-    Raises ProgramFailed if it fails or writes `error_marker` to standard error.
+    Raises ProgramFailed if it fails or writes `error_marker` to standard error, and NotServed if it needs too
+    much memory.
     """
     if any(path.startswith("/") or ".." in path.split("/") for path in files):
         raise BadInput("a path leads out of the repository")
-    programs = [argument for argument in argv if isinstance(argument, Path)]
-    with copy_to_temp_directory(files) as root, open_scratch_folder() as scratch:
-        process = run(
-            [str(part) if isinstance(part, Path) else move_to_scratch(part, scratch) for part in argv],
-            environment={"GOMAXPROCS": "2", **(variables or {})},
-            sandbox=Sandbox(
-                (root, *programs[1:]), memory=_MAX_MEMORY_BYTES, only_reads=only_reads, scratch=scratch
-            ),
-            cwd=root,
-            given=stdin.encode(),
-            seconds=RENDER_TIMEOUT_SECONDS,
-            limit=MAX_OUTPUT_BYTES,
-        )
+    if any("\0" in str(argument) for argument in argv):
+        raise BadInput("an argument holds a null character")
+    job = _Job(argv, files, stdin, variables or {}, only_reads)
+    cache = _RESULT_CACHE.get()
+    if cache is None:
+        return _run_job(job, error_marker).decode(errors="replace")
+    return cache.read_or_compute(list(job.iter_cache_key()), lambda: _run_job(job, error_marker)).decode(
+        errors="replace"
+    )
+
+
+@contextmanager
+def copy_to_temp_directory(files: Files) -> Iterator[Path]:
+    """Write the files to a temporary folder and yield its path.
+
+    The sandbox user can read the files, but only this process's user can enter the enclosing folder.
+    """
+    with tempfile.TemporaryDirectory(prefix="interlock-edit-") as private_folder:
+        root = Path(private_folder, "repository")
+        for path, content in files.items():
+            (root / path).parent.mkdir(parents=True, exist_ok=True)
+            (root / path).write_bytes(content)
+        for copied_path in (root, *root.rglob("*")):
+            copied_path.chmod(0o755 if copied_path.is_dir() else 0o644)
+        yield root
+
+
+def _run_job(job: _Job, error_marker: str) -> bytes:
+    """Two programs run side by side with half of the memory each. One that needs more runs again, alone."""
+    name = job.programs[0].name
+    budget_mb = _read_memory_budget()
+    with copy_to_temp_directory(job.files) as root:
+        for slot_count in range(1, _SLOTS.capacity + 1):
+            with _hold_slots(slot_count):
+                process = _run_in_sandbox(job, root, budget_mb * slot_count // _SLOTS.capacity)
+            if not (process.code and _OUT_OF_MEMORY_PATTERN.search(process.err)):
+                break
+        else:
+            raise NotServed(f"{name} needs more than {budget_mb} MB, the limit that {MEMORY_VARIABLE} sets")
     stderr = process.err.decode(errors="replace").replace(f"{root}/", "")
     if process.cut:
-        raise BadInput(f"{programs[0].name} printed more than {MAX_OUTPUT_BYTES:,} bytes")
+        raise BadInput(f"{name} printed more than {_MAX_OUTPUT_BYTES:,} bytes")
     if process.code or (error_marker and error_marker in stderr):
-        raise ProgramFailed(programs[0].name, stderr)
-    return process.out.decode(errors="replace")
+        raise ProgramFailed(name, stderr)
+    return process.out
+
+
+def _read_memory_budget() -> int:
+    text = os.environ.get(MEMORY_VARIABLE) or str(_DEFAULT_MEMORY_MB)
+    if not text.isdecimal() or int(text) < _MIN_MEMORY_MB:
+        raise NotServed(f"{MEMORY_VARIABLE} must be a number of megabytes, at least {_MIN_MEMORY_MB}")
+    return int(text)
+
+
+@contextmanager
+def _hold_slots(count: int) -> Iterator[None]:
+    with ExitStack() as stack:
+        if count > 1:  # two callers that each held one slot would wait for each other
+            stack.enter_context(_ALL_SLOTS_LOCK)
+        for _ in range(count):
+            _SLOTS.wait_for_slot()
+            stack.callback(_SLOTS.release_slot)
+        yield
+
+
+def _run_in_sandbox(job: _Job, root: Path, memory_mb: int) -> Finished:
+    with open_scratch_folder() as scratch:
+        sandbox = Sandbox(
+            (root, *job.programs[1:]),
+            memory=_MAX_ADDRESS_BYTES,
+            used_memory=memory_mb * 10**6,
+            only_reads=job.only_reads,
+            scratch=scratch,
+        )
+        return run(
+            [str(part) if isinstance(part, Path) else move_to_scratch(part, scratch) for part in job.argv],
+            # Go collects its garbage early enough only if it knows the limit.
+            environment={"GOMAXPROCS": "2", "GOMEMLIMIT": f"{memory_mb // 2}MiB", **job.variables},
+            sandbox=sandbox,
+            cwd=root,
+            given=job.stdin.encode(),
+            seconds=_TIMEOUT_SECONDS,
+            limit=_MAX_OUTPUT_BYTES,
+        )

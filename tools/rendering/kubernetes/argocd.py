@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import islice, product
 from pathlib import PurePosixPath
@@ -12,20 +12,29 @@ from posixpath import basename, dirname
 
 from pydantic import JsonValue
 
+from interlock.core.clusters.gitops import list_value_files
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
+from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
 from interlock.core.text.path_patterns import translate_glob
-from interlock.tools.edits.deliveries import expand_dotted_key, parse_helm_parameter
-from interlock.tools.edits.rendering import collect_kustomization_files, find_kustomization_file
-from interlock.tools.rendering.basis.layers import Layer, iter_leaves, read_yaml_layer
+from interlock.tools.rendering.basis.layers import decode_file, iter_leaves, read_yaml_layer
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Target
 from interlock.tools.rendering.basis.unknowns import build_placeholder
+from interlock.tools.rendering.kubernetes.charts import find_chart_folder, list_chart_paths
+from interlock.tools.rendering.kubernetes.deliveries import iter_argocd_inputs
 from interlock.tools.rendering.kubernetes.deployment import DeployingObject, build_overlay
-from interlock.tools.rendering.kubernetes.helm import HelmRelease, find_chart_folder
+from interlock.tools.rendering.kubernetes.helm import HelmRelease
+from interlock.tools.rendering.kubernetes.helm_values import (
+    HelmInput,
+    parse_helm_parameter,
+)
+from interlock.tools.rendering.kubernetes.kustomizations import (
+    collect_kustomization_files,
+)
 
 _MAX_GENERATED = 500
 _ACTION_PATTERN = compile_linear(r"\{\{\s*\.?([^{}]*?)\s*\}\}")
@@ -51,7 +60,7 @@ def iter_application_inputs(files: Files, application: DeployingObject) -> Itera
         if source.get_value("plugin") is None and not source.get_value("helm"):
             continue
         folder = join_repository_path("", source.get_text("path"))
-        paths = {_resolve_values_file(folder, name) for name in source.get_string_list("helm", "valueFiles")}
+        paths = {path for _, path in list_value_files(source)}
         if folder:
             paths |= list_folder_files(files, folder) | collect_kustomization_files(files, folder)
         yield from paths & files.keys()
@@ -71,12 +80,21 @@ def iter_application_targets(files: Files, application: DeployingObject) -> Iter
         target = _build_source_target(files, application, key, source)
         if len(deployed_sources) > 1:
             target = replace(target, unit=f"{target.unit} {key.removeprefix('spec.')}")
-        revision = source.get_text("targetRevision")
-        if target.folder is not None and revision not in ("", "HEAD", "main", "master"):
-            target = replace(
-                target, notes=(f"Argo CD deploys the revision {revision}; today's files were evaluated",)
-            )
-        yield target
+        yield replace(target, notes=_describe_revisions(source, list(sources.values()), target))
+
+
+def _describe_revisions(source: JsonView, all_sources: Sequence[JsonView], target: Target) -> tuple[str, ...]:
+    """Name each pinned revision from which the target takes files."""
+    references = {reference for reference, _ in list_value_files(source) if reference}
+    read_sources = [other for other in all_sources if other.get_text("ref") in references]
+    if target.folder is not None:
+        read_sources.insert(0, source)
+    revisions = dict.fromkeys(read_source.get_text("targetRevision") for read_source in read_sources)
+    return tuple(
+        f"Argo CD deploys the revision {revision}; today's files were evaluated"
+        for revision in revisions
+        if revision not in ("", "HEAD", "main", "master")
+    )
 
 
 def _build_source_target(files: Files, application: DeployingObject, key: str, source: JsonView) -> Target:
@@ -87,72 +105,94 @@ def _build_source_target(files: Files, application: DeployingObject, key: str, s
     folder = None if source.get_text("chart") else join_repository_path("", source.get_text("path"))
     if any(basename(path).startswith(".argocd-source") for path in list_folder_files(files, folder)):
         raise BadInput(".argocd-source files are not supported")
-    chart_folder = find_chart_folder(files, folder)
-    if folder is not None and chart_folder is None and not source.get_value("helm"):
-        overrides = {name: source.get_value("kustomize", name) for name in KUSTOMIZE_FIELDS}
-        overrides["images"] = [_parse_image(text) for text in source.get_string_list("kustomize", "images")]
-        if (overrides["namePrefix"] or overrides["nameSuffix"]) and re.search(
-            rb"(?m)^name(?:Pre|Suf)fix:", files.get(find_kustomization_file(files, folder), b"")
-        ):
-            raise BadInput("replacing the name prefix or suffix of a kustomization is not supported")
-        recurse = bool(source.get_bool("directory", "recurse"))
-        return build_overlay(
-            files,
-            application,
-            folder,
-            deployer="argocd",
-            overrides=overrides,
-            prefix=f"{key}.kustomize.",
-            recurse=recurse,
-        )
+    if folder is None or find_chart_folder(files, folder) is not None or source.get_value("helm"):
+        return _build_release(files, application, f"{key}.helm", source, folder)
+    return build_overlay(
+        files,
+        application,
+        folder,
+        deployer="argocd",
+        overrides=_read_kustomize_overrides(source.get_child("kustomize")),
+        prefix=f"{key}.kustomize.",
+        recurse=bool(source.get_bool("directory", "recurse")),
+    )
+
+
+def _read_kustomize_overrides(kustomize: JsonView) -> dict[str, JsonValue]:
+    """Return the fields that Argo CD's `kustomize edit` commands write."""
+    overrides = {name: kustomize.get_value(name) for name in KUSTOMIZE_FIELDS}
+    overrides["images"] = [_parse_image(text) for text in kustomize.get_string_list("images")]
+    overrides["replicas"] = [
+        {"name": entry.get_text("name"), "count": parse_helm_parameter(str(entry.get_value("count")))}
+        for entry in kustomize.get_children("replicas")
+    ]
+    if kustomize.get_bool("labelWithoutSelector") and (labels := overrides.pop("commonLabels")):
+        overrides["labels"] = [
+            {"pairs": labels, "includeTemplates": bool(kustomize.get_bool("labelIncludeTemplates"))}
+        ]
+    return overrides
+
+
+def _build_release(
+    files: Files, application: DeployingObject, key: str, source: JsonView, folder: str | None
+) -> HelmRelease:
     helm = source.get_child("helm")
-    value_files = [_resolve_values_file(chart_folder, name) for name in helm.get_string_list("valueFiles")]
+    chart_folder = find_chart_folder(files, folder)
+    for reference, path in list_value_files(source):
+        if "://" in path or (chart_folder is None and not reference):
+            raise BadInput(f"the values file {path} is outside the repository")
+    value_files = [path for _, path in list_value_files(source)]
     if helm.get_bool("ignoreMissingValueFiles"):
         value_files = [path for path in value_files if path in files or not is_known(path)]
+    parameter_files = {
+        parameter.get_text("name"): join_repository_path(folder or "", parameter.get_text("path"))
+        for parameter in helm.get_children("fileParameters")
+    }
+    inputs = [
+        _trace_input(application, f"{key}.{input_key}", helm_input)
+        for input_key, helm_input in iter_argocd_inputs(helm, application.manifest.name)
+    ]
+    for name, path in parameter_files.items():
+        file_input = HelmInput("set-file", decode_file(files, path), name=name)
+        inputs.append(_trace_input(application, f"{key}.fileParameters[{name}].path", file_input))
+    options = [f"--api-versions={version}" for version in helm.get_string_list("apiVersions")]
+    if version := helm.get_text("kubeVersion"):
+        options.append(f"--kube-version={version}")
     environment, unit = application.name_child([*reversed(value_files), folder or ""])
     return HelmRelease(
         deployer="argocd",
         environment=environment,
         unit=unit,
         folder=chart_folder,
-        paths=list_folder_files(files, chart_folder).union(value_files),
-        inline_text=str(source.get_value("helm")),
+        paths=list_chart_paths(files, chart_folder).union(value_files, parameter_files.values()),
+        inline_text=str(helm.raw),
         release=helm.get_text("releaseName") or application.manifest.name,
-        namespace=application.spec.get_text("destination", "namespace"),
-        layers=(*value_files, *_iter_inline_layers(application, f"{key}.helm", helm)),
+        namespace=helm.get_text("namespace") or application.spec.get_text("destination", "namespace"),
+        inputs=(*value_files, *inputs),
+        options=tuple(options),
+        skips_schema=bool(helm.get_bool("skipSchemaValidation")),
     )
 
 
-def _resolve_values_file(chart_folder: str | None, name: str) -> str:
-    if name.startswith("$"):
-        return join_repository_path("", name.partition("/")[2])
-    if chart_folder is None:
-        raise BadInput(f"the values file {name} is outside the repository")
-    return join_repository_path(chart_folder, name)
-
-
-def _iter_inline_layers(application: DeployingObject, key: str, helm: JsonView) -> Iterator[Layer]:
-    field = "valuesObject" if helm.get_value("valuesObject") else "values"
-    yield application.build_inline_layer(f"{key}.{field}", helm.get_value(field))
-    for parameter in (*helm.get_children("parameters"), *helm.get_children("fileParameters")):
-        name = parameter.get_text("name")
-        text = re.sub(
-            r"\$\{?(\w+)\}?", lambda match: build_placeholder(match[1]), parameter.get_text("value")
-        )
-        if set(name) & set("[\\") or parameter.get_text("path") or text.startswith("{") or text == "null":
-            raise BadInput(f"the form of the parameter {name} is not supported")
-        value = text if parameter.get_bool("forceString") else parse_helm_parameter(text)
-        yield application.build_inline_layer(
-            f"{key}.parameters[{name}].value", expand_dotted_key(name, value)
-        )
+def _trace_input(application: DeployingObject, key: str, helm_input: HelmInput) -> HelmInput:
+    values: JsonValue = helm_input.text
+    if helm_input.name:
+        values = helm_input.guess_parameter_values()
+    elif key.endswith(".valuesObject"):
+        values = json.loads(helm_input.text)
+    return replace(helm_input, layers=(application.build_inline_layer(key, values),))
 
 
 def _parse_image(text: str) -> JsonValue:
-    old_name, _, image = text.rpartition("=")
-    image, _, digest = image.partition("@")
-    tag = basename(image).partition(":")[2]
-    name = image.removesuffix(f":{tag}")
-    fields = {"name": old_name or name, "newName": name, "newTag": tag, "digest": digest}
+    """Read the argument of `kustomize edit set image`."""
+    old_name, _, new_image = text.rpartition("=")
+    image = split_image_name(new_image)
+    fields = {
+        "name": old_name or image.repository,
+        "newName": image.repository if old_name else "",
+        "newTag": image.tag,
+        "digest": image.digest,
+    }
     return {key: value for key, value in fields.items() if value}
 
 
@@ -208,26 +248,38 @@ def _list_parameters(files: Files, generator: JsonView) -> list[dict[str, str]]:
 
 
 def _iter_git_parameters(files: Files, git: JsonView) -> Iterator[dict[str, str]]:
-    folders = {
-        str(parent)
-        for path in files
-        for parent in PurePosixPath(path).parents
-        if not str(parent).startswith(".")
-    }
-    for section, paths in (("directories", folders), ("files", set(files))):
-        for path in sorted(paths):
-            rules = [
-                rule
-                for rule in git.get_children(section)
-                if compile_user_pattern(translate_glob(rule.get_text("path"))).fullmatch(path)
-            ]
-            if not rules or any(rule.get_bool("exclude") for rule in rules):
-                continue
-            folder = dirname(path) if path in files else path
-            parameters = _flatten_parameters(read_yaml_layer(files, path).values) if path in files else {}
-            for index, segment in enumerate(folder.split("/")):
-                parameters |= {f"path[{index}]": segment, f"index .path.segments {index}": segment}
-            yield parameters | {"path": folder, "path.path": folder, "path.basename": basename(folder)}
+    paths = _select_generator_paths(files, git.get_children("files"), crosses_folders=True)
+    if rules := git.get_children("directories"):
+        parents = {
+            str(parent)
+            for folder in set(map(dirname, files))
+            for parent in PurePosixPath(folder, "file").parents
+        }
+        folders = [folder for folder in parents if not folder.startswith(".")]
+        paths = _select_generator_paths(folders, rules, crosses_folders=False) + paths
+    for path in paths:
+        folder = dirname(path) if path in files else path
+        parameters = _flatten_parameters(read_yaml_layer(files, path).values) if path in files else {}
+        for index, segment in enumerate(folder.split("/")):
+            parameters |= {f"path[{index}]": segment, f"index .path.segments {index}": segment}
+        yield parameters | {"path": folder, "path.path": folder, "path.basename": basename(folder)}
+
+
+def _select_generator_paths(
+    paths: Iterable[str], rules: Sequence[JsonView], *, crosses_folders: bool
+) -> list[str]:
+    """By default Argo CD finds files with `git ls-files`, whose `*` also matches a slash."""
+    selected_paths: dict[bool, set[str]] = {False: set(), True: set()}
+    for rule in rules:
+        glob = rule.get_text("path")
+        if crosses_folders and "*" in glob:
+            regex = ".*".join(map(translate_glob, re.split(r"\*+", glob)))
+        else:
+            regex = translate_glob(glob)
+        selected_paths[bool(rule.get_bool("exclude"))].update(
+            filter(compile_user_pattern(regex).fullmatch, paths)
+        )
+    return sorted(selected_paths[False] - selected_paths[True])
 
 
 def _flatten_parameters(values: JsonValue) -> dict[str, str]:

@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from posixpath import basename, dirname
 
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
+from interlock.core.formats.file_tree import Files
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.drift.comparison.render import KUSTOMIZATION_FILE_NAMES
-from interlock.tools.edits.rendering import collect_kustomization_files, find_kustomization_file
 from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
     find_environment_word,
@@ -22,6 +19,11 @@ from interlock.tools.rendering.basis.environments import (
 from interlock.tools.rendering.basis.layers import Layer, build_layer, parse_first_document
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Assignment, Deployer, Setting, Target
+from interlock.tools.rendering.kubernetes.kustomizations import (
+    collect_named_files,
+    iter_named_locations,
+    split_deployed_folder,
+)
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
 
@@ -123,38 +125,25 @@ def build_overlay(
     recurse: bool,
 ) -> Overlay:
     """Return the target for a folder. `prefix` is the key of the owner below which `overrides` are written."""
-    resources = _list_resources(files, folder, recurse=recurse)
+    plain_paths, resources = split_deployed_folder(files, folder, recurse=recurse)
+    if deployer == "flux":
+        plain_paths = [path for path in plain_paths if not path.endswith(".json")]
+    resources += [path for path in plain_paths if is_manifest_file(files, path)]
     if not resources:
         raise BadInput(f"{folder} holds no manifests in this repository")
     fields = {key: value for key, value in overrides.items() if value}
-    components = [
-        join_repository_path(folder, name) for name in JsonView(fields).get_string_list("components")
-    ]
-    if components:
-        fields["components"] = list(components)
-    paths = {path for path in resources if path in files}.union(
-        *(collect_kustomization_files(files, path) for path in (*resources, *components))
-    )
+    added_locations = iter_named_locations(folder, [fields.get("components"), fields.get("patches")])
     environment, unit = owner.name_child([folder])
-    return Overlay(
+    overlay = Overlay(
         deployer=deployer,
         environment=environment,
         unit=unit,
         folder=folder,
-        paths=frozenset(paths),
+        paths=frozenset(collect_named_files(files, [*resources, *added_locations])),
         namespace=owner.spec.get_text("destination", "namespace"),
         inline_text=str(fields),
         resources=tuple(resources),
         overrides=fields,
         override_lines=owner.map_lines_below(prefix),
     )
-
-
-def _list_resources(files: Files, folder: str, *, recurse: bool) -> list[str]:
-    if find_kustomization_file(files, folder):
-        return [folder]
-    paths = sorted(path for path in list_folder_files(files, folder) if recurse or dirname(path) == folder)
-    folders = [dirname(path) for path in paths if basename(path) in KUSTOMIZATION_FILE_NAMES]
-    prefixes = tuple(f"{name}/" for name in folders)
-    resources = folders + [path for path in paths if is_manifest_file(files, path)]
-    return [path for path in resources if not path.startswith(prefixes)]
+    return overlay.add_charts(files)

@@ -3,25 +3,27 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from posixpath import basename, dirname, join
 
-from interlock.core.formats.file_tree import Files, list_folder_files
-from interlock.tools.drift.comparison.render import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
-from interlock.tools.edits.rendering import collect_kustomization_files
+from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
+from interlock.core.formats.file_tree import Files, list_folder_files, skim_file
 from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
     SHARED_NAMES,
     split_environment,
 )
 from interlock.tools.rendering.basis.model import Target
+from interlock.tools.rendering.kubernetes.charts import list_chart_paths
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import find_helmfile_targets
+from interlock.tools.rendering.kubernetes.kustomizations import collect_kustomization_files
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.objects import has_gitops_objects, is_manifest_file
 
 _VALUES_FILE_PATTERN = re.compile(r"values[-._](.+)\.ya?ml|(.+)[-._]values\.ya?ml")
-_COMPONENT_PATTERN = re.compile(rb"(?m)^kind: *Component")
+_YAML_SUFFIXES = (".yaml", ".yml")
+_UNDEPLOYED_FOLDER_PATTERN = re.compile(r"(?:^|/)(?:\.\w+|templates|ci|tests)/")
 _CHART_NOTE = (
     "nothing in the repository deploys the chart: values files, release name and namespace are assumed"
 )
@@ -29,45 +31,47 @@ _CHART_NOTE = (
 
 def find_kubernetes_targets(files: Files) -> list[Target]:
     """Return the targets. Clusters come first, because they deploy the others."""
-    chart_folders = sorted(dirname(path) for path in files if basename(path) == CHART_FILE_NAME)
-    template_prefixes = tuple(
-        join(folder, name) for folder in chart_folders for name in ("templates/", "charts/", "crds/")
-    )
-    plain_files = {path: content for path, content in files.items() if not path.startswith(template_prefixes)}
-    overlays = list(_iter_overlays(plain_files))
+    plain_paths = list_plain_paths(files, files)
+    overlays = list(iter_overlays(files, plain_paths))
     used_paths = {path for overlay in overlays for path in overlay.paths}
-    targets: list[Target] = [
-        *overlays,
-        *_iter_manifest_folders(plain_files, used_paths),
-        *find_helmfile_targets(files),
-    ]
-    for folder in chart_folders:
-        if (
-            join(folder, CHART_FILE_NAME) in plain_files
-            and b"type: library" not in files[join(folder, CHART_FILE_NAME)]
-        ):
-            targets += _iter_chart_releases(files, folder, is_only_chart=len(chart_folders) == 1)
+    overlays += _iter_manifest_folders(files, plain_paths, used_paths)
+    targets: list[Target] = [overlay.add_charts(files) for overlay in overlays]
+    targets += find_helmfile_targets(files)
+    chart_paths = [path for path in plain_paths if basename(path) == CHART_FILE_NAME]
+    values_paths = _map_values_files(files, plain_paths)
+    is_only_chart = sum(basename(path) == CHART_FILE_NAME for path in files) == 1
+    for path in chart_paths:
+        if not skim_file(files, path, _is_library_chart):
+            targets += _iter_chart_releases(files, dirname(path), values_paths, is_only_chart=is_only_chart)
     return sorted(targets, key=lambda target: "clusters" not in (target.folder or "").split("/"))
 
 
-def _iter_overlays(files: Files) -> Iterator[Overlay]:
+def list_plain_paths(files: Files, paths: Iterable[str]) -> list[str]:
+    """Return the sorted paths that are no templates, subcharts or definitions of a chart."""
+    chart_folders = (dirname(path) for path in files if basename(path) == CHART_FILE_NAME)
+    folders = (join(folder, name) for folder in chart_folders for name in ("templates", "charts", "crds"))
+    return sorted(set(paths).difference(*(list_folder_files(files, folder) for folder in folders)))
+
+
+def iter_overlays(files: Files, paths: Iterable[str]) -> Iterator[Overlay]:
+    """Yield the kustomizations among `paths` that no other one of them includes."""
     inputs = {
         path: collect_kustomization_files(files, dirname(path))
-        for path in sorted(files)
+        for path in paths
         if basename(path) in KUSTOMIZATION_FILE_NAMES
     }
     places = {path: split_environment(dirname(path)) for path in inputs}
     # One environment can build on another, and both are deployed.
     included_paths = {
         included
-        for path, paths in inputs.items()
-        for included in paths
+        for path, input_paths in inputs.items()
+        for included in input_paths
         if included in places
         and included != path
         and (places[included][1] != places[path][1] or basename(dirname(included)) in SHARED_NAMES)
     }
-    for path, paths in inputs.items():
-        if path not in included_paths and not _COMPONENT_PATTERN.search(files[path]):
+    for path, input_paths in inputs.items():
+        if path not in included_paths and not skim_file(files, path, _is_component):
             environment, unit = places[path]
             folder = dirname(path)
             yield Overlay(
@@ -75,16 +79,20 @@ def _iter_overlays(files: Files) -> Iterator[Overlay]:
                 environment=environment,
                 unit=unit,
                 folder=folder,
-                paths=frozenset(paths),
+                paths=frozenset(input_paths),
                 resources=(folder,),
             )
 
 
-def _iter_manifest_folders(files: Files, used_paths: set[str]) -> Iterator[Overlay]:
+def _iter_manifest_folders(files: Files, plain_paths: list[str], used_paths: set[str]) -> Iterator[Overlay]:
     used_folders = {dirname(path) for path in used_paths}
     paths_by_folder: dict[str, list[str]] = {}
-    for path in sorted(files):
-        if dirname(path) not in used_folders and is_manifest_file(files, path):
+    for path in plain_paths:
+        if (
+            path.endswith(_YAML_SUFFIXES)
+            and dirname(path) not in used_folders
+            and is_manifest_file(files, path)
+        ):
             paths_by_folder.setdefault(dirname(path), []).append(path)
     for folder, paths in paths_by_folder.items():
         environment, unit = split_environment(folder)
@@ -99,24 +107,33 @@ def _iter_manifest_folders(files: Files, used_paths: set[str]) -> Iterator[Overl
             )
 
 
-def _iter_chart_releases(files: Files, folder: str, *, is_only_chart: bool) -> Iterator[HelmRelease]:
-    chart_files = list_folder_files(files, folder)
+def _map_values_files(files: Files, plain_paths: list[str]) -> dict[str, set[str]]:
+    """Return the files that may hold a chart's values, by each word of their paths and under ''."""
+    paths_by_word: dict[str, set[str]] = {}
+    for path in plain_paths:
+        is_candidate = path.endswith(_YAML_SUFFIXES) and not _UNDEPLOYED_FOLDER_PATTERN.search(path)
+        if is_candidate and not skim_file(files, path, _has_api_version):
+            for word in ("", *re.split("[/.]", path)):
+                paths_by_word.setdefault(word, set()).add(path)
+    return paths_by_word
+
+
+def _iter_chart_releases(
+    files: Files, folder: str, values_paths: Mapping[str, set[str]], *, is_only_chart: bool
+) -> Iterator[HelmRelease]:
+    all_paths = values_paths.get("", set())
+    related_paths = all_paths & list_folder_files(files, folder)
+    if folder:
+        related_paths |= values_paths.get(basename(folder), set())
+    if is_only_chart:
+        related_paths.update(path for path in all_paths if "values" in path)
     layers: dict[str, list[str]] = {}
-    name = basename(folder)
-    for path in sorted(path for path in files if name in path or is_only_chart):
-        if not path.endswith((".yaml", ".yml")) or re.search(r"(?:^|/)(?:\.\w+|templates|ci|tests)/", path):
-            continue
-        is_related = (
-            path in chart_files
-            or basename(folder) in re.split("[/.]", path)
-            or (is_only_chart and "values" in path)
-        )
-        is_subchart = path.startswith(join(folder, "charts/"))
-        if is_related and not is_subchart and not re.search(rb"(?m)^apiVersion:", files[path]):
-            layers.setdefault(_name_values_environment(path.removeprefix(join(folder, ""))), []).append(path)
+    for path in sorted(related_paths):
+        layers.setdefault(_name_values_environment(path.removeprefix(join(folder, ""))), []).append(path)
     layers.pop(DEFAULT_ENVIRONMENT, None)
     shared_layers = [path for name in sorted(SHARED_NAMES) for path in layers.pop(name, [])]
     folder_environment, unit = split_environment(folder)
+    chart_paths = list_chart_paths(files, folder)
     for environment, paths in (layers or {folder_environment: []}).items():
         for own_layers in [[path] for path in paths] or [[]]:
             yield HelmRelease(
@@ -124,10 +141,10 @@ def _iter_chart_releases(files: Files, folder: str, *, is_only_chart: bool) -> I
                 environment=environment if len(paths) < 2 else f"{environment} ({own_layers[0]})",
                 unit=unit,
                 folder=folder,
-                paths=chart_files.union(shared_layers, own_layers),
+                paths=chart_paths.union(shared_layers, own_layers),
                 notes=(_CHART_NOTE,),
                 release=re.sub("[^a-z0-9]+", "-", basename(folder).lower()).strip("-") or "release",
-                layers=(*shared_layers, *own_layers),
+                inputs=(*shared_layers, *own_layers),
             )
 
 
@@ -136,3 +153,15 @@ def _name_values_environment(path: str) -> str:
         return match[1] or match[2]
     stem = path.rpartition(".")[0]
     return basename(stem) if basename(dirname(path)) == "values" else split_environment(stem)[0]
+
+
+def _is_component(_path: str, content: bytes) -> bool:
+    return bool(re.search(rb"(?m)^kind: *Component", content))
+
+
+def _is_library_chart(_path: str, content: bytes) -> bool:
+    return b"type: library" in content
+
+
+def _has_api_version(_path: str, content: bytes) -> bool:
+    return b"\napiVersion:" in b"\n" + content

@@ -7,17 +7,13 @@ from dataclasses import replace
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path
-from interlock.tools.edits.deliveries import expand_dotted_key
 from interlock.tools.rendering.basis.layers import Layer
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.basis.unknowns import COMPUTED
+from interlock.tools.rendering.kubernetes.charts import find_chart_folder
 from interlock.tools.rendering.kubernetes.deployment import DeployingObject, build_overlay
-from interlock.tools.rendering.kubernetes.helm import (
-    REMOTE_CHART_NOTE,
-    VALUES_SUBJECT,
-    HelmRelease,
-    find_chart_folder,
-)
+from interlock.tools.rendering.kubernetes.helm import REMOTE_CHART_NOTE, VALUES_SUBJECT, HelmRelease
+from interlock.tools.rendering.kubernetes.helm_values import HelmInput, expand_dotted_key
 from interlock.tools.rendering.kubernetes.kustomize import get_flux_path
 from interlock.tools.rendering.kubernetes.substitution import read_substitution
 
@@ -67,7 +63,9 @@ def evaluate_helm_release(
         paths=frozenset(),
         release=spec.get_text("releaseName") or f"{spec.get_text('targetNamespace')}-{name}".lstrip("-"),
         namespace=spec.get_text("targetNamespace") or owner.manifest.namespace,
-        layers=tuple(_list_value_layers(owner, neighbours)),
+        inputs=tuple(map(HelmInput.from_layer, _list_value_layers(owner, neighbours))),
+        skips_schema=bool(spec.get_bool("upgrade", "disableSchemaValidation")),
+        keeps_definitions=owner.parent.keeps_definitions,
     )
     evaluation = release.evaluate(files)
     settings = [

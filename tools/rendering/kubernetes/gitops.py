@@ -50,7 +50,8 @@ def add_gitops_children(files: Files, parent: Target, evaluation: Evaluation) ->
         children=(*evaluation.children, *children),
         notes=tuple(note for part in parts for note in part.notes),
         is_complete=evaluation.is_complete,
-        error=evaluation.error,
+        error=next((part.error for part in parts if part.error), ""),
+        gaps=tuple(gap for part in parts for gap in part.gaps),
         followed_subjects=frozenset(followed_subjects),
     )
 

@@ -1,30 +1,33 @@
-"""Evaluates a Helm release: its merged values, and its objects if the chart is in the repository."""
+"""Evaluates a Helm release: its values, and its objects if the chart is in the repository.
+
+Helm gets the deployer's files and arguments. An added template makes it print the values that it computed.
+"""
 
 from __future__ import annotations
 
 import json
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
-from posixpath import join
+from dataclasses import dataclass, replace
+from posixpath import basename, join
 
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, NotServed, PolicyDenied
-from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
-from interlock.core.formats.json_view import JsonView
-from interlock.tools.edits.deliveries import merge_helm_values
-from interlock.tools.rendering.basis.layers import (
-    Layer,
-    get_leaf_name,
-    is_same_scalar,
-    list_layered_settings,
-    read_yaml_layer,
-)
+from interlock.core.formats.file_tree import Files
+from interlock.tools.rendering.basis.layers import Layer, get_leaf_name, is_same_scalar, list_layered_settings
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, Setting, Target
-from interlock.tools.rendering.basis.programs import ProgramFailed, find_program, run_on_files
-from interlock.tools.rendering.basis.unknowns import COMPUTED, has_placeholder, vary_placeholders
+from interlock.tools.rendering.basis.programs import ProgramFailed
+from interlock.tools.rendering.basis.unknowns import COMPUTED, has_placeholder, merge_runs, vary_placeholders
+from interlock.tools.rendering.kubernetes.charts import (
+    CHART_FOLDER,
+    SCHEMA_FILE_NAME,
+    collect_chart_files,
+    run_helm_template,
+)
+from interlock.tools.rendering.kubernetes.helm_schemas import has_real_violation, is_schema_error
+from interlock.tools.rendering.kubernetes.helm_values import HelmInput, merge_layers, sort_inputs
 from interlock.tools.rendering.kubernetes.objects import (
     Trace,
     has_gitops_objects,
@@ -36,124 +39,187 @@ from interlock.tools.rendering.kubernetes.objects import (
 
 VALUES_SUBJECT = "values"
 REMOTE_CHART_NOTE = "the chart is outside the repository: its defaults and objects are unknown"
+_UNCHECKED_SCHEMA_GAP = (
+    f"the values were not checked against {SCHEMA_FILE_NAME}, which needs the network or hidden values"
+)
+_DOCUMENTS_NOTE = "a values file has several documents: Helm 4 merges them, and Helm 3 reads only the first"
 _UNSTABLE_FUNCTION_PATTERN = re.compile(rb"\b(?:rand[A-Z]\w+|uuidv4|gen[A-Z]\w+|htpasswd|bcrypt|shuffle)\b")
 _NOW_PATTERN = re.compile(rb"(\{\{(?:[^{}\"]|\"[^\"\n]*\")*?)(?<![\w.$])now\b")
 _CLUSTER_FUNCTION_PATTERN = re.compile(rb'\.Capabilities\b|\blookup "')
+_PROBE_PATH = f"{CHART_FOLDER}/templates/{'z/' * 16}values.yaml"
+"""Helm runs the deepest template first, before another one can change the values."""
+_PROBE_PATTERN = re.compile(r"(?m)^# interlock values ([12]) (\{.*)$")
+_EMPTY_CHART = {f"{CHART_FOLDER}/Chart.yaml": b"apiVersion: v2\nname: values\nversion: 1.0.0\n"}
+_DEFAULTS_PATH = f"{CHART_FOLDER}/values.yaml"
+
+
+@dataclass(frozen=True)
+class _Rendering:
+    values: dict[str, JsonValue]
+    manifests: dict[str, Manifest]
+    notes: tuple[str, ...] = ()
+    gaps: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
 class HelmRelease(Target):
-    """A release. `folder` is its chart, or None. `layers` are files or values, lowest precedence first."""
+    """A release. `folder` is its chart, or None. `inputs` are paths of values files or other options, in order.
+
+    `options` are further arguments of `helm template`.
+    """
 
     release: str
-    layers: tuple[str | Layer, ...] = ()
+    inputs: tuple[str | HelmInput, ...] = ()
+    options: tuple[str, ...] = ()
+    skips_schema: bool = False
 
     def can_have_children(self, files: Files) -> bool:
         return has_gitops_objects(files, self.paths)
 
     def evaluate(self, files: Files) -> Evaluation:
-        layers = [read_yaml_layer(files, layer) if isinstance(layer, str) else layer for layer in self.layers]
-        given_values = merge_layers(layers)
-        if self.folder is None:
-            return Evaluation(
-                tuple(list_layered_settings(VALUES_SUBJECT, given_values, layers)), notes=(REMOTE_CHART_NOTE,)
-            )
-        defaults_path = join(self.folder, "values.yaml")
-        defaults = read_yaml_layer(files, defaults_path) if defaults_path in files else Layer({}, {})
-        settings = list_layered_settings(
-            VALUES_SUBJECT, merge_helm_values(defaults.values, given_values), [defaults, *layers]
+        inputs = sort_inputs(
+            HelmInput.from_file(files, entry) if isinstance(entry, str) else entry for entry in self.inputs
         )
-        notes: list[str] = []
+        defaults_path = join(self.folder or "", "values.yaml")
+        has_defaults = self.folder is not None and defaults_path in files
+        defaults = HelmInput.from_file(files, defaults_path) if has_defaults else HelmInput("values", "")
+        layers = [layer for helm_input in (defaults, *inputs) for layer in helm_input.layers]
+        evaluation = self._evaluate_chart(files, defaults, inputs, layers)
+        if any(len(helm_input.layers) > 1 for helm_input in (defaults, *inputs)):
+            return replace(evaluation, notes=(*evaluation.notes, _DOCUMENTS_NOTE))
+        return evaluation
+
+    def _evaluate_chart(
+        self, files: Files, defaults: HelmInput, inputs: Sequence[HelmInput], layers: Sequence[Layer]
+    ) -> Evaluation:
+        if self.folder is None:
+            evaluation = self._evaluate_values(defaults, inputs, layers)
+            return replace(evaluation, notes=(REMOTE_CHART_NOTE, *evaluation.notes))
         try:
-            chart_files = collect_chart_files(files, self.folder, "chart")
-            manifests = self._render_intact_templates(chart_files, given_values, notes)
+            chart_files = collect_chart_files(files, self.folder)
+            rendering = self._render_usable_files(
+                _omit_schemas(chart_files) if self.skips_schema else chart_files, inputs
+            )
         except (BadInput, NotServed, PolicyDenied) as error:
-            return Evaluation(
-                tuple(settings),
-                notes=(f"only values, no objects: {error.message}",),
+            evaluation = self._evaluate_values(defaults, inputs, layers)
+            return replace(
+                evaluation,
+                notes=(f"only values, no objects: {error.message}", *evaluation.notes),
                 is_complete=False,
                 error=error.message if isinstance(error, ProgramFailed) else "",
             )
+        notes = [*rendering.notes, *rendering.gaps]
         if any(_CLUSTER_FUNCTION_PATTERN.search(content) for content in chart_files.values()):
             notes.append("the chart asks the cluster; it was rendered as for an empty one")
-        settings += list_object_settings(manifests, _build_value_trace(settings))
-        return Evaluation(tuple(settings), manifests, notes=tuple(notes))
+        settings = list_layered_settings(VALUES_SUBJECT, rendering.values, layers)
+        # Helm gives each subchart an empty `global`.
+        settings = [setting for setting in settings if setting.assignments or setting.value != {}]
+        settings += list_object_settings(rendering.manifests, _build_value_trace(settings))
+        return Evaluation(tuple(settings), rendering.manifests, notes=tuple(notes), gaps=rendering.gaps)
 
-    def _render_intact_templates(
-        self, chart_files: dict[str, bytes], values: dict[str, JsonValue], notes: list[str]
-    ) -> dict[str, Manifest]:
-        """Render the chart without the templates of Secrets whose syntax the redaction broke."""
+    def _evaluate_values(
+        self, defaults: HelmInput, inputs: Sequence[HelmInput], layers: Sequence[Layer]
+    ) -> Evaluation:
+        """Let Helm compute the values for a chart without templates. Where it cannot run, merge them here."""
+        notes: tuple[str, ...] = ()
+        chart_files = {**_EMPTY_CHART, _DEFAULTS_PATH: defaults.text.encode()}
         try:
-            return self._render_objects(chart_files, values)
-        except ProgramFailed as error:
-            broken_paths = [
-                path
-                for path, content in chart_files.items()
-                if path.removeprefix("chart") in error.stderr
-                and has_placeholder(content)
-                and b"kind: Secret" in content
-            ]
-            if not broken_paths:
+            values = (
+                replace(self, release="values")._render(chart_files, inputs).values
+                if inputs or layers
+                else {}
+            )
+        except (NotServed, PolicyDenied) as error:
+            if any(_needs_helm(helm_input) for helm_input in inputs):
                 raise
-        notes += (f"the redacted {path.removeprefix('chart/')} was not rendered" for path in broken_paths)
-        return self._render_intact_templates(
-            chart_files | dict.fromkeys(broken_paths, f"# {COMPUTED}".encode()), values, notes
+            values = merge_layers(layers)
+            notes = (f"the values were merged without Helm: {error.message}",)
+        return Evaluation(tuple(list_layered_settings(VALUES_SUBJECT, values, layers)), notes=notes)
+
+    def _render_usable_files(self, chart_files: dict[str, bytes], inputs: Sequence[HelmInput]) -> _Rendering:
+        """Leave out the schemas and the templates of Secrets that fail only here, and say so."""
+        try:
+            return self._render(chart_files, inputs)
+        except ProgramFailed as error:
+            failure = error
+        if is_schema_error(failure.stderr) and _omit_schemas(chart_files) != chart_files:
+            try:
+                rendering = self._render_usable_files(_omit_schemas(chart_files), inputs)
+            except ProgramFailed:
+                raise failure from None
+            if has_real_violation(failure.stderr, rendering.values):
+                raise failure
+            return replace(rendering, gaps=(_UNCHECKED_SCHEMA_GAP,))
+        broken_paths = [
+            path
+            for path, content in chart_files.items()
+            if path.removeprefix(CHART_FOLDER) in failure.stderr
+            and has_placeholder(content)
+            and b"kind: Secret" in content
+        ]
+        if not broken_paths:
+            raise failure
+        blanked_files = dict.fromkeys(broken_paths, f"# {COMPUTED}".encode())
+        rendering = self._render_usable_files(chart_files | blanked_files, inputs)
+        notes = (f"the redacted {path.partition('/')[2]} was not rendered" for path in broken_paths)
+        return replace(rendering, notes=(*notes, *rendering.notes))
+
+    def _render(self, chart_files: Files, inputs: Sequence[HelmInput]) -> _Rendering:
+        first = self._run_helm(chart_files, inputs, run_number=1)
+        varied_files = {path: _vary_content(content) for path, content in chart_files.items()}
+        varied_inputs = list(map(_vary_input, inputs))
+        contents = [*chart_files.values(), *(helm_input.text.encode() for helm_input in inputs)]
+        is_varied = varied_files != chart_files or varied_inputs != list(inputs)
+        can_differ = is_varied or any(map(_UNSTABLE_FUNCTION_PATTERN.search, contents))
+        has_templates = any("/templates/" in path for path in chart_files)
+        if not can_differ or not (has_templates or any(entry.varied_text is not None for entry in inputs)):
+            return first
+        second = self._run_helm(_omit_schemas(varied_files), varied_inputs, run_number=2)
+        values = merge_runs(first.values, second.values)
+        manifests = merge_object_runs(first.manifests, second.manifests)
+        return _Rendering(values if isinstance(values, dict) else {}, manifests)
+
+    def _run_helm(self, chart_files: Files, inputs: Sequence[HelmInput], *, run_number: int) -> _Rendering:
+        # The number keeps the cache from answering the second run with the first one's random values.
+        probe = f"# interlock values {run_number} {{{{ toJson .Values }}}}\n".encode()
+        output = run_helm_template(
+            {**chart_files, _PROBE_PATH: probe},
+            inputs,
+            release=self.release,
+            namespace=self.namespace,
+            options=self.options,
         )
-
-    def _render_objects(self, chart_files: Files, values: dict[str, JsonValue]) -> dict[str, Manifest]:
-        inputs = {**chart_files, "values.json": json.dumps(values, ensure_ascii=False).encode()}
-        manifests = self._run_helm(inputs)
-        varied_inputs = {path: _vary_input(content) for path, content in inputs.items()}
-        if varied_inputs != inputs or any(map(_UNSTABLE_FUNCTION_PATTERN.search, inputs.values())):
-            return merge_object_runs(manifests, self._run_helm(varied_inputs))
-        return manifests
-
-    def _run_helm(self, inputs: Files) -> dict[str, Manifest]:
-        options = (f"--namespace={self.namespace or 'default'}", "--values=values.json", "--skip-tests")
-        argv = (find_program("helm"), "template", *options, "--", self.release, "./chart")
-        output = run_on_files(argv, inputs, only_reads=True)
-        return name_objects(parse_objects(join(self.folder or "", "Chart.yaml"), output))
+        printed_values = [match[2] for match in _PROBE_PATTERN.finditer(output)]
+        if len(printed_values) != 1:
+            raise BadInput("Helm did not print the values; check .helmignore, and numbers such as .inf")
+        path = join(self.folder or "", "Chart.yaml")
+        manifests = parse_objects(
+            path, _PROBE_PATTERN.sub("", output), keeps_definitions=self.keeps_definitions
+        )
+        return _Rendering(json.loads(printed_values[0]), name_objects(manifests))
 
 
-def merge_layers(layers: Sequence[Layer]) -> dict[str, JsonValue]:
-    values: dict[str, JsonValue] = {}
-    for layer in layers:
-        values = merge_helm_values(values, layer.values)
-    return values
+def _needs_helm(helm_input: HelmInput) -> bool:
+    """Return whether the layers of an input may not be its values."""
+    has_list_syntax = "[" in helm_input.name or (helm_input.name and helm_input.text.startswith("{"))
+    return bool(has_list_syntax) or helm_input.varied_text is not None
 
 
-def find_chart_folder(files: Files, folder: str | None) -> str | None:
-    return folder if folder is not None and join(folder, "Chart.yaml") in files else None
+def _omit_schemas(chart_files: Files) -> dict[str, bytes]:
+    return {path: content for path, content in chart_files.items() if basename(path) != SCHEMA_FILE_NAME}
 
 
-def _vary_input(content: bytes) -> bytes:
+def _vary_input(helm_input: HelmInput) -> HelmInput:
+    if helm_input.varied_text is not None:
+        return replace(helm_input, text=helm_input.varied_text)
+    return replace(helm_input, text=_vary_content(helm_input.text.encode()).decode())
+
+
+def _vary_content(content: bytes) -> bytes:
     if b"now" in content:
         content = _NOW_PATTERN.sub(rb'\1(now | dateModify "9999h1m1s")', content)
     # A computed value can be a switch, and any word would turn it on.
     return vary_placeholders(content.replace(f'"{COMPUTED}"'.encode(), b'""'))
-
-
-def collect_chart_files(
-    files: Files, folder: str, destination: str, ancestors: tuple[str, ...] = ()
-) -> dict[str, bytes]:
-    """Return a chart with its `file://` dependencies. Schemas are left out, because they can refer to the network."""
-    chart_files = {
-        join(destination, path.removeprefix(join(folder, ""))): files[path]
-        for path in list_folder_files(files, folder)
-        if not path.endswith("values.schema.json")
-    }
-    for dependency in JsonView(read_yaml_layer(files, join(folder, "Chart.yaml")).values).get_children(
-        "dependencies"
-    ):
-        name = dependency.get_text("name")
-        vendored_folder = f"{destination}/charts/{name}"
-        if any(path.startswith(vendored_folder) for path in chart_files):
-            continue
-        if not dependency.get_text("repository").startswith("file://") or folder in ancestors:
-            raise BadInput(f"the subchart {name} is not among the readable files")
-        source = join_repository_path(folder, dependency.get_text("repository").removeprefix("file://"))
-        chart_files |= collect_chart_files(files, source, vendored_folder, (*ancestors, folder))
-    return chart_files
 
 
 def _build_value_trace(values: Sequence[Setting]) -> Trace:

@@ -1,32 +1,42 @@
-"""Evaluates one environment of a Helmfile into its state values and its Helm releases."""
+"""Evaluates one environment of a Helmfile into its state values, its Helm releases and its nested Helmfiles."""
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
-from posixpath import dirname
+from dataclasses import dataclass, replace
+from fnmatch import fnmatchcase
+from functools import cached_property
+from posixpath import basename, dirname, join
 
 from pydantic import JsonValue
 
-from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
+from interlock.core.errors import BadInput, NotServed, PolicyDenied
+from interlock.core.formats.deployment_files import CHART_FILE_NAME
+from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files, skim_file
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.edits.deliveries import expand_dotted_key, parse_helm_parameter
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, split_environment
 from interlock.tools.rendering.basis.layers import (
     Layer,
+    build_layer,
     decode_file,
     iter_leaves,
     list_layered_settings,
     parse_first_document,
-    read_yaml_layer,
 )
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, FailedTarget, Setting, Target
 from interlock.tools.rendering.basis.unknowns import COMPUTED
-from interlock.tools.rendering.kubernetes.helm import HelmRelease, find_chart_folder, merge_layers
+from interlock.tools.rendering.kubernetes.charts import find_chart_folder, list_chart_paths
+from interlock.tools.rendering.kubernetes.helm import HelmRelease
+from interlock.tools.rendering.kubernetes.helm_values import HelmInput, Option, merge_layers
 from interlock.tools.rendering.kubernetes.helmfile_templates import (
+    RenderedText,
+    StateInputs,
+    StatePart,
     Template,
+    ValuesFile,
+    compute_state_values,
     hide_secret_references,
     render_templates,
 )
@@ -46,33 +56,57 @@ _UNSUPPORTED_KEYS = (
 )
 _INPUT_KEYS = ("name", "values", "valuesTemplate", "secrets", "set", "setString", "installed", "condition")
 """The keys of a release that show in other settings."""
+_TEXT_KEYS = ("name", "namespace", "version", "set", "setString")
+"""The keys of a release whose scalars Helmfile reads as they were typed."""
+_SOPS_SECTION_PATTERN = re.compile(r"(?m)^sops:\n(?:[ \t].*\n?)*")
 _MAX_STATE_FILES = 50
+_ValuesEntry = tuple[ValuesFile, Layer]
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
 class HelmfileEnvironment(Target):
-    """One environment of a state file. Helmfile knows it as `name`."""
+    """One environment of a state file. Helmfile knows it as `name`. `overrides` come from a parent Helmfile."""
 
     state_file: str
     name: str
+    overrides: tuple[_ValuesEntry, ...] = ()
+
+    @property
+    def source(self) -> str:
+        return self.state_file
 
     def can_have_children(self, files: Files) -> bool:
         return True
+
+    def select_inputs(self, files: Files, paths: frozenset[str]) -> frozenset[str]:
+        """Its templates can name any file in the folders that they reach, and charts there have dependencies."""
+        folder = dirname(self.state_file)
+        texts = (
+            path for path in list_folder_files(files, folder) if path.endswith((".yaml", ".yml", ".gotmpl"))
+        )
+        step_count = max((skim_file(files, path, _count_upward_steps) for path in texts), default=0)
+        for _ in range(step_count):
+            folder = dirname(folder)
+        inside_paths = frozenset(path for path in paths if path.startswith(join(folder, "")))
+        if inside_paths == paths:
+            return paths
+        charts = (
+            dirname(path) for path in list_folder_files(files, folder) if basename(path) == CHART_FILE_NAME
+        )
+        return inside_paths.union(*(paths & list_chart_paths(files, chart) for chart in charts))
 
     def evaluate(self, files: Files) -> Evaluation:
         state = _State(files, self)
         state.load_file(self.state_file)
         settings = list_layered_settings("state values", state.values, state.layers)
         settings += state.iter_release_settings()
-        return Evaluation(tuple(settings), children=tuple(state.iter_releases()), notes=tuple(state.notes))
+        children = (*state.nested_targets, *state.iter_releases())
+        return Evaluation(tuple(settings), children=children, notes=tuple(state.notes))
 
 
 def find_helmfile_targets(files: Files) -> Iterator[HelmfileEnvironment]:
     for path in filter(_STATE_FILE_PATTERN.search, files):
-        text = files[path].decode(errors="replace")
-        bases = (join_repository_path(dirname(path), name) for name in _list_section_entries(text, "bases"))
-        texts = [text, *(files[base].decode(errors="replace") for base in bases if base in files)]
-        names = dict.fromkeys(_list_section_entries("\n".join(texts), "environments"))
+        names = _list_environments(files, path)
         folder_environment, unit = split_environment(path)
         for name in names or [DEFAULT_ENVIRONMENT]:
             yield HelmfileEnvironment(
@@ -84,6 +118,24 @@ def find_helmfile_targets(files: Files) -> Iterator[HelmfileEnvironment]:
                 state_file=path,
                 name=name,
             )
+
+
+def _list_environments(files: Files, path: str) -> list[str]:
+    base_names, names = skim_file(files, path, _read_outline)
+    bases = (join_repository_path(dirname(path), name) for name in base_names)
+    inherited_names = [
+        name for base in bases if base in files for name in skim_file(files, base, _read_outline)[1]
+    ]
+    return list(dict.fromkeys([*names, *inherited_names]))
+
+
+def _read_outline(_path: str, content: bytes) -> tuple[list[str], list[str]]:
+    text = content.decode(errors="replace")
+    return _list_section_entries(text, "bases"), _list_section_entries(text, "environments")
+
+
+def _count_upward_steps(_path: str, content: bytes) -> int:
+    return max((steps.count(b"..") for steps in re.findall(rb"\.\.(?:/\.\.)*", content)), default=0)
 
 
 def _list_section_entries(text: str, section: str) -> list[str]:
@@ -104,39 +156,107 @@ class _State:
         self._files = files
         self._target = target
         self._folder = dirname(target.state_file)
+        self._inputs = StateInputs(target.name, overrides=tuple(file for file, _ in target.overrides))
         self._default_layers: list[Layer] = []
         self._environment_layers: list[Layer] = []
         self._releases: list[tuple[str, JsonView]] = []
         self._repository_urls: dict[str, str] = {}
-        self._rendered: dict[tuple[int, str], dict[str, JsonValue] | BadInput] = {}
+        self._rendered: dict[tuple[int, str], RenderedText | BadInput] = {}
         self._file_count = 0
+        self.nested_targets: list[Target] = []
         self.notes: list[str] = []
 
     @property
     def layers(self) -> list[Layer]:
-        return self._default_layers + self._environment_layers
+        override_layers = [layer for _, layer in self._target.overrides]
+        return self._default_layers + self._environment_layers + override_layers
 
-    @property
+    @cached_property
     def values(self) -> dict[str, JsonValue]:
-        return merge_layers(self.layers)
+        """The state values after all parts. SOPS leaves the keys of its files readable, and adds its own."""
+        try:
+            values = compute_state_values(self._inputs) if self.layers else {}
+        except (NotServed, PolicyDenied) as error:
+            values = merge_layers(self.layers)
+            self.notes.append(f"the state values were merged without Helmfile: {error.message}")
+        return {key: value for key, value in values.items() if key != "sops"}
 
     def load_file(self, path: str) -> None:
         self._file_count += 1
         if self._file_count > _MAX_STATE_FILES:
             raise BadInput(f"it has more than {_MAX_STATE_FILES} bases")
         for text in re.split(r"(?m)^---[ \t]*$", decode_file(self._files, path)):
-            part = JsonView(self._render_text(path, text))
+            rendered_text = self._render_part(path, text)
+            part = JsonView(rendered_text.parse_values(path, "helmfile"))
+            if isinstance(part.get_value("releases"), str):
+                raise BadInput(f"the releases of {path} depend on environment variables or commands")
             for base in part.get_string_list("bases"):
                 self.load_file(join_repository_path(self._folder, base))
-            environment = part.get_child("environments", self._target.name)
-            self._default_layers += self._iter_layers(path, part)
-            self._environment_layers += self._iter_layers(path, environment)
-            self._releases += [(path, release) for release in part.get_children("releases")]
+            self._add_state_values(path, part)
+            typed_releases = JsonView(rendered_text.parse_values(path, "text")).get_children("releases")
+            for release, typed_release in zip(part.get_children("releases"), typed_releases, strict=False):
+                texts = {
+                    key: typed_release.raw[key] for key in _TEXT_KEYS if release.get_value(key) is not None
+                }
+                self._releases.append((path, JsonView({**release.raw, **texts})))
             for repository in part.get_children("repositories"):
                 self._repository_urls[repository.get_text("name")] = repository.get_text("url")
-            if part.get_value("helmfiles"):
-                self.notes.append(
-                    "nested helmfiles are not followed, and the values passed to them are not read"
+            entries = [JsonView({"path": name}) for name in part.get_string_list("helmfiles")]
+            for entry in (*entries, *part.get_children("helmfiles")):
+                self.nested_targets += self._iter_nested_targets(path, entry)
+
+    def _add_state_values(self, path: str, part: JsonView) -> None:
+        environment = part.get_child("environments", self._target.name)
+        defaults = list(self._iter_state_entries(path, part))
+        own_values = list(self._iter_state_entries(path, environment))
+        uses_fallback = environment.get_text("mergeStrategy") == "fallback"
+        self._default_layers += [layer for _, layer in defaults]
+        self._environment_layers += [
+            layer for _, layer in (own_values[::-1] if uses_fallback else own_values)
+        ]
+        if defaults or own_values:
+            default_files = tuple(file for file, _ in defaults)
+            state_part = StatePart(default_files, tuple(file for file, _ in own_values), uses_fallback)
+            self._inputs = replace(self._inputs, parts=(*self._inputs.parts, state_part))
+
+    def _iter_state_entries(self, path: str, owner: JsonView) -> Iterator[_ValuesEntry]:
+        for entry in self._list_entries(owner):
+            if isinstance(entry, dict):
+                yield ValuesFile(json.dumps(entry, ensure_ascii=False)), self._trace_values(entry, path)
+            elif entry.endswith(".gotmpl"):
+                text = decode_file(self._files, entry)
+                # This only finds the lines. It fails if the template needs a file that stands just before it.
+                (outcome,) = render_templates([Template(text)], self._inputs)
+                values = {} if isinstance(outcome, BadInput) else outcome.parse_values(entry, "helmfile")
+                yield ValuesFile(text, is_template=True), self._trace_values(values, entry)
+            else:
+                text = hide_secret_references(decode_file(self._files, entry))
+                document = parse_first_document(entry, text, "helmfile")
+                yield ValuesFile(text), build_layer(document.document, entry, document.find_field_line)
+
+    def _iter_nested_targets(self, path: str, entry: JsonView) -> Iterator[Target]:
+        pattern = join_repository_path(self._folder, entry.get_text("path"))
+        candidates = list_folder_files(self._files, dirname(re.split(r"[*?\[]", pattern)[0]))
+        state_files = [
+            name
+            for name in candidates
+            if fnmatchcase(name, pattern) and name.count("/") == pattern.count("/")
+        ]
+        if not state_files:
+            self.notes.append(f"the nested Helmfile {entry.get_text('path')} is not among the readable files")
+        if unread_keys := sorted(entry.raw.keys() - {"path", "values"}):
+            self.notes.append(f"{', '.join(unread_keys)} of the nested Helmfile {pattern} is not applied")
+        overrides = tuple(self._iter_state_entries(path, entry))
+        for state_file in sorted(state_files):
+            # Helmfile skips a file that lacks the environment.
+            if self._target.name in (DEFAULT_ENVIRONMENT, *_list_environments(self._files, state_file)):
+                unit = split_environment(state_file)[1]
+                yield replace(
+                    self._target,
+                    unit=unit,
+                    paths=frozenset([state_file]),
+                    state_file=state_file,
+                    overrides=overrides,
                 )
 
     def iter_release_settings(self) -> Iterator[Setting]:
@@ -163,7 +283,7 @@ class _State:
             for entry in self._list_entries(release)
             if isinstance(entry, str) and entry.endswith(".gotmpl") and entry in self._files
         }
-        outcomes = render_templates(list(templates.values()), self._target.name, self.values)
+        outcomes = render_templates(list(templates.values()), self._inputs)
         self._rendered = dict(zip(templates, outcomes, strict=True))
         names = [release.get_text("name") for _, release in releases]
         for name, (path, release) in zip(names, releases, strict=True):
@@ -175,18 +295,18 @@ class _State:
         folder = find_chart_folder(self._files, join_repository_path(self._folder, chart))
         environment = self._target.environment
         value_files = [entry for entry in self._list_entries(release) if isinstance(entry, str)]
-        paths = list_folder_files(self._files, folder).union(value_files)
+        paths = list_chart_paths(self._files, folder).union(value_files)
         try:
             if key := next((key for key in _UNSUPPORTED_KEYS if release.get_value(key)), ""):
                 raise BadInput(f"{key} is not supported")
-            layers = (*self._iter_layers(path, release), *self._iter_set_layers(path, release))
+            inputs = (*self._iter_values_inputs(path, release), *self._iter_set_inputs(path, release))
         except BadInput as error:
             return FailedTarget(
                 deployer="helmfile",
                 environment=environment,
                 unit=unit,
                 folder=folder,
-                paths=frozenset(paths & self._files.keys()),
+                paths=frozenset(name for name in paths if name in self._files),
                 reason=error.message,
                 definition=release.raw,
             )
@@ -196,10 +316,11 @@ class _State:
             unit=unit,
             folder=folder,
             paths=paths,
-            inline_text=str(merge_layers(layers)),
+            inline_text=" ".join(f"{helm_input.name} {helm_input.text}" for helm_input in inputs),
             release=release.get_text("name"),
             namespace=self._fill_names(release.get_text("namespace"), release),
-            layers=layers,
+            inputs=inputs,
+            skips_schema=bool(release.get_bool("skipSchemaValidation")),
         )
 
     def _read_installed(self, release: JsonView) -> JsonValue:
@@ -211,75 +332,76 @@ class _State:
             return JsonView(self.values).get_value(*condition.split(".")) or False
         return release.get_value("installed") or True
 
-    def _list_entries(self, owner: JsonView) -> list[JsonValue]:
-        """Return the inline values and the paths of values files. SOPS leaves the keys of `secrets` readable."""
-        sections = (owner.get_value(key) for key in ("valuesTemplate", "values", "secrets"))
-        return [
-            join_repository_path(self._folder, self._fill_names(entry, owner))
-            if isinstance(entry, str)
-            else entry
-            for section in sections
-            if isinstance(section, list)
-            for entry in section
-        ]
+    def _list_entries(self, owner: JsonView) -> list[str | dict[str, JsonValue]]:
+        """Return the inline values and the paths of values files, without the files that may be missing and are."""
+        may_be_missing = owner.get_text("missingFileHandler") not in ("", "Error")
+        entries: list[str | dict[str, JsonValue]] = []
+        for section in map(owner.get_value, ("valuesTemplate", "values", "secrets")):
+            for entry in section if isinstance(section, list) else ():
+                if isinstance(entry, dict):
+                    entries.append(entry)
+                elif isinstance(entry, str):
+                    path = join_repository_path(self._folder, self._fill_names(entry, owner))
+                    if path in self._files or not may_be_missing or set(path) & set("{*"):
+                        entries.append(path)
+        return entries
 
     def _fill_names(self, text: str, release: JsonView) -> str:
         names = {"Release.Name": release.get_text("name"), "Release.Namespace": release.get_text("namespace")}
         return _RELEASE_REFERENCE_PATTERN.sub(lambda match: names.get(match[1], self._target.name), text)
 
-    def _iter_layers(self, path: str, owner: JsonView) -> Iterator[Layer]:
-        may_be_missing = owner.get_text("missingFileHandler") not in ("", "Error")
-        for entry in self._list_entries(owner):
+    def _iter_values_inputs(self, path: str, release: JsonView) -> Iterator[HelmInput]:
+        for entry in self._list_entries(release):
             if isinstance(entry, dict):
-                if owner.get_value("valuesTemplate") and "{{" in str(entry):
+                if release.get_value("valuesTemplate") and "{{" in str(entry):
                     raise BadInput("inline templates in valuesTemplate are not supported")
-                yield self._trace_values(entry, path)
-            elif isinstance(entry, str) and (
-                entry in self._files or not may_be_missing or set(entry) & set("{*")
-            ):
-                yield self._read_values_file(entry, owner)
+                yield HelmInput.from_layer(self._trace_values(entry, path))
+            elif (outcome := self._rendered.get((id(release), entry))) is None:
+                text = hide_secret_references(decode_file(self._files, entry))
+                yield HelmInput.from_text(entry, _SOPS_SECTION_PATTERN.sub("", text))
+            elif isinstance(outcome, BadInput):
+                raise BadInput(f"{entry}: {outcome.message}")
+            else:
+                layer = self._trace_values(outcome.parse_values(entry, "kubernetes"), entry)
+                varied_text = None if outcome.varied_text == outcome.text else outcome.varied_text
+                yield HelmInput("values", outcome.text, (layer,), varied_text=varied_text)
 
-    def _read_values_file(self, path: str, owner: JsonView) -> Layer:
-        text = hide_secret_references(decode_file(self._files, path))
-        if not path.endswith(".gotmpl"):
-            layer = read_yaml_layer({path: text.encode()}, path)
-            return Layer(
-                {key: value for key, value in layer.values.items() if key != "sops"}, layer.assignments
-            )
-        values = self._rendered.get((id(owner), path))
-        if isinstance(values, BadInput):
-            raise BadInput(f"{path}: {values.message}")
-        return self._trace_values(self._render_text(path, text) if values is None else values, path)
-
-    def _iter_set_layers(self, path: str, release: JsonView) -> Iterator[Layer]:
-        for section in ("set", "setString"):
+    def _iter_set_inputs(self, path: str, release: JsonView) -> Iterator[HelmInput]:
+        options: dict[str, Option] = {"set": "set", "setString": "set-string"}
+        for section, option in options.items():
             for entry in release.get_children(section):
-                name = entry.get_text("name")
-                value = entry.get_value("value")
-                if value is None or set(name) & set("[\\"):
+                name = _escape_parameter(entry.get_text("name"))
+                if entry.get_text("value") not in ("", "~", "null"):
+                    helm_input = HelmInput(option, _escape_parameter(entry.get_text("value")), name=name)
+                elif elements := entry.get_string_list("values"):
+                    helm_input = HelmInput(
+                        option, "{" + ",".join(map(_escape_parameter, elements)) + "}", name=name
+                    )
+                else:
                     raise BadInput(f"the form of `{section}` for {name} is not supported")
-                text = str(value).lower() if isinstance(value, bool) else str(value)
-                yield self._trace_values(
-                    expand_dotted_key(name, parse_helm_parameter(text) if section == "set" else text), path
+                yield replace(
+                    helm_input, layers=(self._trace_values(helm_input.guess_parameter_values(), path),)
                 )
 
     def _trace_values(self, values: dict[str, JsonValue], path: str) -> Layer:
         state = {key: assignment for layer in self.layers for key, assignment in layer.assignments.items()}
         return build_template_layer(values, path, decode_file(self._files, path), state)
 
-    def _render_text(self, path: str, text: str) -> dict[str, JsonValue]:
+    def _render_part(self, path: str, text: str) -> RenderedText:
         # Since Helmfile 1, a plain file is no template, and its actions are filled in for each release.
         actions = (
             text if path.endswith(".gotmpl") or "`" in text else _RELEASE_REFERENCE_PATTERN.sub("", text)
         )
         if "{{" not in actions:
-            return dict(parse_first_document(path, hide_secret_references(text)).document)
-        (values,) = render_templates([Template(text)], self._target.name, self.values)
-        if isinstance(values, BadInput):
-            raise BadInput(f"{path}: {values.message}")
-        if isinstance(values.get("releases"), str):
-            raise BadInput(f"the releases of {path} depend on environment variables or commands")
-        return values
+            return RenderedText(hide_secret_references(text), hide_secret_references(text))
+        (outcome,) = render_templates([Template(text)], self._inputs)
+        if isinstance(outcome, BadInput):
+            raise BadInput(f"{path}: {outcome.message}")
+        return outcome
+
+
+def _escape_parameter(text: str) -> str:
+    return re.sub("[{},]", r"\\\g<0>", text)
 
 
 def _describe_release(release: JsonView) -> dict[str, JsonValue]:

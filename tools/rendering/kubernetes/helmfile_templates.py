@@ -1,8 +1,8 @@
-"""Renders Helmfile's templates with Helmfile itself.
+"""Computes a Helmfile's state values and templates with Helmfile itself.
 
 Threat: Helmfile runs hooks on every command, and a template can write a hook or call `exec`.
 Mechanism: Helmfile never gets a state file of the repository. It gets ours, which has no hooks, and which
-loads the repository's text as values. Values are only data. `exec` is replaced by a placeholder, and is also
+names the repository's values files in their order. Values are only data. `exec` is replaced by a placeholder, and is also
 switched off.
 """
 
@@ -10,9 +10,11 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Sequence
+from base64 import b64decode, b64encode
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
+import yaml
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
@@ -25,6 +27,7 @@ from interlock.tools.rendering.basis.unknowns import (
     merge_runs,
     vary_placeholders,
 )
+from interlock.tools.rendering.basis.yaml_dialects import Dialect
 
 _ACTION_PATTERN = re.compile(r"\{\{.{0,2000}?\}\}", re.DOTALL)
 _OUTSIDE_FUNCTION_PATTERN = re.compile(
@@ -36,6 +39,7 @@ _COMPARED_VARIABLE_PATTERN = re.compile(
 )
 _SECRET_REFERENCE_PATTERN = re.compile(r"(?:secret)?ref\+\w+://")
 _FILE_TEST_PATTERN = re.compile(r"\b(?:isFile|isDir|readDir\w*)\b")
+_OVERRIDES_FOLDER = "overrides"
 _VARIABLES = {"HELMFILE_DISABLE_INSECURE_FEATURES": "true"}
 
 
@@ -47,51 +51,113 @@ class Template:
     release: dict[str, JsonValue] = field(default_factory=dict)
 
 
-def render_templates(
-    templates: Sequence[Template], environment: str, state_values: dict[str, JsonValue]
-) -> list[dict[str, JsonValue] | BadInput]:
-    """Return the values of each template, or the error that it caused."""
+@dataclass(frozen=True)
+class RenderedText:
+    """A template's result in the first and in the second run (see `unknowns`)."""
+
+    text: str
+    varied_text: str
+
+    def parse_values(self, path: str, dialect: Dialect) -> dict[str, JsonValue]:
+        first = dict(parse_first_document(path, self.text, dialect).document)
+        if self.varied_text == self.text:
+            return first
+        values = merge_runs(first, dict(parse_first_document(path, self.varied_text, dialect).document))
+        return values if isinstance(values, dict) else {}
+
+
+@dataclass(frozen=True)
+class ValuesFile:
+    """The text of a values file, or inline values as JSON."""
+
+    text: str
+    is_template: bool = False
+
+
+@dataclass(frozen=True)
+class StatePart:
+    """What one part of a state file says about values: its defaults, and the files of the environment."""
+
+    defaults: tuple[ValuesFile, ...]
+    environment_files: tuple[ValuesFile, ...]
+    uses_fallback: bool
+
+
+@dataclass(frozen=True)
+class StateInputs:
+    """All that Helmfile computes the state values from. `overrides` are what a parent Helmfile passes."""
+
+    environment: str
+    parts: tuple[StatePart, ...] = ()
+    overrides: tuple[ValuesFile, ...] = ()
+
+
+def compute_state_values(state: StateInputs) -> dict[str, JsonValue]:
+    first, second = _run_twice([Template("")], state)
+    values = merge_runs(first.get_value("renderedvalues"), second.get_value("renderedvalues"))
+    return values if isinstance(values, dict) else {}
+
+
+def render_templates(templates: Sequence[Template], state: StateInputs) -> list[RenderedText | BadInput]:
+    """Return the text of each template, or the error that it caused."""
     if not templates:
         return []
     try:
-        inputs = _build_inputs(templates, environment, state_values, vary=False)
-        varied_inputs = _build_inputs(templates, environment, state_values, vary=True)
-        documents = _run_helmfile(inputs, environment)
-        varied_documents = documents if varied_inputs == inputs else _run_helmfile(varied_inputs, environment)
+        first, second = _run_twice(templates, state)
     except BadInput as error:
         if len(templates) == 1:
             return [error]
         middle = len(templates) // 2
-        halves = (templates[:middle], templates[middle:])
-        return [outcome for half in halves for outcome in render_templates(half, environment, state_values)]
-    merged = (merge_runs(*pair) for pair in zip(documents, varied_documents, strict=True))
-    return [document if isinstance(document, dict) else {} for document in merged]
+        return [*render_templates(templates[:middle], state), *render_templates(templates[middle:], state)]
+    return list(map(RenderedText, _iter_texts(first), _iter_texts(second)))
 
 
 def hide_secret_references(text: str) -> str:
     return _SECRET_REFERENCE_PATTERN.sub(build_placeholder("reference"), text)
 
 
-def _build_inputs(
-    templates: Sequence[Template], environment: str, state_values: dict[str, JsonValue], *, vary: bool
-) -> dict[str, bytes]:
-    texts = {"state.yaml": json.dumps(state_values, ensure_ascii=False)}
+def _run_twice(templates: Sequence[Template], state: StateInputs) -> tuple[JsonView, JsonView]:
+    inputs = _build_inputs(templates, state, vary=False)
+    varied_inputs = _build_inputs(templates, state, vary=True)
+    first = _run_helmfile(inputs, state.environment)
+    return first, first if varied_inputs == inputs else _run_helmfile(varied_inputs, state.environment)
+
+
+def _build_inputs(templates: Sequence[Template], state: StateInputs, *, vary: bool) -> dict[str, bytes]:
+    inputs: dict[str, bytes] = {}
+
+    def prepare_text(file: ValuesFile) -> bytes:
+        text = _replace_outside_inputs(file.text, vary=vary) if file.is_template else file.text
+        content = hide_secret_references(text).encode()
+        return vary_placeholders(content.replace(f'"{COMPUTED}"'.encode(), b'""')) if vary else content
+
+    def add_file(file: ValuesFile, folder: str = "values") -> str:
+        path = f"{folder}/{len(inputs):06}.yaml{'.gotmpl' if file.is_template else ''}"
+        inputs[path] = prepare_text(file)
+        return path
+
+    documents: list[object] = [{"environments": {state.environment: {}}}]
+    for part in state.parts:
+        environment: dict[str, object] = {"values": list(map(add_file, part.environment_files))}
+        if part.uses_fallback:
+            environment["mergeStrategy"] = "fallback"
+        documents.append(
+            {"values": list(map(add_file, part.defaults)), "environments": {state.environment: environment}}
+        )
+    for file in state.overrides:
+        add_file(file, _OVERRIDES_FOLDER)
     releases = []
     for index, template in enumerate(templates):
-        text = _replace_outside_inputs(template.text, vary=vary)
         # The release's own fields stay out of our state file, where Helmfile would interpret them.
-        release = json.dumps(json.dumps(template.release))
-        text = _ACTION_PATTERN.sub(lambda action: _rebind_release(action[0]), text)
-        texts[f"{index}.yaml.gotmpl"] = f"{{{{ $interlockRelease := fromJson {release} }}}}{text}"
+        text = f"{{{{ $interlockRelease := fromJson {json.dumps(json.dumps(template.release))} }}}}"
+        text += _ACTION_PATTERN.sub(lambda action: _rebind_release(action[0]), template.text)
+        # The result must come back as text, because Helm reads it by other rules than Helmfile.
+        encoded_text = b64encode(prepare_text(ValuesFile(text, is_template=True)))
+        inputs[f"{index}.yaml.gotmpl"] = b'text: "{{ tpl (b64dec "%s") . | b64enc }}"' % encoded_text
         releases.append({"name": f"r{index:06}", "chart": "./none", "values": [f"{index}.yaml.gotmpl"]})
-    if vary:
-        texts["state.yaml"] = texts["state.yaml"].replace(f'"{COMPUTED}"', '""')
-    environments = json.dumps({environment: {"values": ["state.yaml"]}})
-    inputs = {path: hide_secret_references(text).encode() for path, text in texts.items()}
-    inputs["helmfile.yaml"] = (
-        f"environments: {environments}\n---\nreleases: {json.dumps(releases)}\n".encode()
-    )
-    return {path: vary_placeholders(content) for path, content in inputs.items()} if vary else inputs
+    documents.append({"releases": releases})
+    inputs["helmfile.yaml"] = yaml.safe_dump_all(documents).encode()
+    return inputs
 
 
 def _rebind_release(action: str) -> str:
@@ -123,21 +189,15 @@ def _replace_outside_inputs(text: str, *, vary: bool) -> str:
     return _ACTION_PATTERN.sub(replace_action, text)
 
 
-def _run_helmfile(inputs: dict[str, bytes], environment: str) -> list[JsonValue]:
-    argv = (
-        find_program("helmfile"),
-        "--helm-binary",
-        find_program("helm"),
-        f"--environment={environment}",
-        "build",
-        "--embed-values",
-    )
+def _run_helmfile(inputs: dict[str, bytes], environment: str) -> JsonView:
+    options = [f"--state-values-file={path}" for path in inputs if path.startswith(_OVERRIDES_FOLDER)]
+    options += [f"--environment={environment}", "build", "--embed-values"]
+    argv = (find_program("helmfile"), "--helm-binary", find_program("helm"), *options)
     output = run_on_files(argv, inputs, variables=_VARIABLES)
-    releases = JsonView(dict(parse_first_document("helmfile build", output).document)).get_children(
-        "releases"
-    )
-    layers = (
-        release.get_value("values")
-        for release in sorted(releases, key=lambda release: release.get_text("name"))
-    )
-    return [values[0] if isinstance(values, list) and values else {} for values in layers]
+    return JsonView(dict(parse_first_document("helmfile build", output, "helmfile").document))
+
+
+def _iter_texts(state: JsonView) -> Iterator[str]:
+    for release in sorted(state.get_children("releases"), key=lambda release: release.get_text("name")):
+        encoded_texts = (values.get_text("text") for values in release.get_children("values"))
+        yield b64decode("".join(encoded_texts)).decode(errors="replace")

@@ -5,18 +5,24 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
-from posixpath import basename
+from dataclasses import dataclass, field, replace
+from functools import partial
+from posixpath import basename, join, relpath
 
 from pydantic import JsonValue
 
-from interlock.core.formats.file_tree import Files, join_repository_path
-from interlock.tools.drift.comparison.render import KUSTOMIZATION_FILE_NAMES, choose_kustomize_command
-from interlock.tools.rendering.basis.layers import decode_file, parse_first_document
+from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
+from interlock.core.formats.file_tree import Files, join_repository_path, skim_file
+from interlock.tools.rendering.basis.layers import decode_file, parse_first_document, read_yaml_layer
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, Target
-from interlock.tools.rendering.basis.programs import find_program, run_on_files
 from interlock.tools.rendering.basis.unknowns import vary_placeholders
+from interlock.tools.rendering.kubernetes.charts import find_chart_folder, list_chart_paths
+from interlock.tools.rendering.kubernetes.kustomizations import (
+    edit_kustomization,
+    find_kustomization_file,
+    run_kustomize,
+)
 from interlock.tools.rendering.kubernetes.kustomize_trace import KustomizeTrace
 from interlock.tools.rendering.kubernetes.objects import (
     has_gitops_objects,
@@ -28,9 +34,10 @@ from interlock.tools.rendering.kubernetes.objects import (
 from interlock.tools.rendering.kubernetes.substitution import Substitution, read_substitution
 
 FLUX_GROUP = "kustomize.toolkit.fluxcd.io"
-_TOP_FOLDER = "top"
 _REMOTE_PATTERN = re.compile(r"://|^git@|^github\.com/")
 _NAMESPACE_PATTERN = re.compile(rb"""(?m)^namespace: *["']?([a-z0-9-]+)["']?[ \r]*(?:#|$)""")
+_CHART_PATTERN = re.compile(rb"""(?:\bchart|/spec/chart"?,?\s+"?value)"?: *["']?([\w./-]{1,300})""")
+"""The chart of a HelmRelease, or a JSON patch of it."""
 _MIN_SHORTENED_BYTES = 20_000
 
 
@@ -38,23 +45,35 @@ _MIN_SHORTENED_BYTES = 20_000
 class Overlay(Target):
     """Files and kustomization folders that are deployed together.
 
-    `overrides` are kustomization fields that the deployer adds, with paths from the repository's root.
-    `override_lines` has their assignments by dotted key.
+    `overrides` are kustomization fields that the deployer writes into the folder's kustomization, and
+    `override_lines` has their assignments by dotted key. `chart_paths` are those of `paths` that only its
+    HelmReleases read.
     """
 
     resources: tuple[str, ...]
+    chart_paths: frozenset[str] = frozenset()
     overrides: Mapping[str, JsonValue] = field(default_factory=dict)
     override_lines: Mapping[str, Assignment] = field(default_factory=dict)
     substitution: Substitution | None = None
 
+    def add_charts(self, files: Files) -> Overlay:
+        """Return the overlay with the files of the charts in this repository that its HelmReleases name."""
+        if not any(skim_file(files, path, _mentions_helm_release) for path in self.paths):
+            return self
+        folders = {folder for path in self.paths for folder in skim_file(files, path, _list_chart_locations)}
+        charts = (list_chart_paths(files, find_chart_folder(files, folder)) for folder in folders)
+        chart_paths = frozenset[str]().union(*charts) - self.paths
+        return replace(self, paths=self.paths | chart_paths, chart_paths=chart_paths)
+
     def can_have_children(self, files: Files) -> bool:
-        return has_gitops_objects(files, self.paths)
+        return has_gitops_objects(files, self.paths - self.chart_paths)
 
     def evaluate(self, files: Files) -> Evaluation:
+        own_files = {path: files[path] for path in sorted(self.paths - self.chart_paths)}
+        if not self.keeps_definitions:
+            own_files = {path: _drop_schemas(content) for path, content in own_files.items()}
         notes: list[str] = []
-        inputs = {f"{_TOP_FOLDER}/{path}": _prepare_file(files, path, notes) for path in sorted(self.paths)}
-        top_fields: dict[str, JsonValue] = {**self.overrides, "resources": list(self.resources)}
-        inputs["kustomization.yaml"] = json.dumps(_move_below_top_folder(top_fields)).encode()
+        inputs = {path: _drop_remote_resources(own_files, path, notes) for path in own_files}
         manifests = self._render_objects(inputs)
         varied_inputs = {path: vary_placeholders(content) for path, content in inputs.items()}
         # The name of a generated object ends in a hash of its content.
@@ -64,9 +83,8 @@ class Overlay(Target):
             if basename(path) in KUSTOMIZATION_FILE_NAMES
         ):
             manifests = merge_object_runs(manifests, self._render_objects(varied_inputs))
-        trace = KustomizeTrace(
-            {path: _drop_schemas(files[path]) for path in self.paths}, top_fields, self.override_lines
-        )
+        top_fields = {**self.overrides, **self._generate_kustomization()}
+        trace = KustomizeTrace(own_files, self.folder or "", top_fields, self.override_lines)
         settings = list_object_settings(manifests, trace.find_assignments)
         return Evaluation(tuple(settings), manifests, notes=tuple(notes), is_complete=not notes)
 
@@ -76,27 +94,33 @@ class Overlay(Target):
         return {match[1].decode() for path in paths for match in _NAMESPACE_PATTERN.finditer(files[path])}
 
     def _render_objects(self, inputs: Files) -> dict[str, Manifest]:
+        parse = partial(parse_objects, keeps_definitions=self.keeps_definitions)
         if not (self.overrides or self.substitution) and self.paths.issuperset(self.resources):
-            texts = {path: decode_file(inputs, f"{_TOP_FOLDER}/{path}") for path in self.resources}
             return name_objects(
-                [manifest for path, text in texts.items() for manifest in parse_objects(path, text)]
+                [manifest for path in self.resources for manifest in parse(path, decode_file(inputs, path))]
             )
-        program, verb = choose_kustomize_command()
-        # Flux allows files outside a kustomization's folder. The sandbox holds only the inputs.
-        output = run_on_files(
-            (find_program(program), verb, "--load-restrictor=LoadRestrictionsNone", "."),
-            inputs,
-            only_reads=True,
-        )
-        path = self.folder or "."
+        folder = self.folder or ""
+        output = run_kustomize({**inputs, **self._edit_kustomization(inputs)}, folder)
+        path = find_kustomization_file(inputs, folder) or folder or "."
         substitution = self.substitution
         if substitution is None and FLUX_GROUP in output:
-            manifests = parse_objects(path, output)
+            manifests = parse(path, output)
             own_objects = (manifest for manifest in manifests if get_flux_path(manifest) == self.folder)
             substitution = next((read_substitution(manifest, manifests) for manifest in own_objects), None)
-        return name_objects(
-            parse_objects(path, substitution.substitute_objects(output) if substitution else output)
-        )
+        return name_objects(parse(path, substitution.substitute_objects(output) if substitution else output))
+
+    def _edit_kustomization(self, inputs: Files) -> Files:
+        """Return the kustomization that the deployer writes into the folder, if it writes one."""
+        path = find_kustomization_file(inputs, self.folder or "")
+        if path and not self.overrides:
+            return {}
+        kustomization = read_yaml_layer(inputs, path).values if path else self._generate_kustomization()
+        fields = edit_kustomization(kustomization, self.overrides, sorts_entries=self.deployer == "argocd")
+        path = path or join(self.folder or "", KUSTOMIZATION_FILE_NAMES[0])
+        return {path: json.dumps(fields, ensure_ascii=False).encode()}
+
+    def _generate_kustomization(self) -> dict[str, JsonValue]:
+        return {"resources": [relpath(f"/{path}", f"/{self.folder or ''}") for path in self.resources]}
 
 
 def get_flux_path(manifest: Manifest) -> str | None:
@@ -106,18 +130,18 @@ def get_flux_path(manifest: Manifest) -> str | None:
     return join_repository_path("", manifest.get_string("spec", "path"))
 
 
-def _move_below_top_folder(fields: dict[str, JsonValue]) -> dict[str, JsonValue]:
-    moved_fields = dict(fields)
-    for key in ("resources", "components"):
-        if isinstance(paths := fields.get(key), list):
-            moved_fields[key] = [f"{_TOP_FOLDER}/{path}" for path in paths]
-    return moved_fields
+def _mentions_helm_release(_path: str, content: bytes) -> bool:
+    return b"HelmRelease" in content
 
 
-def _prepare_file(files: Files, path: str, notes: list[str]) -> bytes:
+def _list_chart_locations(_path: str, content: bytes) -> frozenset[str]:
+    return frozenset(join_repository_path("", name.decode()) for name in _CHART_PATTERN.findall(content))
+
+
+def _drop_remote_resources(files: Files, path: str, notes: list[str]) -> bytes:
     """Return a file without the resources that need the network."""
     if basename(path) not in KUSTOMIZATION_FILE_NAMES:
-        return _drop_schemas(files[path])
+        return files[path]
     text = decode_file(files, path)
     document = dict(parse_first_document(path, text).document)
     for key in ("resources", "bases"):
@@ -125,7 +149,7 @@ def _prepare_file(files: Files, path: str, notes: list[str]) -> bytes:
         if isinstance(entries, list) and any(_REMOTE_PATTERN.search(str(entry)) for entry in entries):
             document[key] = [entry for entry in entries if not _REMOTE_PATTERN.search(str(entry))]
             notes.append(f"the remote resources of {path} were not read")
-            text = json.dumps({"buildMetadata": [], **document})
+            text = json.dumps({"buildMetadata": [], **document}, ensure_ascii=False)
     return text.encode()
 
 

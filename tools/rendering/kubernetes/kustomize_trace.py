@@ -17,7 +17,6 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_user_pattern
-from interlock.tools.edits.rendering import find_kustomization_file
 from interlock.tools.rendering.basis.layers import (
     decode_file,
     is_same_scalar,
@@ -25,8 +24,10 @@ from interlock.tools.rendering.basis.layers import (
     parse_documents,
     parse_first_document,
 )
-from interlock.tools.rendering.basis.manifests import FieldPath, Manifest
+from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Assignment
+from interlock.tools.rendering.basis.yaml_dialects import FieldPath
+from interlock.tools.rendering.kubernetes.kustomizations import find_kustomization_file
 
 _Locate = Callable[[FieldPath], tuple[str, int]]
 _INDEX_PATTERN = re.compile(r"\[[^\[\]]*\]")
@@ -49,7 +50,7 @@ class KustomizeTrace:
     """All assignments of a kustomization, in the order in which Kustomize applies them."""
 
     def __init__(
-        self, files: Files, top_fields: dict[str, JsonValue], top_lines: Mapping[str, Assignment]
+        self, files: Files, folder: str, top_fields: dict[str, JsonValue], top_lines: Mapping[str, Assignment]
     ) -> None:
         self._files = files
         self._candidates: dict[str, list[_Candidate]] = {}
@@ -60,7 +61,7 @@ class KustomizeTrace:
             for key, path, _ in iter_leaves(top_fields)
             if key in top_lines
         }
-        self._add_kustomization("", JsonView(top_fields), lambda path: places.get(path, ("", 0)))
+        self._add_kustomization(folder, JsonView(top_fields), lambda path: places.get(path, ("", 0)))
 
     def find_assignments(self, manifest: Manifest, key: str, value: JsonValue) -> tuple[Assignment, ...]:
         kind = manifest.kind
@@ -118,7 +119,7 @@ class KustomizeTrace:
     def _add_resource(self, path: str) -> None:
         with suppress(BadInput):
             if path in self._files:
-                for document in parse_documents(path, decode_file(self._files, path)):
+                for document in parse_documents(path, decode_file(self._files, path), "helmfile"):
                     self._resource_names.setdefault(document.kind, set()).add(document.name)
                     self._add_document(document.kind, document.name, document, 0)
             elif path not in self._visited_folders and (file := find_kustomization_file(self._files, path)):
@@ -155,7 +156,7 @@ class KustomizeTrace:
                 path = join_repository_path(folder, patch.get_text("path"))
                 line_offset = 0
                 text = decode_file(self._files, path)
-            documents = parse_documents(path, text)
+            documents = parse_documents(path, text, "helmfile")
             for document in documents:
                 if patch.get_value("target"):
                     self._add_document(

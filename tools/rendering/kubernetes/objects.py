@@ -10,7 +10,7 @@ from dataclasses import replace
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files
+from interlock.core.formats.file_tree import Files, skim_file
 from interlock.tools.rendering.basis.layers import iter_leaves
 from interlock.tools.rendering.basis.manifests import Manifest, parse_manifests
 from interlock.tools.rendering.basis.model import Assignment, Setting
@@ -25,18 +25,20 @@ _IDENTITY_KEYS = ("apiVersion", "kind")
 
 
 def has_gitops_objects(files: Files, paths: Iterable[str]) -> bool:
-    contents = (files.get(path, b"") for path in paths)
-    return any(
-        (b"kustomize.toolkit" in content or b"argoproj" in content) and _PARENT_PATTERN.search(content)
-        for content in contents
+    return any(skim_file(files, path, _has_gitops_object) for path in paths if path in files)
+
+
+def _has_gitops_object(_path: str, content: bytes) -> bool:
+    return (b"kustomize.toolkit" in content or b"argoproj" in content) and bool(
+        _PARENT_PATTERN.search(content)
     )
 
 
-def parse_objects(path: str, text: str) -> list[Manifest]:
-    manifests, problem = parse_manifests(path, text)
+def parse_objects(path: str, text: str, *, keeps_definitions: bool = False) -> list[Manifest]:
+    manifests, problem = parse_manifests(path, text, keeps_definitions=keeps_definitions)
     if problem:
         raise BadInput(problem)
-    return [manifest for manifest in manifests if manifest.kind != "CustomResourceDefinition"]
+    return manifests
 
 
 def remove_name_hash(name: str) -> str:
@@ -94,7 +96,14 @@ def list_object_settings(manifests: Mapping[str, Manifest], trace: Trace) -> lis
 
 
 def is_manifest_file(files: Files, path: str) -> bool:
-    if not path.endswith((".yaml", ".yml")) or b"backstage.io/v1" in files[path]:
+    return path.endswith((".yaml", ".yml", ".json")) and skim_file(files, path, _has_object)
+
+
+def _has_object(path: str, content: bytes) -> bool:
+    if b"apiVersion" not in content or b"backstage.io/v1" in content:
         return False
-    text = b"\n" + files[path].removeprefix(b"\xef\xbb\xbf")
-    return all(key in text for key in (b"\napiVersion:", b"\nkind:", b"\nmetadata:"))
+    text = b"\n" + content.removeprefix(b"\xef\xbb\xbf")
+    if all(key in text for key in (b"\napiVersion:", b"\nkind:", b"\nmetadata:")):
+        return True
+    is_json_or_list = b'"apiVersion"' in text or b"\nitems:" in text or b"{apiVersion:" in text
+    return is_json_or_list and bool(parse_manifests(path, text.decode(errors="replace"))[0])

@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from posixpath import dirname
 from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files, join_repository_path
+from interlock.core.formats.file_tree import Files, join_repository_path, skim_file
 from interlock.core.hcl.blocks import Block
 from interlock.core.hcl.module_files import is_override_file, list_module_code_files
 from interlock.core.hcl.parser import read_node_text
@@ -75,12 +76,14 @@ def collect_module_files(files: Files, folder: str) -> frozenset[str]:
         current_folder = pending_folders.pop()
         for path in list_module_code_files(files, current_folder):
             paths.add(path)
-            called_folders = {
-                join_repository_path(current_folder, source) for source in _iter_local_sources(files[path])
-            }
+            called_folders = skim_file(files, path, _list_called_folders)
             pending_folders += called_folders - visited_folders
             visited_folders |= called_folders
     return frozenset(paths)
+
+
+def _list_called_folders(path: str, content: bytes) -> set[str]:
+    return {join_repository_path(dirname(path), source) for source in _iter_local_sources(content)}
 
 
 def _iter_local_sources(content: bytes) -> Iterator[str]:

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from posixpath import basename, dirname
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files
+from interlock.core.formats.file_tree import Files, skim_file
 from interlock.core.hcl.module_files import (
     CODE_FILE_SUFFIXES,
     VARIABLE_FILE_SUFFIXES,
@@ -27,6 +27,7 @@ from interlock.tools.rendering.basis.environments import (
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.terraform.module import evaluate_root_module
 from interlock.tools.rendering.terraform.module_code import collect_module_files
+from interlock.tools.rendering.terraform.named_files import select_terraform_inputs
 from interlock.tools.rendering.terraform.variables import parse_variable_block, parse_variable_file
 
 _DECLARATION_PATTERN = re.compile(rb'(?m)^[ \t]*variable\s+"?([\w-]+)')
@@ -44,18 +45,17 @@ class TerraformRoot(Target):
 
     variable_files: tuple[str, ...]
 
+    def select_inputs(self, files: Files, paths: frozenset[str]) -> frozenset[str]:
+        return select_terraform_inputs(files, self, paths)
+
     def evaluate(self, files: Files) -> Evaluation:
         inputs = [value for path in self.variable_files for value in parse_variable_file(path, files[path])]
         return evaluate_root_module(files, self.folder or "", inputs, {})
 
 
 def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | None]) -> list[TerraformRoot]:
-    code_files = {path: files[path] for path in files if path.endswith(CODE_FILE_SUFFIXES)}
-    folders = {
-        dirname(path)
-        for path, content in code_files.items()
-        if _CONTENT_PATTERN.search(content) or path.endswith(".json")
-    }
+    code_paths = (path for path in files if path.endswith(CODE_FILE_SUFFIXES))
+    folders = {dirname(path) for path in code_paths if skim_file(files, path, _has_content)}
     module_files = {folder: collect_module_files(files, folder) for folder in sorted(folders)}
     called_folders = {
         dirname(path)
@@ -68,13 +68,13 @@ def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | No
     }
     for folder, names in declared_names.items():
         for path in list_module_code_files(files, folder):
-            names.update(name.decode() for name in _DECLARATION_PATTERN.findall(files[path]))
+            names.update(skim_file(files, path, _list_declared_names))
     automatic_files = {folder: list_variable_files(files, folder) for folder in folders}
     named_files: dict[str, list[str]] = {folder: [] for folder in declared_names}
     root_index = _RootIndex(declared_names)
     for path in sorted(path for path in files if path.endswith(VARIABLE_FILE_SUFFIXES)):
         if path not in automatic_files.get(dirname(path), ()):
-            for folder in root_index.select_roots(path, _read_variable_names(path, files[path])):
+            for folder in root_index.select_roots(path, skim_file(files, path, _read_variable_names)):
                 named_files[folder].append(path)
     return [
         TerraformRoot(
@@ -89,6 +89,14 @@ def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | No
         for folder, paths in named_files.items()
         for environment, variable_files in _iter_environments(folder, paths)
     ]
+
+
+def _has_content(path: str, content: bytes) -> bool:
+    return path.endswith(".json") or bool(_CONTENT_PATTERN.search(content))
+
+
+def _list_declared_names(_path: str, content: bytes) -> set[str]:
+    return {name.decode() for name in _DECLARATION_PATTERN.findall(content)}
 
 
 def _read_variable_names(path: str, content: bytes) -> set[str]:

@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import hashlib
+import inspect
+import json
 import re
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache, lru_cache, partial
-from posixpath import basename
-from typing import TYPE_CHECKING
+from pathlib import Path
+from posixpath import basename, join
+from typing import TYPE_CHECKING, TypedDict
 
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files, list_direct_files
+from interlock.core.formats.file_tree import Files, list_direct_files, skim_file
 from interlock.core.hcl.blocks import Block
 from interlock.core.hcl.expressions import (
     evaluate_call_arguments,
@@ -24,10 +28,13 @@ from interlock.core.hcl.expressions import (
 )
 from interlock.core.hcl.module_files import list_module_code_files, list_variable_files
 from interlock.core.hcl.parser import read_node_text
+from interlock.index.store.schema import hash_indexing_code
 from interlock.tools.rendering.basis.model import Evaluation, Setting, Target
+from interlock.tools.rendering.basis.programs import get_result_cache
 from interlock.tools.rendering.basis.unknowns import COMPUTED
 from interlock.tools.rendering.terraform.module import evaluate_root_module
 from interlock.tools.rendering.terraform.module_code import collect_module_files
+from interlock.tools.rendering.terraform.named_files import select_terraform_inputs
 from interlock.tools.rendering.terraform.syntax import map_nested_expressions
 from interlock.tools.rendering.terraform.terragrunt_scope import (
     ENVIRONMENT_VARIABLE_PATTERN,
@@ -44,7 +51,13 @@ from interlock.tools.rendering.terraform.variables import (
     locate_leaves,
     parse_variable_file,
 )
-from interlock.tools.terraform.terragrunt.units import Layer, Unit, read_terragrunt_units
+from interlock.tools.terraform.terragrunt.configs import UNIT_FILE
+from interlock.tools.terraform.terragrunt.units import (
+    Layer,
+    Unit,
+    list_unit_folders,
+    read_unit,
+)
 
 if TYPE_CHECKING:
     from tree_sitter import Node
@@ -54,12 +67,15 @@ _MAX_LOCAL_HOPS = 5
 
 @dataclass(frozen=True, eq=False, kw_only=True)
 class TerragruntUnit(Target):
-    """A unit. `folder` is that of its module, or None if the module is not in the repository."""
+    """The unit in `unit_folder`. `folder` is that of its module, or None if that is not in the repository."""
 
-    config: Unit
+    unit_folder: str
+
+    def select_inputs(self, files: Files, paths: frozenset[str]) -> frozenset[str]:
+        return select_terraform_inputs(files, self, paths)
 
     def evaluate(self, files: Files) -> Evaluation:
-        unit = self.config
+        unit = read_unit(open_configs(files), self.unit_folder)
         if unit.parse_error:
             raise BadInput(unit.parse_error)
         inputs = [*_iter_inputs(files, unit), *_iter_variable_file_inputs(files, unit, self.folder)]
@@ -69,29 +85,88 @@ class TerragruntUnit(Target):
         return Evaluation(tuple(_iter_input_settings(inputs)), is_complete=is_complete)
 
 
+class _Outline(TypedDict):
+    """What the configuration of a unit names. It holds while the files at `paths` have this `digest`."""
+
+    digest: str
+    paths: list[str]
+    includes: list[str]
+    has_source: bool
+    folder: str | None
+    notes: list[str]
+
+
 def find_terragrunt_targets(files: Files) -> list[TerragruntUnit]:
+    """A `terragrunt.hcl` that other units include and that has no source is shared configuration, not a unit."""
+    outlines = _read_outlines(files)
+    included_paths = {path for outline in outlines.values() for path in outline["includes"]}
     collect_called_files = cache(partial(collect_module_files, files))
     targets = []
-    for unit in read_terragrunt_units(files, open_configs(files)):
-        environment, name = split_unit_environment(unit.path)
-        folder = _find_module_folder(files, unit)
-        paths = collect_config_files(files, unit)
-        paths.update(list_module_code_files(files, unit.path))
-        paths.update(path for path in _list_unit_variable_files(files, unit, folder) if path in files)
-        if folder is not None:
-            paths |= collect_called_files(folder)
+    for unit_folder, outline in outlines.items():
+        if join(unit_folder, UNIT_FILE) in included_paths and not outline["has_source"]:
+            continue
+        environment, name = split_unit_environment(unit_folder)
+        folder = outline["folder"]
+        module_paths = frozenset() if folder is None else collect_called_files(folder)
         targets.append(
             TerragruntUnit(
                 deployer="terragrunt",
                 environment=environment,
                 unit=name,
                 folder=folder,
-                paths=frozenset(paths),
-                notes=tuple(_iter_assumptions(files, unit, folder)),
-                config=unit,
+                paths=module_paths.union(outline["paths"], list_module_code_files(files, unit_folder)),
+                notes=tuple(outline["notes"]),
+                unit_folder=unit_folder,
             )
         )
     return targets
+
+
+def _read_outlines(files: Files) -> dict[str, _Outline]:
+    """Evaluate only the configurations that changed since the last time, which may be in another process."""
+    unit_folders = list_unit_folders(files)
+    result_cache = get_result_cache() if unit_folders else None
+    key = [b"terragrunt", _hash_own_code(), ascii(list(files)).encode()] if result_cache else []
+    old_outlines: dict[str, _Outline] = json.loads((result_cache and result_cache.read_result(key)) or "{}")
+    configs = open_configs(files)
+    outlines = {}
+    for folder in unit_folders:
+        outline = old_outlines.get(folder)
+        if outline is None or outline["digest"] != _digest_files(files, outline["paths"]):
+            outline = _build_outline(files, read_unit(configs, folder))
+        outlines[folder] = outline
+    if result_cache and outlines != old_outlines:
+        result_cache.write_result(key, json.dumps(outlines).encode())
+    return outlines
+
+
+def _build_outline(files: Files, unit: Unit) -> _Outline:
+    folder = _find_module_folder(files, unit)
+    variable_paths = (path for path in _list_unit_variable_files(files, unit, folder) if path in files)
+    paths = sorted(collect_config_files(files, unit).union(variable_paths))
+    return _Outline(
+        digest=_digest_files(files, paths),
+        paths=paths,
+        includes=[str(include.value) for include in unit.includes],
+        has_source=unit.source is not None,
+        folder=folder,
+        notes=list(_iter_assumptions(files, unit, folder)),
+    )
+
+
+def _digest_files(files: Files, paths: list[str]) -> str:
+    return hashlib.sha256(b"".join(skim_file(files, path, _digest_content) for path in paths)).hexdigest()
+
+
+def _digest_content(_path: str, content: bytes) -> bytes:
+    return hashlib.sha256(content).digest()
+
+
+@cache
+def _hash_own_code() -> bytes:
+    folders = (Path(__file__).parent, Path(inspect.getfile(Unit)).parent)
+    code = b"".join(path.read_bytes() for folder in folders for path in sorted(folder.glob("*.py")))
+    return hash_indexing_code().encode() + hashlib.sha256(code).digest()
 
 
 def _find_module_folder(files: Files, unit: Unit) -> str | None:

@@ -116,16 +116,20 @@ class Layer:
         )
 
 
-def read_terragrunt_units(files: Mapping[str, bytes], configs: Configs | None = None) -> list[Unit]:
+def read_terragrunt_units(files: Mapping[str, bytes]) -> list[Unit]:
     """Read up to `_MAX_UNITS` units, sorted by path.
 
     A `terragrunt.hcl` that other units include and that has no source is shared configuration, not a unit.
     """
-    configs = configs or Configs(FileTree(files))
-    paths = sorted(f"/{name}" for name in files if name.rpartition("/")[2] == UNIT_FILE)[:_MAX_UNITS]
-    units = [_build_unit_from_config(configs, path) for path in paths]
+    configs = Configs(FileTree(files))
+    units = [read_unit(configs, folder) for folder in list_unit_folders(files)]
     included_files = {str(include.value) for unit in units for include in unit.includes}
     return [unit for unit in units if join(unit.path, UNIT_FILE) not in included_files or unit.source]
+
+
+def list_unit_folders(files: Mapping[str, bytes]) -> list[str]:
+    paths = sorted(name for name in files if name.rpartition("/")[2] == UNIT_FILE)
+    return list(map(dirname, paths[:_MAX_UNITS]))
 
 
 def read_terragrunt_unit(
@@ -135,12 +139,9 @@ def read_terragrunt_unit(
 
     `environment_names` are the environment variables that are set, as in `Configs`.
     """
-    unit_file = join(folder, UNIT_FILE)
-    return (
-        _build_unit_from_config(Configs(files, environment_names), f"/{unit_file}")
-        if unit_file in files
-        else None
-    )
+    if join(folder, UNIT_FILE) not in files:
+        return None
+    return read_unit(Configs(files, environment_names), folder)
 
 
 def list_stack_files(files: Mapping[str, bytes]) -> list[str]:
@@ -148,8 +149,9 @@ def list_stack_files(files: Mapping[str, bytes]) -> list[str]:
     return sorted(name for name in files if name.rpartition("/")[2] == STACK_FILE)
 
 
-def _build_unit_from_config(configs: Configs, path: str) -> Unit:
-    folder, config = dirname(path).lstrip("/"), configs.get_parsed_file(path)
+def read_unit(configs: Configs, folder: str) -> Unit:
+    path = join("/", folder, UNIT_FILE)
+    config = configs.get_parsed_file(path)
     if config is None:
         return Unit(folder, parse_error=f"{path.lstrip('/')} cannot be read: its grammar is broken")
     unit_layer = Layer(config, ConfigScope(configs, path, path))

@@ -28,6 +28,7 @@ from interlock.tools.values.lookup.units import (
     Comparison,
     Unit,
     can_unit_match,
+    drop_stand_ins,
     evaluate_units,
     iter_comparisons,
     list_units,
@@ -82,14 +83,15 @@ class _Lookup:
                 )
 
     def list_environments(self) -> None:
-        units = [unit for unit in self._units if unit.is_deployed]
+        all_units = drop_stand_ins(self._units)
+        units = [unit for unit in all_units if unit.is_deployed]
         self.report.unit_count = len(units)
         self.report.presence = group_presence(
             (f"{unit.tree.name} ({unit.deployer})", unit.targets, unit.name) for unit in units
         )
-        if len(units) < len(self._units):
+        if len(units) < len(all_units):
             self.limits.append(
-                f"{len(self._units) - len(units)} folders that no Flux object deploys are not listed"
+                f"{len(all_units) - len(units)} folders that no Flux object deploys are not listed"
             )
         parents = [
             unit
@@ -101,6 +103,7 @@ class _Lookup:
 
     def compare_settings(self, live_reader: LiveReader) -> None:
         units = [unit for unit in self._units if can_unit_match(unit, self._setting, self._where)]
+        units = drop_stand_ins(units)
         units.sort(key=lambda unit: (not unit.is_deployed, not self._where.matches_text(unit.name)))
         self.report.mode = "values"
         if self._args.differences:

@@ -5,8 +5,10 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import count
 
 from interlock.core.cancellation import map_in_threads
+from interlock.core.progress import report_progress
 from interlock.tools.knowledge.trees import Tree
 from interlock.tools.rendering.basis.environments import remove_environment
 from interlock.tools.rendering.basis.layers import get_leaf_name
@@ -82,6 +84,20 @@ def list_units(tree: Tree, environments: Sequence[str], deadline: float) -> list
     return list(units.values())
 
 
+def drop_stand_ins(units: Sequence[Unit]) -> list[Unit]:
+    """Leave out the charts with assumed values that another of the units renders with its real ones."""
+    for unit in units:
+        if unit.deployer == "helm":
+            neighbours = [
+                target for other in units if other.tree is unit.tree for target in other.targets.values()
+            ]
+            is_stand_in = unit.tree.evaluator.is_stand_in
+            unit.targets = {
+                name: target for name, target in unit.targets.items() if not is_stand_in(target, neighbours)
+            }
+    return [unit for unit in units if unit.targets]
+
+
 def can_unit_match(unit: Unit, setting: Words, where: Words) -> bool:
     """Return whether the words occur in a unit's inputs. It saves the evaluation of most units."""
     evaluator = unit.tree.evaluator
@@ -98,7 +114,11 @@ def can_unit_match(unit: Unit, setting: Words, where: Words) -> bool:
 def evaluate_units(units: Sequence[Unit], deadline: float) -> None:
     """Fill in the evaluations. No program starts after the deadline."""
 
+    jobs = [(unit, environment) for unit in units for environment in unit.targets]
+    job_numbers = count(1)
+
     def evaluate_in_time(job: tuple[Unit, str]) -> Evaluation:
+        report_progress(f"evaluating unit {next(job_numbers)} of {len(jobs)}")
         unit, environment = job
         target = unit.targets[environment]
         if time.monotonic() < deadline or unit.tree.evaluator.is_evaluated(target):
@@ -107,7 +127,6 @@ def evaluate_units(units: Sequence[Unit], deadline: float) -> None:
             notes=("not evaluated in time; ask again to go on, or narrow the question",), is_complete=False
         )
 
-    jobs = [(unit, environment) for unit in units for environment in unit.targets]
     for (unit, environment), evaluation in zip(
         jobs, map_in_threads(evaluate_in_time, jobs, _WORKERS), strict=True
     ):

@@ -2,17 +2,26 @@
 
 from __future__ import annotations
 
+import json
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.gitops import list_application_sources
+from interlock.core.clusters.gitops import list_application_sources, list_value_files
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.file_tree import join_repository_path
 from interlock.core.formats.json_view import JsonView
+from interlock.tools.rendering.basis.unknowns import build_placeholder
+from interlock.tools.rendering.kubernetes.helm_values import (
+    HelmInput,
+    Option,
+    expand_dotted_key,
+    merge_helm_values,
+    parse_helm_parameter,
+)
 
 _ANY_FIELD = "*"
 _FIELD_BY_KUSTOMIZE_OVERRIDE = {
@@ -29,7 +38,9 @@ class Delivery:
 
     `path` is None for an external chart, of which only the `value_files` are in the repository. `overrides`
     pairs each setting that is applied on top of the files with the field that it may set. '*' means any
-    field.
+    field. `helm_inputs` give `values` to Helm as Argo CD does.
+
+    Signed edits hold a digest of this object's `repr`, so it must stay as it is.
     """
 
     declared_by: str
@@ -45,6 +56,7 @@ class Delivery:
     value_files: tuple[str, ...] = ()
     values: Mapping[str, JsonValue] = field(default_factory=dict)
     overrides: tuple[tuple[str, str], ...] = ()
+    helm_inputs: tuple[HelmInput, ...] = field(default=(), repr=False)
 
     def find_override_for_field(self, field_name: str) -> str:
         """Return the name of the override that may set this field on top of the files, or '' if there is
@@ -59,7 +71,7 @@ class Delivery:
 def parse_argocd_deliveries(app: KubeObject) -> list[Delivery]:
     """Return a delivery for each source of an Argo CD Application that produces objects."""
     sources = list_application_sources(app)
-    references = {f"${source.get_text('ref')}": source for source in sources if source.get_text("ref")}
+    references = {source.get_text("ref"): source for source in sources if source.get_text("ref")}
     return [
         _parse_argocd_source(app, source, references)
         for source in sources
@@ -83,39 +95,32 @@ def parse_flux_delivery(kustomization: KubeObject, repository_url: str = "", bra
     )
 
 
-def merge_helm_values(
-    base: Mapping[str, JsonValue], override: Mapping[str, JsonValue]
-) -> dict[str, JsonValue]:
-    """Merge values as Helm does: mappings are merged key by key, and all other values are replaced."""
-    merged = dict(base)
-    for key, value in override.items():
-        base_value = merged.get(key)
-        merged[key] = (
-            merge_helm_values(base_value, value)
-            if isinstance(base_value, dict) and isinstance(value, dict)
-            else value
-        )
-    return merged
+def iter_argocd_inputs(helm: JsonView, application_name: str) -> Iterator[tuple[str, HelmInput]]:
+    """Yield the inline values and parameters that Argo CD gives to Helm, each with its key below `helm`."""
+    if values := helm.get_value("valuesObject"):
+        yield "valuesObject", HelmInput("values", json.dumps(values, ensure_ascii=False))
+    elif text := helm.get_text("values"):
+        yield "values", HelmInput("values", text)
 
+    def fill_variable(match: re.Match[str]) -> str:
+        if match[0] == "$$":
+            return "$"
+        return application_name if match[1] == "ARGOCD_APP_NAME" else build_placeholder(match[1])
 
-def expand_dotted_key(name: str, value: JsonValue) -> dict[str, JsonValue]:
-    """Return the nested values that `--set a.b=value` produces."""
-    *parent_keys, last_key = name.split(".")
-    values: dict[str, JsonValue] = {last_key: value}
-    for key in reversed(parent_keys):
-        values = {key: values}
-    return values
+    for parameter in helm.get_children("parameters"):
+        name = parameter.get_text("name")
+        text = re.sub(r"\$\$|\$\{?(\w+)\}?", fill_variable, parameter.get_text("value"))
+        if not (text.startswith("{") and text.endswith("}")):  # that is Helm's form of a list
+            text = re.sub(r"(?<!\\),", r"\\,", text)
+        option: Option = "set-string" if parameter.get_bool("forceString") else "set"
+        yield f"parameters[{name}].value", HelmInput(option, text, name=name)
 
 
 def _parse_argocd_source(app: KubeObject, source: JsonView, references: Mapping[str, JsonView]) -> Delivery:
     helm, kustomize = source.get_child("helm"), source.get_child("kustomize")
     path = None if source.get_text("chart") else join_repository_path("", source.get_text("path"))
-    value_file_names = helm.get_string_list("valueFiles")
-    referenced_sources = [
-        references.get(file_name.partition("/")[0])
-        for file_name in value_file_names
-        if file_name.startswith("$")
-    ]
+    value_files = list_value_files(source)
+    referenced_sources = [references.get(reference) for reference, _ in value_files if reference]
     repository_source = (
         referenced_sources[-1] if path is None and referenced_sources and referenced_sources[-1] else source
     )
@@ -131,18 +136,12 @@ def _parse_argocd_source(app: KubeObject, source: JsonView, references: Mapping[
         referenced_source is None
         or _get_repository_and_revision(referenced_source) != _get_repository_and_revision(repository_source)
         for referenced_source in referenced_sources
-    ) or any("://" in file_name for file_name in value_file_names):
+    ) or any("://" in file_name for _, file_name in value_files):
         overrides.append(("a file of values from another repository", _ANY_FIELD))
     values, all_understood = _parse_inline_helm_values(app, helm)
     if not all_understood:
         overrides.append(("helm.parameters", _ANY_FIELD))
-    files = [
-        join_repository_path("", file_name.partition("/")[2])
-        if file_name.startswith("$")
-        else join_repository_path(path or "", file_name)
-        for file_name in value_file_names
-        if path is not None or file_name.startswith("$")
-    ]
+    files = [file_name for reference, file_name in value_files if reference or path is not None]
     return Delivery(
         str(app),
         *_get_repository_and_revision(repository_source),
@@ -155,6 +154,7 @@ def _parse_argocd_source(app: KubeObject, source: JsonView, references: Mapping[
         value_files=tuple(files),
         values=values,
         overrides=tuple(overrides),
+        helm_inputs=tuple(helm_input for _, helm_input in iter_argocd_inputs(helm, app.name)),
     )
 
 
@@ -181,12 +181,3 @@ def _parse_inline_helm_values(app: KubeObject, helm: JsonView) -> tuple[dict[str
         value = text if parameter.get_bool("forceString") else parse_helm_parameter(text)
         values = merge_helm_values(values, expand_dotted_key(name, value))
     return values, all_understood
-
-
-def parse_helm_parameter(text: str) -> JsonValue:
-    """Parse a value as `helm --set` does. Digits with a leading zero, or beyond 64 bits, stay a string."""
-    if text.lower() in ("true", "false"):
-        return text.lower() == "true"
-    if re.fullmatch(r"0|-?[1-9][0-9]{0,18}", text) and -(2**63) <= int(text) < 2**63:
-        return int(text)
-    return text

@@ -1,0 +1,96 @@
+"""The arguments from which Helm takes a release's values, and the lines behind them."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Literal
+
+from pydantic import JsonValue
+
+from interlock.core.formats.file_tree import Files
+from interlock.tools.rendering.basis.layers import Layer, build_layer, decode_file, parse_documents
+
+Option = Literal["values", "set", "set-string", "set-file"]
+_OPTION_ORDER: tuple[Option, ...] = ("values", "set", "set-string", "set-file")
+"""Helm applies its options in this order, wherever they stand."""
+
+
+@dataclass(frozen=True)
+class HelmInput:
+    """One option for Helm. Helm computes the values from `text`, and `layers` only say where they come from.
+
+    `text` is a file's content, or the value that goes to the key `name`. `varied_text` is the text of the second
+    run (see `unknowns`), if it differs in more than its placeholders.
+    """
+
+    option: Option
+    text: str
+    layers: tuple[Layer, ...] = ()
+    name: str = ""
+    varied_text: str | None = None
+
+    @classmethod
+    def from_layer(cls, layer: Layer) -> HelmInput:
+        """Return the values file that a deployer writes for values that it has parsed."""
+        return cls("values", json.dumps(layer.values, ensure_ascii=False), (layer,))
+
+    @classmethod
+    def from_text(cls, path: str, text: str) -> HelmInput:
+        documents = parse_documents(path, text)
+        layers = (build_layer(document.document, path, document.find_field_line) for document in documents)
+        return cls("values", text, tuple(layers))
+
+    @classmethod
+    def from_file(cls, files: Files, path: str) -> HelmInput:
+        return cls.from_text(path, decode_file(files, path))
+
+    def guess_parameter_values(self) -> dict[str, JsonValue]:
+        """Return the values that a parameter probably sets, for finding its line."""
+        text = self.text if self.option == "set-file" else re.sub(r"\\(.)", r"\1", self.text)
+        return expand_dotted_key(self.name, parse_helm_parameter(text) if self.option == "set" else text)
+
+
+def sort_inputs(inputs: Iterable[HelmInput]) -> list[HelmInput]:
+    return sorted(inputs, key=lambda helm_input: _OPTION_ORDER.index(helm_input.option))
+
+
+def merge_layers(layers: Sequence[Layer]) -> dict[str, JsonValue]:
+    values: dict[str, JsonValue] = {}
+    for layer in layers:
+        values = merge_helm_values(values, layer.values)
+    return values
+
+
+def merge_helm_values(
+    base: Mapping[str, JsonValue], override: Mapping[str, JsonValue]
+) -> dict[str, JsonValue]:
+    """Merge values as Helm does: mappings are merged key by key, and all other values are replaced."""
+    merged = dict(base)
+    for key, value in override.items():
+        base_value = merged.get(key)
+        if isinstance(base_value, dict) and isinstance(value, dict):
+            merged[key] = merge_helm_values(base_value, value)
+        else:
+            merged[key] = value
+    return merged
+
+
+def expand_dotted_key(name: str, value: JsonValue) -> dict[str, JsonValue]:
+    """Return the nested values that `--set a.b=value` produces."""
+    *parent_keys, last_key = (key.replace("\\.", ".") for key in re.split(r"(?<!\\)\.", name))
+    values: dict[str, JsonValue] = {last_key: value}
+    for key in reversed(parent_keys):
+        values = {key: values}
+    return values
+
+
+def parse_helm_parameter(text: str) -> JsonValue:
+    """Parse a value as `helm --set` does. Digits with a leading zero, or beyond 64 bits, stay a string."""
+    if text.lower() in ("true", "false"):
+        return text.lower() == "true"
+    if re.fullmatch(r"0|-?[1-9][0-9]{0,18}", text) and -(2**63) <= int(text) < 2**63:
+        return int(text)
+    return text
