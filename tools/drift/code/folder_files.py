@@ -44,9 +44,9 @@ class FolderFiles:
         self.real_paths = map_linked_paths(root, self._files)
 
     def open_tree(self, real_paths: Mapping[str, str]) -> Files:
-        return FileTree(
-            dict.fromkeys(sorted(real_paths), b""), lambda path, _: self._read_file(real_paths[path])
-        )
+        empty_files = dict.fromkeys(sorted(real_paths), b"")
+        contents = FileTree(empty_files, lambda path, _: self._read_file(real_paths[path]))
+        return FileTree(contents)  # so that a skim gets the contents too
 
     def _add_folder(self, folder: str, exclude: Sequence[str]) -> None:
         def is_included(path: str) -> bool:

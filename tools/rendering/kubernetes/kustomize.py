@@ -36,7 +36,7 @@ from interlock.tools.rendering.kubernetes.substitution import Substitution, read
 FLUX_GROUP = "kustomize.toolkit.fluxcd.io"
 _REMOTE_PATTERN = re.compile(r"://|^git@|^github\.com/")
 _NAMESPACE_PATTERN = re.compile(rb"""(?m)^namespace: *["']?([a-z0-9-]+)["']?[ \r]*(?:#|$)""")
-_CHART_PATTERN = re.compile(rb"""(?:\bchart|/spec/chart"?,?\s+"?value)"?: *["']?([\w./-]{1,300})""")
+_CHART_PATTERN = re.compile(rb"""(?:\bchart|/spec/chart\W{1,40}value)["']?: *["']?([\w./-]{1,300})""")
 """The chart of a HelmRelease, or a JSON patch of it."""
 _MIN_SHORTENED_BYTES = 20_000
 
