@@ -101,7 +101,7 @@ def _measure_case(scratch: Path, name: str, size: int, runs: int) -> Iterator[Fi
     with opened(scratch, knowledge=[scratch / "infra"]) as runtime:
         # Each run edits another application, so neither side of it was rendered before.
         paths = [f"app{number}/{list(case.files)[-1]}" for number in range(runs + 1)]
-        samples = [measure_cpu_seconds(partial(_draft_edit, runtime, path)) for path in paths]
+        samples = [measure_cpu_seconds(partial(draft_edit, runtime, path)) for path in paths]
         refusal_seconds = measure_cpu_seconds(partial(_send_oversized_draft, runtime))
     own_seconds = statistics.median(samples[1:])
     peer_seconds = statistics.median(
@@ -121,7 +121,7 @@ def _measure_case(scratch: Path, name: str, size: int, runs: int) -> Iterator[Fi
         )
 
 
-def _draft_edit(runtime: Runtime, path: str) -> None:
+def draft_edit(runtime: Runtime, path: str) -> None:
     evidence = runtime.call_tool(
         "iac_draft", {"title": "Grow", "edits": [{"path": path, "old": "1", "new": "2"}]}
     )

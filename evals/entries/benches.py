@@ -21,6 +21,12 @@ BENCHES = (
     ),
     Entry("bench", "plans", "Sixty real Terraform plans, beside checkov", "evals.plans.run"),
     Entry("bench", "bench-startup", "The cost of a start, beside `python -c pass`", "evals.bench.startup"),
+    Entry(
+        "bench",
+        "bench-repository-size",
+        "A one-line draft and review at 500 and 5,000 files, beside an earlier release",
+        "evals.bench.repository_size",
+    ),
     Entry("bench", "bench-chat", "The cost of the terminal's prompt and of a follow-up", "evals.bench.chat"),
     Entry(
         "bench",

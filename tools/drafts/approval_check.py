@@ -17,8 +17,8 @@ from interlock.core.redaction.markers import MARKER_PATTERN
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.path_patterns import build_path_filter, is_path_excluded
 from interlock.tools.drafts.editing.addresses import ReadableText
+from interlock.tools.drafts.editing.files import redact_file
 from interlock.tools.drafts.preview import TreeComparison
-from interlock.tools.drafts.preview.files import redact_file
 from interlock.tools.drafts.rendered_rules import list_rendered_refusals
 from interlock.tools.drafts.review.assessment import assess_units_offline
 from interlock.tools.drafts.review.namespaces import can_change_objects, collect_unrendered_namespaces

@@ -24,7 +24,7 @@ class IacDraft(TypedTool[IacDraftArgs, DraftReport]):
     data = DraftReport
 
     def read_data(self, args: IacDraftArgs, context: Context) -> TypedResult[DraftReport]:
-        from interlock.tools.drafts.editing.call import draft_change
+        from interlock.tools.drafts.drafting.call import draft_change
 
         return draft_change(args, context)
 

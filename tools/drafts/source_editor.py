@@ -59,7 +59,7 @@ class PreviewingEditor(RepositoryEditor):
         self, path: str, before: bytes | None, after: bytes | None, forges: Forges
     ) -> AddressChange | None:
         """Return who is added to or removed from a file. See `SourceEditor`."""
-        from interlock.tools.drafts.preview.files import ChangedFile
+        from interlock.tools.drafts.editing.files import ChangedFile
 
         return ChangedFile.from_contents(
             path, before, after, forges.redact_for_publishing

@@ -81,7 +81,8 @@ class IacOwner(Tool[IacOwnerArgs]):
 
         For the kind `catalog`, only search the Backstage catalog for the name.
         """
-        from interlock.index.code.owner import find_owning_code
+        from interlock.index.code.owner import find_owning_code, rank_owner_candidates
+        from interlock.tools.knowledge.rendered_owners import find_rendered_owners
 
         if args.kind.startswith(_CLOUD_TYPE_PREFIXES):
             return _find_cloud_resource_code(args, context)
@@ -97,14 +98,20 @@ class IacOwner(Tool[IacOwnerArgs]):
             )
         target = fetch_live_object_with_owners(context, args.kind, args.name, args.namespace, args.cluster)
         candidates = find_owning_code(code.codebase, target.live, target.owners)
+        library = require_knowledge_base(context)
+        limits = [*target.limits, *library.unread()]
+        if not candidates.candidates:
+            rendered_candidates, rendering_limits = find_rendered_owners(
+                library, (target.live, *target.owners)[-1]
+            )
+            candidates = rank_owner_candidates(rendered_candidates)
+            limits += rendering_limits
         description = f"which code owns {target.live.title}"
-        limits = (*target.limits, *require_knowledge_base(context).unread())
         statements = [
             *_build_ownership_statements(candidates, target.live.title),
             *find_owning_teams(code, (target.live, *target.owners)),
         ]
         statements += find_team_labels((target.live, *target.owners))
-        library = require_knowledge_base(context)
         code_owners = {}
         if candidates.candidates and candidates.has_clear_winner:
             code_owners = find_code_owners(library, code, candidates.candidates[0].location.path)

@@ -18,10 +18,10 @@ from interlock.core.drafts.model import (
     apply_hunks,
 )
 from interlock.core.errors import BadInput
+from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.editing.repository import DraftRepository
 from interlock.tools.drafts.editing.typed_addresses import TypedAddresses
 from interlock.tools.drafts.editing.view import FileView, require_distinct_addresses, require_same_secrets
-from interlock.tools.drafts.preview.files import ChangedFile
 
 
 class DraftBuilder:

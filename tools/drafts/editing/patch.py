@@ -14,8 +14,8 @@ from string import ascii_lowercase, ascii_uppercase
 
 from interlock.core.drafts.model import EXECUTABLE_MODE, PLAIN_MODE, DraftFile
 from interlock.index.chunks import RedactText
+from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.editing.lines import format_unified_diff
-from interlock.tools.drafts.preview.files import ChangedFile
 
 _LINE_LENGTHS = ascii_uppercase + ascii_lowercase
 _MAX_INSERTED_BYTES = 0x7F

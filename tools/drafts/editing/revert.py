@@ -17,10 +17,10 @@ from interlock.index.git.revisions import (
     resolve_revision,
 )
 from interlock.tools.drafts.editing.builder import DraftBuilder
+from interlock.tools.drafts.editing.files import redact_file
 from interlock.tools.drafts.editing.lines import list_line_changes, split_lines, transfer_change
 from interlock.tools.drafts.editing.repository import MAX_FILE_BYTES
 from interlock.tools.drafts.editing.view import FileView, decode_utf8
-from interlock.tools.drafts.preview.files import redact_file
 
 _MAX_CANDIDATES = 200
 _NUMBER_PATTERN = re.compile(r"(?i)(?:(?:PR|MR|pull request) ?)?[#!]?([0-9]{1,6})")

@@ -14,8 +14,8 @@ from interlock.core.formats.file_tree import Files
 from interlock.core.progress import report_progress
 from interlock.index.chunks import RedactText
 from interlock.index.code.cache_file import CacheFolder
+from interlock.tools.drafts.editing.files import ChangedFile, extract_file_text
 from interlock.tools.drafts.preview.differences import compare_expressions
-from interlock.tools.drafts.preview.files import ChangedFile, extract_file_text
 from interlock.tools.drafts.preview.loose_manifests import list_loose_units
 from interlock.tools.drafts.preview.secret_fields import find_secret_fields
 from interlock.tools.drafts.preview.secret_files import iter_secret_source_paths

@@ -12,8 +12,8 @@ from posixpath import basename, dirname
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path, skim_file
 from interlock.core.formats.json_view import JsonView
+from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.preview.differences import compare_evaluations
-from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.preview.targets import ChangedTree, TargetPair
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.rendering.basis.environments import split_environment

@@ -24,8 +24,8 @@ from interlock.core.hcl.module_files import list_module_code_files, list_variabl
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.index.chunks import RedactText
+from interlock.tools.drafts.editing.files import ChangedFile, redact_file
 from interlock.tools.drafts.editing.lines import transfer_change
-from interlock.tools.drafts.preview.files import ChangedFile, redact_file
 from interlock.tools.drafts.preview.targets import ChangedTree
 from interlock.tools.rendering.basis.model import Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders, prepare_redacted_file

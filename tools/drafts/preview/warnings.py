@@ -12,8 +12,8 @@ from interlock.core.evidence.good_news import GoodNews, conclude_good_news
 from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN, has_secret_marker
 from interlock.core.text.wording import format_name_list
+from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.preview.comments import changes_only_plain_comments
-from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison, get_top_key
 from interlock.tools.rendering.basis.environments import (

@@ -11,9 +11,9 @@ from posixpath import basename
 
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.placeholders import is_known
+from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.comments import changes_only_prose
-from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.preview.unrendered_sources import iter_changed_deployers

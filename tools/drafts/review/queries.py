@@ -10,8 +10,8 @@ from interlock.core.assessment.model import ChangeFinding
 from interlock.core.errors import BadInput, InterlockError, NotServed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
+from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.findings import ChangeChecks
-from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.review.query_documents import DeclaredQuery, iter_declared_queries
 from interlock.tools.grafana.reading.options import open_metric_store

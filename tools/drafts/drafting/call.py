@@ -14,13 +14,13 @@ from interlock.core.errors import BadInput
 from interlock.core.text.wording import format_count
 from interlock.tools.drafts.arguments import IacDraftArgs
 from interlock.tools.drafts.editing.builder import DraftBuilder
+from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.editing.patch import format_file_patch
 from interlock.tools.drafts.editing.replacements import build_edit_hunks
 from interlock.tools.drafts.editing.repository import DraftRepository, open_draft_repository
 from interlock.tools.drafts.editing.revert import add_revert
 from interlock.tools.drafts.editing.typed_addresses import TypedAddresses
 from interlock.tools.drafts.preview import TreeComparison
-from interlock.tools.drafts.preview.files import ChangedFile
 from interlock.tools.drafts.report import DraftConversation, DraftReport
 from interlock.tools.drafts.review.call import check_units
 from interlock.tools.drafts.review.queries import add_query_checks
