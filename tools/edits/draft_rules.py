@@ -30,15 +30,18 @@ from interlock.tools.edits.inputs import list_submodule_paths
 Files = Mapping[str, bytes]
 
 
-def list_draft_refusals(before: Files, after: Files, links: Mapping[str, str] | None = None) -> list[str]:
+def list_draft_refusals(
+    before: Files, after: Files, links: Mapping[str, str] | None = None, *, skips_terragrunt: bool = False
+) -> list[str]:
     """Return a reason for each changed file that no pull request may change in this way.
 
     The trees are whole and not redacted. `links` maps each symbolic link to its target, from the root.
+    `skips_terragrunt` spares the evaluation of every unit, and is only for advice.
     """
     rules = _DraftRules(before, after, links or {})
     changed_paths = sorted(path for path in {*before, *after} if before.get(path) != after.get(path))
     refusals = [f"{path}: {reason}" for path in changed_paths if (reason := rules.find_refusal(path))]
-    return refusals or list(rules.iter_terragrunt_refusals())
+    return refusals if refusals or skips_terragrunt else list(rules.iter_terragrunt_refusals())
 
 
 def describe_new_source(source: Section) -> str:
@@ -140,7 +143,7 @@ class _DraftRules:
 
     @cached_property
     def _folders(self) -> set[str]:
-        parents = set(map(posixpath.dirname, self._paths))
+        parents = {path.rpartition("/")[0] for path in self._paths}
         return {folder for parent in parents for folder in list_path_and_folders(parent)}
 
     @cached_property

@@ -27,11 +27,15 @@ _LATEST_TREES: WeakKeyDictionary[RedactedFileCache, dict[str, tuple[Files, Evalu
 
 @dataclass(frozen=True, eq=False)
 class Tree:
-    """One repository. `source_paths` has the real file in the source for each path of the evaluator."""
+    """One repository. `source_paths` has the real file in the source for each path of the evaluator.
+
+    `source_texts` are the redacted files of the whole source.
+    """
 
     name: str
     source: NamedSource
     source_paths: Mapping[str, str]
+    source_texts: Files
     evaluator: Evaluator
 
 
@@ -51,10 +55,11 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
             evaluator = Evaluator(texts, cache=library.open_result_cache(named.source))
         else:
             old_texts, evaluator = earlier_trees[name]
-            if changed_paths := {path for path, _ in old_texts.items() ^ texts.items()}:
+            if old_texts != texts:
+                changed_paths = {path for path, _ in old_texts.items() ^ texts.items()}
                 evaluator = evaluator.apply_changes({path: texts.get(path) for path in changed_paths})
         earlier_trees[name] = (texts, evaluator)
-        yield Tree(name, named, source_paths, evaluator)
+        yield Tree(name, named, source_paths, files.texts, evaluator)
 
 
 def split_into_repositories(named: NamedSource, real_paths: Mapping[str, str]) -> dict[str, dict[str, str]]:

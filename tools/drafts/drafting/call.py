@@ -64,7 +64,7 @@ def draft_change(args: IacDraftArgs, context: Context) -> TypedResult[DraftRepor
         preview=_preview_changes(repository, comparison, changes, environments, context),
         checks=add_query_checks(check_units(comparison.units, context), changes, comparison.units, context),
         patch="".join(patches),
-        notes=_list_pull_request_refusals(repository, draft, changes),
+        notes=_list_pull_request_refusals(repository, draft, changes, comparison),
     )
     limits: tuple[str, ...] = ()
     if conversation:
@@ -104,16 +104,17 @@ def _build_draft(
 
 
 def _list_pull_request_refusals(
-    repository: DraftRepository, draft: Draft, changes: Sequence[ChangedFile]
+    repository: DraftRepository, draft: Draft, changes: Sequence[ChangedFile], comparison: TreeComparison
 ) -> tuple[str, ...]:
     """Say early what the approvals side would refuse. A person can still apply the patch."""
     inside = join(repository.named.source.inside, "")
     prefix = join(repository.prefix, "")
-    files = {
-        prefix + path.removeprefix(inside): text for path, text in repository.tree.evaluator.files.items()
-    }
+    real_paths = repository.tree.source_paths
+    files = {prefix + path.removeprefix(inside): repository.texts[real_paths[path]] for path in real_paths}
     files |= {prefix + change.path: change.before for change in changes if change.before is not None}
-    refusals = [*list_draft_refusals(files, apply_draft(draft, files)), *draft.list_mode_refusals()]
+    has_terragrunt_unit = any(unit.pair.target.deployer == "terragrunt" for unit in comparison.units)
+    refusals = list_draft_refusals(files, apply_draft(draft, files), skips_terragrunt=not has_terragrunt_unit)
+    refusals += draft.list_mode_refusals()
     return tuple(repository.redact(f"no pull request: {refusal}") for refusal in refusals)
 
 

@@ -49,10 +49,10 @@ class DraftRepository:
     def tree(self) -> Tree:
         return next(tree for tree in iter_source_trees(self._library, self.named) if tree.name == self.name)
 
-    @cached_property
+    @property
     def texts(self) -> Mapping[str, bytes]:
         """The redacted files of the whole source."""
-        return self._library.read_redacted_files(self.named.source).texts
+        return self.tree.source_texts
 
     def list_working_paths(self) -> list[str]:
         """Return the paths of the shared files on the disk, without reading or redacting them."""
