@@ -19,13 +19,10 @@ from interlock.tools.terraform.report.sections import (
     ReportLine,
     describe_omitted_findings,
     format_plan_overview,
-    iter_accepted_finding_lines,
-    iter_change_lines,
-    iter_drift_lines,
     iter_finding_lines,
     iter_limitation_lines,
     iter_moved_block_lines,
-    iter_output_change_lines,
+    iter_report_sections,
 )
 from interlock.tools.terraform.review.model import Review
 
@@ -44,7 +41,7 @@ def render_review_markdown(review: Review) -> str:
         f"**{escape_markdown(review.summary)}**",
         escape_markdown(format_plan_overview(review)),
     ]
-    rows = [_format_finding_bullet(line, detail) for _, line, detail in iter_finding_lines(review)]
+    rows = [_format_finding_bullet(line, detail) for line, detail in iter_finding_lines(review)]
     rows += [f"- {omitted_notice}"] if (omitted_notice := describe_omitted_findings(review)) else []
     if rows:
         parts.append("\n".join(rows))
@@ -89,31 +86,20 @@ def _format_finding_bullet(line: ReportLine, detail: str) -> str:
 
 
 def _iter_markdown_sections(review: Review) -> Iterator[tuple[str, list[str]]]:
-    yield "Accepted", [_format_report_bullet(line) for line in iter_accepted_finding_lines(review)]
-    yield "Changes", [_format_report_bullet(line) for line in iter_change_lines(review.changes)]
-    yield (
-        "Changed outside of Terraform",
-        [_format_report_bullet(line) for line in iter_drift_lines(review.drift)],
-    )
-    yield "Outputs", [_format_report_bullet(line) for line in iter_output_change_lines(review.outputs)]
+    for title, lines in iter_report_sections(review):
+        yield title, [_format_report_bullet(line) for line in lines]
     yield "Not judged", [f"- {escape_markdown(limit)}" for limit in iter_limitation_lines(review.limits)]
 
 
 def _format_report_bullet(line: ReportLine) -> str:
-    location_suffix = f" ({format_code_span(line.location)})" if line.location else ""
-    return (
-        " ".join(
-            part
-            for part in (
-                "-",
-                format_code_span(line.sign.strip()),
-                format_code_span(line.address),
-                escape_markdown(line.text),
-            )
-            if part
-        )
-        + location_suffix
+    parts = (
+        "-",
+        format_code_span(line.sign.strip()),
+        format_code_span(line.address),
+        escape_markdown(line.text),
     )
+    location_suffix = f" ({format_code_span(line.location)})" if line.location else ""
+    return " ".join(filter(None, parts)) + location_suffix
 
 
 def _format_collapsible_section(title: str, lines: list[str]) -> str:

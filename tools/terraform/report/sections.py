@@ -83,26 +83,17 @@ def format_plan_overview(review: Review) -> str:
     )
 
 
-def iter_finding_lines(review: Review) -> Iterator[tuple[FindingGroup, ReportLine, str]]:
-    """Yield up to `MAX_FINDINGS` groups of findings, each with its report line and details.
+def iter_finding_lines(review: Review) -> Iterator[tuple[ReportLine, str]]:
+    """Yield up to `MAX_FINDINGS` groups of findings, each as its report line and details.
 
     Findings of level `note` are not included; their resources are listed with the changes.
     """
     changes_by_address = {change.address: change for change in review.changes}
     for group in group_reportable_findings(review)[:MAX_FINDINGS]:
-        first_finding = group.first_finding
-        line = ReportLine(
-            first_finding.level,
-            escape_invisible_chars(group.format_subject(), multiline=False),
-            escape_invisible_chars(group.format_finding_text(), multiline=False),
-            _sanitize_location(first_finding.place),
-        )
-        change = changes_by_address.get(first_finding.address)
-        yield (
-            group,
-            line,
-            escape_invisible_chars(_format_finding_details(change, first_finding), multiline=False),
-        )
+        finding = group.first_finding
+        line = _build_line(finding.level, group.format_subject(), group.format_finding_text(), finding.place)
+        details = _format_finding_details(changes_by_address.get(finding.address), finding)
+        yield line, escape_invisible_chars(details, multiline=False)
 
 
 def group_reportable_findings(review: Review) -> list[FindingGroup]:
@@ -131,10 +122,16 @@ def _format_finding_details(change: ReviewedChange | None, finding: ReviewFindin
 
 def _describe_change_cause(change: ReviewedChange) -> str:
     if change.forced_by:
-        return "forced by " + "; ".join(
-            format_attribute_change(attribute) for attribute in change.forced_by[:3]
-        )
+        return "forced by " + "; ".join(map(format_attribute_change, change.forced_by[:3]))
     return change.reason if change.action != "update" else ""
+
+
+def iter_report_sections(review: Review) -> Iterator[tuple[str, Iterator[ReportLine]]]:
+    """Yield the title and the lines of each section that lists objects."""
+    yield "Accepted", iter_accepted_finding_lines(review)
+    yield "Changes", iter_change_lines(review.changes)
+    yield "Changed outside of Terraform", iter_drift_lines(review.drift)
+    yield "Outputs", iter_output_change_lines(review.outputs)
 
 
 def iter_accepted_finding_lines(review: Review) -> Iterator[ReportLine]:
@@ -144,15 +141,8 @@ def iter_accepted_finding_lines(review: Review) -> Iterator[ReportLine]:
     """
     groups = group_findings(finding for finding in review.findings if finding.accepted)
     for group in groups[:MAX_FINDINGS]:
-        text = escape_invisible_chars(
-            f"{group.format_finding_text()}; {group.first_finding.accepted}", multiline=False
-        )
-        yield ReportLine(
-            "ok",
-            escape_invisible_chars(group.format_subject(), multiline=False),
-            text,
-            _sanitize_location(group.first_finding.place),
-        )
+        text = f"{group.format_finding_text()}; {group.first_finding.accepted}"
+        yield _build_line("ok", group.format_subject(), text, group.first_finding.place)
     if len(groups) > MAX_FINDINGS:
         yield ReportLine("ok", "", f"{len(groups) - MAX_FINDINGS} more; --json has them all")
 
@@ -173,9 +163,11 @@ def format_attribute_change(attribute: AttributeChange) -> str:
     """Format an attribute change, such as `engine: mysql -> postgres (main.tf:14, value from prod.tfvars:2)`."""
     source = f"value from {attribute.source}" if attribute.source else ""
     locations = ", ".join(text for text in (attribute.place, source) if text)
-    return f"{attribute.path}: {attribute.before} -> {attribute.after}" + (
-        f" ({locations})" if locations else ""
-    )
+    return _format_old_and_new_value(attribute) + (f" ({locations})" if locations else "")
+
+
+def _format_old_and_new_value(attribute: AttributeChange) -> str:
+    return f"{attribute.path}: {attribute.before} -> {attribute.after}"
 
 
 def iter_change_lines(changes: Sequence[ReviewedChange]) -> Iterator[ReportLine]:
@@ -187,13 +179,9 @@ def iter_change_lines(changes: Sequence[ReviewedChange]) -> Iterator[ReportLine]
         groups = group_similar_changes(change for change in changes if change.action == action)
         for group in groups[:MAX_GROUPS]:
             first_change = group[0]
-            yield ReportLine(
-                _get_change_sign(first_change),
-                escape_invisible_chars(
-                    format_address_with_count(first_change.address, len(group)), multiline=False
-                ),
-                escape_invisible_chars(_describe_change(first_change), multiline=False),
-                _sanitize_location(first_change.place),
+            address = format_address_with_count(first_change.address, len(group))
+            yield _build_line(
+                _get_change_sign(first_change), address, _describe_change(first_change), first_change.place
             )
         if len(groups) > MAX_GROUPS:
             omitted_count = sum(len(group) for group in groups[MAX_GROUPS:])
@@ -215,14 +203,10 @@ def _describe_change(change: ReviewedChange) -> str:
     parts += [change.reason] if change.reason else []
     if change.forced_by:
         parts.append(
-            "forced by "
-            + "; ".join(format_attribute_change(attribute) for attribute in change.forced_by[:MAX_ATTRIBUTES])
+            "forced by " + "; ".join(map(format_attribute_change, change.forced_by[:MAX_ATTRIBUTES]))
         )
     elif change.action == "update":
-        parts += [
-            f"{attribute.path}: {attribute.before} -> {attribute.after}"
-            for attribute in change.attributes[:MAX_ATTRIBUTES]
-        ]
+        parts += map(_format_old_and_new_value, change.attributes[:MAX_ATTRIBUTES])
         omitted_count = len(change.attributes) - MAX_ATTRIBUTES
         parts += [f"{omitted_count} more attributes"] if omitted_count > 0 else []
     return "; ".join(parts)
@@ -235,15 +219,8 @@ def iter_drift_lines(drift: Sequence[Drift]) -> Iterator[ReportLine]:
     """
     relevant_drift = [resource for resource in drift if resource.matters]
     for resource in relevant_drift[:MAX_GROUPS]:
-        attribute_texts = [
-            f"{attribute.path}: {attribute.before} -> {attribute.after}"
-            for attribute in resource.attributes[:MAX_ATTRIBUTES]
-        ]
-        yield ReportLine(
-            "!",
-            escape_invisible_chars(resource.address, multiline=False),
-            escape_invisible_chars("; ".join([*attribute_texts, resource.matters]), multiline=False),
-        )
+        attribute_texts = map(_format_old_and_new_value, resource.attributes[:MAX_ATTRIBUTES])
+        yield _build_line("!", resource.address, "; ".join([*attribute_texts, resource.matters]))
     if len(relevant_drift) > MAX_GROUPS:
         yield ReportLine("!", "", f"{len(relevant_drift) - MAX_GROUPS} more; --json has them all")
     if irrelevant_count := len(drift) - len(relevant_drift):
@@ -261,11 +238,7 @@ def iter_output_change_lines(outputs: Sequence[Output]) -> Iterator[ReportLine]:
     Outputs beyond `MAX_GROUPS` are only counted.
     """
     for output in outputs[:MAX_GROUPS]:
-        yield ReportLine(
-            _ACTION_SIGNS[output.action],
-            escape_invisible_chars(output.name, multiline=False),
-            escape_invisible_chars(f"{output.before} -> {output.after}", multiline=False),
-        )
+        yield _build_line(_ACTION_SIGNS[output.action], output.name, f"{output.before} -> {output.after}")
     if len(outputs) > MAX_GROUPS:
         yield ReportLine("~", "", f"{len(outputs) - MAX_GROUPS} more; --json has them all")
 
@@ -277,5 +250,8 @@ def iter_limitation_lines(limits: Sequence[str]) -> Iterator[str]:
         yield f"{len(limits) - MAX_LIMITS} more limits; --json has them all"
 
 
-def _sanitize_location(location: str) -> str:
-    return escape_invisible_chars(location, multiline=False)
+def _build_line(sign: str, address: str, text: str, location: str = "") -> ReportLine:
+    """Build a line from texts of the plan, with their control characters made visible."""
+    return ReportLine(
+        sign, *(escape_invisible_chars(part, multiline=False) for part in (address, text, location))
+    )

@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
 from interlock.tools.terraform.report.sections import (
     ReportLine,
     describe_omitted_findings,
     format_plan_overview,
-    iter_accepted_finding_lines,
-    iter_change_lines,
-    iter_drift_lines,
     iter_finding_lines,
     iter_limitation_lines,
     iter_moved_block_lines,
-    iter_output_change_lines,
+    iter_report_sections,
 )
 from interlock.tools.terraform.review.grouping import LEADING_VERBS
 from interlock.tools.terraform.review.model import Review
@@ -30,32 +27,24 @@ def render_review_text(review: Review) -> str:
     """Render the complete review as plain text."""
     findings = list(iter_finding_lines(review))
     lines = [f"[{review.verdict.upper()}] {review.summary}", format_plan_overview(review)]
-    for _, line, detail in findings[:TOP_FINDING_COUNT]:
+    for line, detail in findings[:TOP_FINDING_COUNT]:
         lines.append(_format_report_line(line))
         lines += [f"        {detail}"] if detail else []
-    for _, line, detail in findings[TOP_FINDING_COUNT:]:
+    for line, detail in findings[TOP_FINDING_COUNT:]:
         lines.append(_format_report_line(line) + (f". {detail}" if detail else ""))
     lines += [f"        {omitted_notice}"] if (omitted_notice := describe_omitted_findings(review)) else []
     for title, section in _iter_text_sections(review):
-        lines += ["", title, *section]
+        if section:
+            lines += ["", title, *section]
     return "\n".join(lines)
 
 
 def _iter_text_sections(review: Review) -> Iterator[tuple[str, list[str]]]:
-    sections: tuple[tuple[str, Iterable[str]], ...] = (
-        (
-            "Add to the code, and nothing is destroyed for a new name",
-            (f"  {line}" for line in iter_moved_block_lines(review)),
-        ),
-        ("Accepted", map(_format_report_line, iter_accepted_finding_lines(review))),
-        ("Changes", map(_format_report_line, iter_change_lines(review.changes))),
-        ("Changed outside of Terraform", map(_format_report_line, iter_drift_lines(review.drift))),
-        ("Outputs", map(_format_report_line, iter_output_change_lines(review.outputs))),
-        ("Not judged", (f"  {limit}" for limit in iter_limitation_lines(review.limits))),
-    )
-    for title, lines in sections:
-        if section := list(lines):
-            yield title, section
+    moved_block_lines = [f"  {line}" for line in iter_moved_block_lines(review)]
+    yield "Add to the code, and nothing is destroyed for a new name", moved_block_lines
+    for title, lines in iter_report_sections(review):
+        yield title, [_format_report_line(line) for line in lines]
+    yield "Not judged", [f"  {limit}" for limit in iter_limitation_lines(review.limits)]
 
 
 def _format_report_line(line: ReportLine) -> str:
