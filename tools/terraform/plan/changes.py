@@ -84,7 +84,7 @@ class PlannedChange:
             (old_leaf, new_value)
             for old_leaf in self.old_leaves
             if removed_counts[old_leaf.names, repr(old_leaf.value)] > 0
-            and not _is_path_marked_unknown(self.unknown, old_leaf.path)
+            and get_value_at_path(self.unknown, old_leaf.path) is not True
             if (
                 new_value := new_values_by_path.get(
                     old_leaf.path, new_values_by_names.get(old_leaf.names, [None])[0]
@@ -155,8 +155,8 @@ def _parse_resource_change(node: JsonView) -> PlannedChange:
         mode=node.get_text("mode"),
         action=action,
         create_first=create_first,
-        before=_coerce_to_dict(change.get_value("before")),
-        after=_coerce_to_dict(change.get_value("after")),
+        before=dict(change.get_child("before").raw),
+        after=dict(change.get_child("after").raw),
         unknown=change.get_value("after_unknown"),
         before_marks=change.get_value("before_sensitive"),
         after_marks=change.get_value("after_sensitive"),
@@ -169,17 +169,29 @@ def _parse_resource_change(node: JsonView) -> PlannedChange:
     )
 
 
-def _is_path_marked_unknown(marks: JsonValue, path: tuple[str | int, ...]) -> bool:
+def get_value_at_path(value: JsonValue, path: tuple[str | int, ...]) -> JsonValue:
+    """Return the value at a path, or None if there is none.
+
+    If a parent on the path is True, return True: a mark on a branch applies to everything in that branch.
+    """
+    node = value
     for step in path:
-        if isinstance(marks, dict):
-            marks = marks.get(str(step))
-        elif isinstance(marks, list):
-            marks = marks[step] if isinstance(step, int) and step < len(marks) else None
-    return marks is True
+        if node is True:
+            return True
+        if isinstance(node, dict) and isinstance(step, str):
+            node = node.get(step)
+        elif isinstance(node, list) and isinstance(step, int) and 0 <= step < len(node):
+            node = node[step]
+        else:
+            return None
+    return node
 
 
-def _coerce_to_dict(value: JsonValue) -> dict[str, JsonValue]:
-    return value if isinstance(value, dict) else {}
+def contains_true_mark(mark: JsonValue) -> bool:
+    """Return whether the mark, or any mark nested in it, is true."""
+    if isinstance(mark, dict):
+        return any(contains_true_mark(child) for child in mark.values())
+    return any(contains_true_mark(child) for child in mark) if isinstance(mark, list) else mark is True
 
 
 def _parse_attribute_path(raw: JsonValue) -> tuple[str | int, ...]:

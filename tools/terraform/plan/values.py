@@ -12,7 +12,7 @@ from os.path import commonprefix
 
 from pydantic import JsonValue
 
-from interlock.tools.terraform.plan.changes import PlannedChange
+from interlock.tools.terraform.plan.changes import PlannedChange, contains_true_mark, get_value_at_path
 
 Path = tuple[str | int, ...]
 SENSITIVE_PLACEHOLDER = "(sensitive)"
@@ -86,39 +86,21 @@ def _format_from_first_difference(before: JsonValue, after: JsonValue) -> tuple[
 def iter_attribute_differences(change: PlannedChange) -> Iterator[ValueDifference]:
     """Yield each attribute that differs before and after the change."""
     marks = (change.before_marks, change.after_marks)
-    yield from _diff_values_recursively((), change.before, change.after, change.unknown, marks, 0)
-
-
-def get_value_at_path(value: JsonValue, path: Path) -> JsonValue:
-    """Return the value at a path, or None if there is none.
-
-    If a parent on the path is True, return True: a mark on a branch applies to everything in that branch.
-    """
-    node = value
-    for step in path:
-        if node is True:
-            return True
-        if isinstance(node, dict) and isinstance(step, str):
-            node = node.get(step)
-        elif isinstance(node, list) and isinstance(step, int) and 0 <= step < len(node):
-            node = node[step]
-        else:
-            return None
-    return node
+    yield from _diff_values_recursively((), change.before, change.after, change.unknown, marks)
 
 
 def compare_attribute_at_path(change: PlannedChange, path: Path) -> ValueDifference:
     """Return the before and after values at one path, even if they are equal."""
     unknown = get_value_at_path(change.unknown, path)
     sensitive = any(
-        _contains_true_mark(get_value_at_path(marks, path))
+        contains_true_mark(get_value_at_path(marks, path))
         for marks in (change.before_marks, change.after_marks)
     )
     return ValueDifference(
         path,
         get_value_at_path(change.before, path),
         get_value_at_path(change.after, path),
-        _contains_true_mark(unknown),
+        contains_true_mark(unknown),
         sensitive,
     )
 
@@ -129,23 +111,15 @@ def _diff_values_recursively(
     after: JsonValue,
     unknown: JsonValue,
     marks: tuple[JsonValue, JsonValue],
-    depth: int,
 ) -> Iterator[ValueDifference]:
-    if before == after and not _contains_true_mark(unknown):
+    is_unknown = contains_true_mark(unknown)
+    if before == after and not is_unknown:
         return
     child_keys = (
-        _list_child_keys(before, after, unknown) if depth < _MAX_DEPTH and unknown is not True else []
+        _list_child_keys(before, after, unknown) if len(path) < _MAX_DEPTH and unknown is not True else []
     )
     if not child_keys or True in marks:
-        # An attribute that was not set and is still not set is no difference, however a provider spells it.
-        if before != after or _contains_true_mark(unknown):
-            yield ValueDifference(
-                path,
-                before,
-                after,
-                _contains_true_mark(unknown),
-                any(_contains_true_mark(mark) for mark in marks),
-            )
+        yield ValueDifference(path, before, after, is_unknown, any(map(contains_true_mark, marks)))
         return
     for child_key in child_keys:
         child_path = (child_key,)
@@ -156,7 +130,6 @@ def _diff_values_recursively(
             get_value_at_path(after, child_path),
             get_value_at_path(unknown, child_path),
             child_marks,
-            depth + 1,
         )
 
 
@@ -176,10 +149,3 @@ def _list_child_keys(before: JsonValue, after: JsonValue, unknown: JsonValue) ->
     ):
         return list(range(len(lists[0])))
     return []
-
-
-def _contains_true_mark(mark: JsonValue) -> bool:
-    """Return whether the mark, or any mark nested in it, is true."""
-    if isinstance(mark, dict):
-        return any(_contains_true_mark(child) for child in mark.values())
-    return any(_contains_true_mark(child) for child in mark) if isinstance(mark, list) else mark is True

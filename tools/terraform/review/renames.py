@@ -19,7 +19,7 @@ from itertools import islice
 
 from pydantic import JsonValue
 
-from interlock.tools.terraform.plan.changes import PlannedChange
+from interlock.tools.terraform.plan.changes import PlannedChange, contains_true_mark
 
 _INSTANCE_KEY_PATTERN = re.compile(r"\[(?:\"(?:[^\"\\]|\\.)*\"|\d+)\]$")
 _MAX_CANDIDATES = 50
@@ -162,13 +162,7 @@ def _split_resource_address(address: str) -> list[str]:
 
 def _list_known_attribute_names(change: PlannedChange) -> tuple[str, ...]:
     unknown = change.unknown if isinstance(change.unknown, dict) else {}
-    return tuple(sorted(key for key in change.after if not _contains_true_mark(unknown.get(key))))
-
-
-def _contains_true_mark(mark: JsonValue) -> bool:
-    if isinstance(mark, dict):
-        return any(_contains_true_mark(child) for child in mark.values())
-    return any(_contains_true_mark(child) for child in mark) if isinstance(mark, list) else mark is True
+    return tuple(sorted(key for key in change.after if not contains_true_mark(unknown.get(key))))
 
 
 def _is_distinguishing_value(value: JsonValue) -> bool:

@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from interlock.tools.terraform.plan.changes import PlannedChange
+from interlock.tools.terraform.plan.changes import PlannedChange, get_value_at_path
 from interlock.tools.terraform.plan.leaves import Leaf, split_name_into_words
-from interlock.tools.terraform.plan.values import get_value_at_path
 from interlock.tools.terraform.review.model import Level
 from interlock.tools.terraform.review.rules.networks import find_ranges_open_to_internet
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule

@@ -7,8 +7,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from interlock.core.assessment.data_stores import classify_data_stored_by_type
-from interlock.tools.terraform.plan.changes import PlannedChange
-from interlock.tools.terraform.plan.values import Path, get_value_at_path
+from interlock.tools.terraform.plan.changes import PlannedChange, get_value_at_path
+from interlock.tools.terraform.plan.values import Path
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
 
 _DELETION_PROTECTION_PATHS: tuple[Path, ...] = (
