@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import json
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -102,3 +103,26 @@ class JsonView:
 
     def __bool__(self) -> bool:
         return bool(self.raw)
+
+
+def parse_json_or_none(text: str | bytes) -> JsonValue:
+    try:
+        value: JsonValue = json.loads(text)
+    except (ValueError, RecursionError):
+        return None
+    return value
+
+
+def parse_json_view(text: str | bytes) -> JsonView:
+    """Return a view of a JSON object. It is empty for any other text."""
+    document = parse_json_or_none(text)
+    return JsonView(document if isinstance(document, dict) else {})
+
+
+def iter_json_strings(value: JsonValue) -> Iterator[str]:
+    """Yield the strings at any depth, without the keys."""
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, dict | list):
+        for child in value.values() if isinstance(value, dict) else value:
+            yield from iter_json_strings(child)

@@ -4,13 +4,12 @@ apply` writes.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator, Mapping, Sequence
 
 from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_view
 from interlock.core.text.wording import truncate_words_with_ellipsis
 
 LAST_APPLIED_SEPARATOR = "; last applied: "
@@ -57,11 +56,7 @@ def read_last_applied_values(kube_object: KubeObject, managed_entry: JsonView) -
         or kube_object.kind == "Secret"
     ):
         return {}
-    try:
-        manifest = json.loads(annotation)
-    except (ValueError, RecursionError):
-        return {}
-    manifest_view = JsonView(manifest if isinstance(manifest, dict) else {})
+    manifest_view = parse_json_view(annotation)
     return {
         path: value
         for path in iter_managed_field_paths(managed_entry)

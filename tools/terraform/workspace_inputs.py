@@ -8,14 +8,14 @@ reports it and never passes.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 from posixpath import join, normpath, relpath
 
-from pydantic import JsonValue
-
+from interlock.core.formats.json_view import iter_json_strings
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
+from interlock.core.hcl.terraform_files import format_hcl_string
 from interlock.core.text.wording import format_name_list
 from interlock.tools.terraform.code.file_reads import find_file_reads
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER, FETCHED_SANDBOX_PATH, build_module_tree
@@ -103,7 +103,7 @@ def load_dependency_outputs(
             values = {name: output.get_value("value") for name, output in outputs.items()}
             files[f"{FETCHED_FOLDER}/outputs-{number}.json"] = json.dumps(values).encode()
             expressions[dependency.name] = f'jsondecode(file("{FETCHED_SANDBOX_PATH}/outputs-{number}.json"))'
-            sensitive_values += _iter_nested_strings(
+            sensitive_values += iter_json_strings(
                 [values[name] for name, output in outputs.items() if output.get_bool("sensitive")]
             )
         elif dependency.has_mocks:
@@ -191,7 +191,7 @@ def _add_hcp_terraform_variables(workspace: Workspace, state: State) -> Workspac
         gap = f"{state.source} does not give out the sensitive {format_name_list(missing_names)}: set TF_VAR_{missing_names[0]} in `environment`"
         workspace = replace(workspace, gaps=(*workspace.gaps, gap))
     lines = [
-        f"{name} = {variable.get_text('value') if variable.get_bool('hcl') else _quote_hcl_string(variable.get_text('value'))}\n"
+        f"{name} = {variable.get_text('value') if variable.get_bool('hcl') else format_hcl_string(variable.get_text('value'))}\n"
         for name, variable in variables.items()
         if name not in sensitive_names
     ]
@@ -231,15 +231,3 @@ def _add_input_files(workspace: Workspace, files: Mapping[str, bytes]) -> Worksp
     """Return the workspace with extra input files. The manifest still lists only the repository's files."""
     inputs = replace(workspace.job.inputs, files={**workspace.job.inputs.files, **files})
     return replace(workspace, job=replace(workspace.job, inputs=inputs))
-
-
-def _quote_hcl_string(text: str) -> str:
-    return json.dumps(text, ensure_ascii=False).replace("${", "$${").replace("%{", "%%{")
-
-
-def _iter_nested_strings(value: JsonValue) -> Iterator[str]:
-    if isinstance(value, str):
-        yield value
-    elif isinstance(value, dict | list):
-        for child in value.values() if isinstance(value, dict) else value:
-            yield from _iter_nested_strings(child)

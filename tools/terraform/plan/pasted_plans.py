@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import parse_json_or_none, parse_json_view
 from interlock.tools.terraform.plan.changes import strip_instance_keys
 
 _ACTIONS_BY_PHRASE: dict[str, list[JsonValue]] = {
@@ -44,10 +44,7 @@ def parse_plan_stream(lines: Sequence[str]) -> tuple[list[JsonValue], bool]:
     changes: list[JsonValue] = []
     has_error = False
     for line in lines:
-        try:
-            message = JsonView(json.loads(line[line.index("{") :]))
-        except (ValueError, RecursionError):
-            continue
+        message = parse_json_view("{" + line.partition("{")[2])
         has_error = has_error or message.get_text("@level") == "error"
         if message.get_text("type") == "planned_change":
             action = message.get_text("change", "action")
@@ -162,20 +159,10 @@ def _parse_diff_value(text: str, sign: str, lines: Iterator[str], depth: int) ->
         heredoc_delimiter = text.lstrip("<-")
         next((line for line in lines if line.strip().startswith(heredoc_delimiter)), None)
         return None, None
+    # Placeholders such as (sensitive value) and (known after apply) are not JSON, and become None.
     old, arrow, new = text.rstrip(",").rpartition(" -> ")
     return (
-        (_parse_json_literal(old), _parse_json_literal(new))
+        (parse_json_or_none(old), parse_json_or_none(new))
         if arrow and sign
-        else (_parse_json_literal(text.rstrip(",")),) * 2
+        else (parse_json_or_none(text.rstrip(",")),) * 2
     )
-
-
-def _parse_json_literal(text: str) -> JsonValue:
-    try:
-        value: JsonValue = json.loads(text)
-    except (
-        ValueError,
-        RecursionError,
-    ):  # Placeholders such as (sensitive value) and (known after apply) are not JSON.
-        return None
-    return value

@@ -13,14 +13,13 @@ form. A secret that is an ordinary word is hidden only where it is an entire val
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, iter_json_strings, parse_json_or_none
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 from interlock.core.redaction.own_credentials import list_secret_encodings
@@ -101,7 +100,7 @@ class Secrets:
 
 def redact_plan_secrets(document: JsonValue, secrets: Secrets, *, shows_addresses: bool = False) -> JsonValue:
     """Return the JSON document with its secrets redacted. Each distinct string is checked only once."""
-    texts = sorted(_collect_json_strings(document))
+    texts = sorted(set(iter_json_strings(document)))
     redactor = secrets.build_redactor("\n".join(texts), shows_addresses=shows_addresses)
     redacted_texts, _ = redactor.clean_value([*texts])
     replacements = (
@@ -110,20 +109,6 @@ def redact_plan_secrets(document: JsonValue, secrets: Secrets, *, shows_addresse
         else {}
     )
     return _replace_json_strings(document, replacements) if replacements else document
-
-
-def _collect_json_strings(value: JsonValue) -> set[str]:
-    strings: set[str] = set()
-    pending = [value]
-    while pending:
-        node = pending.pop()
-        if isinstance(node, str):
-            strings.add(node)
-        elif isinstance(node, dict):
-            pending.extend(node.values())
-        elif isinstance(node, list):
-            pending.extend(node)
-    return strings
 
 
 def _replace_json_strings(value: JsonValue, replacements: Mapping[str, JsonValue]) -> JsonValue:
@@ -173,17 +158,9 @@ def iter_scalar_strings(value: JsonValue, depth: int = 0) -> Iterator[str]:
     elif isinstance(value, str):
         yield value
         if value[:1] in ("{", "[") and depth < 3:
-            yield from iter_scalar_strings(_parse_json_or_none(value), depth + 1)
+            yield from iter_scalar_strings(parse_json_or_none(value), depth + 1)
     elif isinstance(value, int | float) and not isinstance(value, bool):
         yield str(value)
-
-
-def _parse_json_or_none(text: str) -> JsonValue:
-    try:
-        value: JsonValue = json.loads(text)
-    except (ValueError, RecursionError):
-        return None
-    return value
 
 
 def _iter_secret_values(root: JsonView) -> Iterator[JsonValue]:

@@ -7,8 +7,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 
-from interlock.core.formats import large_json
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_view
 from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.expressions import Value, evaluate_expression, evaluate_literal
 from interlock.core.hcl.module_files import list_module_code_files
@@ -103,11 +102,7 @@ def _parse_backends_in_file(content: bytes, file_name: str) -> Iterator[Declared
 
 
 def _parse_backends_in_json(content: bytes, file_name: str) -> Iterator[DeclaredBackend]:
-    try:
-        root = large_json.parse_large_json(content)
-    except (ValueError, RecursionError):
-        return
-    for terraform in _list_json_blocks(JsonView(root if isinstance(root, dict) else {}), "terraform"):
+    for terraform in _list_json_blocks(parse_json_view(content), "terraform"):
         typed_blocks = [
             (backend_type, backend_block)
             for group in _list_json_blocks(terraform, "backend")
