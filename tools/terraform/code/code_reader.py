@@ -11,10 +11,13 @@ from posixpath import dirname, join, normpath
 
 from interlock.core.errors import BadInput
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, VARIABLE_FILE_SUFFIXES
-from interlock.tools.terraform.code.tree import ModuleTree, build_module_tree
+from interlock.tools.terraform.code.tree import (
+    MODULE_MANIFEST_PATH,
+    ModuleTree,
+    build_module_tree,
+)
 
 _MAX_CODE_BYTES = 50_000_000
-_MODULE_MANIFEST_PATH = ".terraform/modules/modules.json"
 
 
 def read_terraform_code(folder: Path) -> tuple[dict[str, bytes], ModuleTree]:
@@ -27,9 +30,9 @@ def read_terraform_code(folder: Path) -> tuple[dict[str, bytes], ModuleTree]:
     files: dict[str, bytes] = {}
     read_folders: set[str] = set()
     pending_folders = {root_folder}
-    manifest = folder / _MODULE_MANIFEST_PATH
+    manifest = folder / MODULE_MANIFEST_PATH
     if manifest.is_file():
-        files[f"{root_folder}/{_MODULE_MANIFEST_PATH}"] = manifest.read_bytes()
+        files[f"{root_folder}/{MODULE_MANIFEST_PATH}"] = manifest.read_bytes()
     for name in (root_folder, *_list_subfolders_without_code(root_folder)):
         _load_folder_files(name, VARIABLE_FILE_SUFFIXES, files)
     while pending_folders:

@@ -12,9 +12,8 @@ from dataclasses import dataclass
 from posixpath import join, normpath
 
 from interlock.core.errors import BadInput
-from interlock.core.formats import large_json
 from interlock.core.formats.file_tree import FileTree
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import parse_json_view
 from interlock.core.formats.text_file import decode_text
 from interlock.core.hcl.expressions import evaluate_expression
 from interlock.core.hcl.module_files import JSON_CODE_SUFFIXES, list_module_code_files
@@ -23,6 +22,7 @@ from interlock.index.code.model import CodeBlock, ParsedFile
 
 _EXPRESSION_PATTERN = re.compile(r"\$\{|^(?:local|var)\.[^/]*$")
 MAX_MODULES = 2_000
+MODULE_MANIFEST_PATH = ".terraform/modules/modules.json"
 FETCHED_FOLDER = "interlock-fetched-modules"
 """The folder, among the files in memory, that holds the modules fetched for a plan."""
 FETCHED_SANDBOX_PATH = f"/tmp/work/{FETCHED_FOLDER}"  # noqa: S108 - the sandbox's own
@@ -91,7 +91,8 @@ def build_module_tree(
     `files`, or '' for their root. `links` maps symlinked folders to their targets. `variables` gives values
     to the expressions in local sources.
     """
-    installed_folders = _read_installed_module_folders(files, folder)
+    manifest = files.get(normpath(join(folder, MODULE_MANIFEST_PATH)), b"")
+    installed_folders = parse_installed_module_folders(manifest, folder)
     files_by_folder: dict[str, tuple[ParsedFile, ...]] = {}
     modules: list[Module] = []
     missing_modules: list[AbsentModule] = []
@@ -177,20 +178,14 @@ def _resolve_folder_symlinks(folder: str, links: Mapping[str, str]) -> str:
     return resolved_path
 
 
-def _read_installed_module_folders(files: Mapping[str, bytes], folder: str) -> dict[str, str]:
+def parse_installed_module_folders(manifest: str | bytes, folder: str) -> dict[str, str]:
     """Return the folder of each module by its call path, from the manifest that `terraform init` wrote.
 
-    The result is empty if the manifest is missing or invalid.
+    The result is empty if the manifest is invalid.
     """
-    name = normpath(join(folder, ".terraform/modules/modules.json"))
-    try:
-        manifest = large_json.parse_large_json(files.get(name, b"{}"))
-    except (ValueError, RecursionError):
-        return {}
-    view = JsonView(manifest if isinstance(manifest, dict) else {})
     return {
         module.get_text("Key"): normpath(join(folder, module.get_text("Dir")))
-        for module in view.get_children("Modules")
+        for module in parse_json_view(manifest).get_children("Modules")
         if module.get_text("Key")
     }
 

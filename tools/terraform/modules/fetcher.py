@@ -23,6 +23,7 @@ from interlock.index.git import clone
 from interlock.tools.terraform.code.tree import (
     FETCHED_FOLDER,
     FETCHED_SANDBOX_PATH,
+    MODULE_MANIFEST_PATH,
     AbsentModule,
     build_module_tree,
 )
@@ -39,7 +40,6 @@ from interlock.tools.terraform.terragrunt.needs import find_unit_source_folder
 from interlock.tools.terraform.terragrunt.units import read_terragrunt_unit
 
 _MAX_PACKAGES, _MAX_MODULE_DEPTH = 200, 20
-_MODULE_MANIFEST_PATH = ".terraform/modules/modules.json"
 _GITHUB_SOURCE = ModuleSource(url="https://github.com")
 """GitHub as a module source, because the public registries host their modules there."""
 
@@ -71,7 +71,7 @@ class ModuleFetcher:
             files = {
                 name: content
                 for name, content in self.files.items()
-                if not name.endswith(_MODULE_MANIFEST_PATH)
+                if not name.endswith(MODULE_MANIFEST_PATH)
             }
             calls = dict.fromkeys(build_module_tree(files, code_folder or "", self.links).missing_modules)
             if not sum(self._fetch_and_rewrite_module_call(call) for call in calls):

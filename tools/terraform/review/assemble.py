@@ -248,7 +248,7 @@ class _ReviewBuilder:
                         level=remark.level,
                         address=change.address,
                         text=remark.text,
-                        place=self._locate_change_in_code(change, remark.path),
+                        place=self.locator.locate_attribute(change, remark.path)[0],
                         fix=remark.fix,
                     )
 
@@ -261,7 +261,7 @@ class _ReviewBuilder:
                     level="review",
                     address=change.address,
                     text=text,
-                    place=self._locate_change_in_code(change, (names[0],)),
+                    place=self.locator.locate_attribute(change, (names[0],))[0],
                 )
 
     def _iter_rename_findings(
@@ -283,13 +283,6 @@ class _ReviewBuilder:
                 place=self.locator.locate_resource_block(covered_pairs[0].new) if covered_pairs else "",
                 fix="add the moved block below, and the object stays",
             )
-
-    def _locate_change_in_code(self, change: PlannedChange, path: AttributePath) -> str:
-        return (
-            self.locator.locate_attribute(change, path)[0]
-            if path
-            else self.locator.locate_resource_block(change)
-        )
 
     def _build_reviewed_change(self, change: PlannedChange) -> ReviewedChange:
         return ReviewedChange(

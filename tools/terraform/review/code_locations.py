@@ -13,13 +13,11 @@ from functools import cached_property
 from pathlib import Path
 from posixpath import join, normpath
 
-from pydantic import JsonValue
-
 from interlock.core.errors import BadInput
-from interlock.core.formats import large_json
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
 from interlock.index.code.model import CodeBlock, ParsedFile
+from interlock.tools.terraform.code.tree import MODULE_MANIFEST_PATH, parse_installed_module_folders
 from interlock.tools.terraform.plan.changes import PlannedChange, strip_instance_keys
 from interlock.tools.terraform.plan.values import Path as AttributePath
 
@@ -43,29 +41,16 @@ class CodeLocator:
 
     def locate_resource_block(self, change: PlannedChange) -> str:
         """Return the first line of the change's block, such as `main.tf:12`, or '' if the block is not found."""
-        module_calls = _parse_module_call_names(change.module)
-        file_and_block = self._find_first_block(
-            module_calls, _get_block_kind(change), f"{change.type}.{change.name}"
-        )
-        return f"{file_and_block[0].path}:{file_and_block[1].start}" if file_and_block else ""
+        return self.locate_attribute(change, ())[0]
 
     def read_ignored_attributes(self, change: PlannedChange) -> frozenset[str]:
         """Return the attributes that the block lists in `lifecycle.ignore_changes`.
 
         The name `all` means every attribute.
         """
-        file_and_block = self._find_first_block(
-            _parse_module_call_names(change.module), _get_block_kind(change), f"{change.type}.{change.name}"
-        )
-        return (
-            frozenset(
-                _IGNORED_ATTRIBUTE_PATTERN.findall(
-                    file_and_block[1].get_attribute_text("lifecycle.ignore_changes")
-                )
-            )
-            if file_and_block
-            else frozenset()
-        )
+        file_and_block = self._find_changed_block(change)
+        text = file_and_block[1].get_attribute_text("lifecycle.ignore_changes") if file_and_block else ""
+        return frozenset(_IGNORED_ATTRIBUTE_PATTERN.findall(text))
 
     def locate_attribute(self, change: PlannedChange, path: AttributePath) -> tuple[str, str]:
         """Return the location where an attribute is set, and that of its value if it is defined elsewhere.
@@ -74,9 +59,7 @@ class CodeLocator:
         not found, both are ''.
         """
         module_calls = _parse_module_call_names(change.module)
-        file_and_block = self._find_first_block(
-            module_calls, _get_block_kind(change), f"{change.type}.{change.name}"
-        )
+        file_and_block = self._find_changed_block(change)
         if file_and_block is None:
             return "", ""
         file, block = file_and_block
@@ -100,27 +83,19 @@ class CodeLocator:
             return ""
         kind, name = next(iter(references))
         if kind == "local":
-            return self._locate_argument_value(module_calls, module_calls, "locals", "locals", name, depth)
+            return self._locate_argument_value(module_calls, "locals", "locals", name, depth)
         if module_calls:
-            return self._locate_argument_value(
-                module_calls[:-1], module_calls[:-1], "module", module_calls[-1], name, depth
-            )
+            return self._locate_argument_value(module_calls[:-1], "module", module_calls[-1], name, depth)
         return self._locate_root_variable_value(name)
 
     def _locate_argument_value(
-        self,
-        module_calls: tuple[str, ...],
-        scope: tuple[str, ...],
-        kind: str,
-        block_name: str,
-        name: str,
-        depth: int,
+        self, module_calls: tuple[str, ...], kind: str, block_name: str, name: str, depth: int
     ) -> str:
         for file, code_block in self._find_module_blocks(module_calls, kind, block_name):
             for assignment in code_block.attributes:
                 if assignment.path == name:
                     return (
-                        self._locate_value_source(scope, assignment.text, depth + 1)
+                        self._locate_value_source(module_calls, assignment.text, depth + 1)
                         or f"{file.path}:{assignment.line}"
                     )
         return ""
@@ -131,7 +106,7 @@ class CodeLocator:
         This is the first variable file that sets that value, or else the variable's default if it has that
         value. Otherwise return a text that says that the value was given when the plan was made.
         """
-        planned_value = _format_scalar_value(self._root.get_value("variables", name, "value"))
+        planned_value = self._root.get_text("variables", name, "value")
         locations = [
             f"{file.path}:{setting.line}"
             for file, block in self._find_module_blocks((), "settings", "")
@@ -140,16 +115,15 @@ class CodeLocator:
         ]
         if locations:
             return locations[0]
-        file_and_block = self._find_first_block((), "variable", name)
-        if file_and_block is not None and file_and_block[1].get_attribute_text("default") == planned_value:
-            return f"{file_and_block[0].path}:{file_and_block[1].get_attribute_line('default')}"
+        for file, block in self._find_module_blocks((), "variable", name)[:1]:
+            if block.get_attribute_text("default") == planned_value:
+                return f"{file.path}:{block.get_attribute_line('default')}"
         return f"var.{name}, given when it was planned"
 
-    def _find_first_block(
-        self, module_calls: tuple[str, ...], kind: str, name: str
-    ) -> tuple[ParsedFile, CodeBlock] | None:
-        blocks = self._find_module_blocks(module_calls, kind, name)
-        return blocks[0] if blocks else None
+    def _find_changed_block(self, change: PlannedChange) -> tuple[ParsedFile, CodeBlock] | None:
+        module_calls = _parse_module_call_names(change.module)
+        kind = "data" if change.mode == "data" else "resource"
+        return next(iter(self._find_module_blocks(module_calls, kind, f"{change.type}.{change.name}")), None)
 
     def _find_module_blocks(self, module_calls: tuple[str, ...], kind: str, name: str) -> Blocks:
         """Return the blocks of this kind and name in the module that `module_calls` leads to."""
@@ -169,7 +143,7 @@ class CodeLocator:
         if self._folder is None:
             return None
         if module_calls and (installed_folder := self._installed_module_folders.get(".".join(module_calls))):
-            return normpath(join(str(self._folder), installed_folder))
+            return installed_folder
         module_folder, module = str(self._folder), self._root.get_child("configuration", "root_module")
         for name in module_calls:
             call = module.get_child("module_calls", name)
@@ -182,17 +156,12 @@ class CodeLocator:
     @cached_property
     def _installed_module_folders(self) -> dict[str, str]:
         """The folder of each module by its call path, as recorded by `terraform init`."""
-        file = Path(self._folder or ".") / ".terraform" / "modules" / "modules.json"
+        file = Path(self._folder or ".") / MODULE_MANIFEST_PATH
         try:
-            document = large_json.parse_large_json(read_text_file(file)) if file.is_file() else {}
-        except (BadInput, ValueError, RecursionError):
+            manifest = read_text_file(file) if file.is_file() else ""
+        except BadInput:
             return {}
-        manifest = JsonView(document if isinstance(document, dict) else {})
-        return {
-            module.get_text("Key"): module.get_text("Dir")
-            for module in manifest.get_children("Modules")
-            if module.get_text("Dir")
-        }
+        return parse_installed_module_folders(manifest, str(self._folder))
 
 
 def resolve_code_folder(explicit_folder: Path | None, plan_folder: Path | None) -> Path | None:
@@ -242,13 +211,3 @@ def _parse_terraform_files(folder: str, display_root: Path | None) -> Iterator[P
 def _parse_module_call_names(module_address: str) -> tuple[str, ...]:
     """Return the call names in a module address, such as `("app", "db")` for `module.app["a"].module.db`."""
     return tuple(strip_instance_keys(module_address).split(".")[1::2])
-
-
-def _get_block_kind(change: PlannedChange) -> str:
-    return "data" if change.mode == "data" else "resource"
-
-
-def _format_scalar_value(value: JsonValue) -> str:
-    if isinstance(value, bool):
-        return "true" if value else "false"
-    return str(value) if isinstance(value, str | int | float) else ""
