@@ -7,8 +7,6 @@ from posixpath import basename, dirname
 
 from interlock.core.formats.file_tree import Files, join_repository_path, list_direct_files, list_folder_files
 
-OVERRIDE_FILE_PATTERNS = ("override.tf", "*_override.tf", "override.tf.json", "*_override.tf.json",
-             "override.tofu", "*_override.tofu", "override.tofu.json", "*_override.tofu.json")  # fmt: skip
 JSON_CODE_SUFFIXES = (".tf.json", ".tofu.json")
 CODE_FILE_SUFFIXES = (".tf", ".tofu", *JSON_CODE_SUFFIXES)
 VARIABLE_FILE_SUFFIXES = (".tfvars", ".tfvars.json")

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING
 from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.expressions import list_argument_nodes
 from interlock.core.hcl.module_files import list_module_code_files
+from interlock.core.hcl.parser import read_node_text
 from interlock.tools.terraform.code.tree import ModuleTree
 
 if TYPE_CHECKING:
@@ -92,7 +93,7 @@ def _iter_read_paths(root: Node, scope: _PathScope) -> Iterator[tuple[int, str]]
     while pending:
         node = pending.pop()
         pending += [child for child in reversed(node.named_children) if b"file" in (child.text or b"")]
-        function = _read_text(node.named_children[0]) if node.type == "function_call" else ""
+        function = read_node_text(node.named_children[0]) if node.type == "function_call" else ""
         if _FILE_FUNCTION_PATTERN.fullmatch(function):
             arguments = list_argument_nodes(node)[: 2 if function == "fileset" else 1]
             for path in _combine_texts([scope.list_values(argument) for argument in arguments], "/"):
@@ -130,9 +131,9 @@ class _PathScope:
             return self._resolve_reference(node, depth + 1)
         match node.type:
             case "string_lit":
-                return list(filter(None, [_read_text(node)[1:-1]]))
+                return list(filter(None, [read_node_text(node)[1:-1]]))
             case "template_literal":
-                return [_read_text(node)]
+                return [read_node_text(node)]
             case "quoted_template":
                 return _combine_texts([self.list_values(child, depth + 1) for child in children[1:-1]], "")
             case "function_call":
@@ -142,7 +143,7 @@ class _PathScope:
         return _merge_texts(self.list_values(child, depth + 1) for child in children)
 
     def _resolve_reference(self, node: Node, depth: int) -> list[str]:
-        reference = _REFERENCE_PATTERN.match(_read_text(node))
+        reference = _REFERENCE_PATTERN.match(read_node_text(node))
         if reference and reference[0] != "each":
             name = reference[0]
         elif collection := _find_iterated_collection(node):
@@ -157,13 +158,17 @@ class _PathScope:
         return self.values[name]
 
     def _call_function(self, call: Node, depth: int) -> list[str]:
-        function = _read_text(call.named_children[0])
+        function = read_node_text(call.named_children[0])
         nodes = list_argument_nodes(call)
         if function == "get_terragrunt_dir":
             return ["."]
         if _FILE_FUNCTION_PATTERN.fullmatch(function) or function == "basename" or not nodes:
             return []
-        if function == "join" and _read_text(nodes[0]) == '"/"' and _read_text(nodes[-1]).startswith("["):
+        if (
+            function == "join"
+            and read_node_text(nodes[0]) == '"/"'
+            and read_node_text(nodes[-1]).startswith("[")
+        ):
             elements = nodes[-1].named_children[0].named_children[0].named_children
             return _combine_texts(
                 [self.list_values(node, depth) for node in elements if node.type == "expression"], "/"
@@ -180,12 +185,12 @@ class _PathScope:
 
 def _find_iterated_collection(reference: Node) -> Node | None:
     """Return the `for_each` or the `for` clause that gives a name such as `each` its values."""
-    name = _read_text(reference.named_children[0])
+    name = read_node_text(reference.named_children[0])
     node = reference
     while parent := node.parent:
         for sibling in parent.named_children if parent.type.startswith(("for_", "body")) else ():
             identifiers = [
-                _read_text(child) for child in sibling.named_children if child.type == "identifier"
+                read_node_text(child) for child in sibling.named_children if child.type == "identifier"
             ]
             is_for_each = name == "each" and identifiers == ["for_each"]
             if sibling != node and (is_for_each or (sibling.type == "for_intro" and name in identifiers)):
@@ -206,7 +211,3 @@ def _combine_texts(choices: Sequence[list[str]], separator: str) -> list[str]:
 
 def _merge_texts(choices: Iterable[list[str]]) -> list[str]:
     return list(dict.fromkeys(text for texts in choices for text in texts))[:_MAX_VALUES]
-
-
-def _read_text(node: Node) -> str:
-    return (node.text or b"").decode(errors="replace")

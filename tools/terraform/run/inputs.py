@@ -16,14 +16,18 @@ import hashlib
 import io
 import os
 import tarfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatch
 from pathlib import Path
-from posixpath import dirname, relpath
+from posixpath import basename, dirname, relpath
 
 from interlock.core.errors import BadInput
-from interlock.core.hcl.module_files import OVERRIDE_FILE_PATTERNS
+from interlock.core.hcl.module_files import (
+    is_override_file,
+    list_module_code_files,
+    list_variable_files,
+)
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER
 
 MAX_INPUT_FILES = 20_000
@@ -42,13 +46,6 @@ _EXCLUDED_FILE_PATTERNS = (
     "interlock.yaml",
     "interlock.yml",
     "interlock.y*ml.*.bak",
-)
-_AUTO_LOADED_PATTERNS = (
-    *OVERRIDE_FILE_PATTERNS,
-    "terraform.tfvars",
-    "terraform.tfvars.json",
-    "*.auto.tfvars",
-    "*.auto.tfvars.json",
 )
 _DEFAULT_OVERRIDE_NAME = "zzz_interlock_override.tf"
 
@@ -73,11 +70,7 @@ class Inputs:
 
     def list_auto_loaded_files(self, folder: str) -> list[str]:
         """List the files in the planned folder that change the configuration although nothing refers to them."""
-        return sorted(
-            name
-            for name in self._list_files_in_folder(folder)
-            if _matches_filename_pattern(name, _AUTO_LOADED_PATTERNS)
-        )
+        return sorted([*list_variable_files(self.files, folder), *self._list_override_files(folder)])
 
     def choose_last_override_filename(self, *folders: str) -> str:
         """Choose a name for an override file that is applied after all override files in the folders.
@@ -85,12 +78,7 @@ class Inputs:
         There can be several folders because Terragrunt merges two. Terraform and OpenTofu apply override
         files in the byte order of their names, and both ignore names that start with a dot.
         """
-        override_names = [
-            name.rpartition("/")[2]
-            for folder in folders
-            for name in self._list_files_in_folder(folder)
-            if _matches_filename_pattern(name, OVERRIDE_FILE_PATTERNS)
-        ]
+        override_names = [basename(path) for folder in folders for path in self._list_override_files(folder)]
         last_name = max((_DEFAULT_OVERRIDE_NAME, *override_names), key=os.fsencode)
         if last_name not in override_names:
             return last_name
@@ -98,8 +86,8 @@ class Inputs:
         # this name.
         return f"{last_name.partition('_override.')[0]}_override~_override.tf"
 
-    def _list_files_in_folder(self, folder: str) -> list[str]:
-        return [name for name in self.files if os.path.dirname(name) == folder]  # noqa: PTH120 - names, not paths
+    def _list_override_files(self, folder: str) -> list[str]:
+        return list(filter(is_override_file, list_module_code_files(self.files, folder)))
 
 
 def read_plan_input_files(root: Path, *, with_modules: bool = True) -> Inputs:
@@ -132,8 +120,9 @@ def read_plan_input_files(root: Path, *, with_modules: bool = True) -> Inputs:
     )
 
 
-def _matches_filename_pattern(name: str, patterns: tuple[str, ...]) -> bool:
-    return any(fnmatch(name.rpartition("/")[2], pattern) for pattern in patterns)
+def _is_excluded_file(name: str, folders: Sequence[str]) -> bool:
+    has_excluded_name = any(fnmatch(name, pattern) for pattern in _EXCLUDED_FILE_PATTERNS)
+    return has_excluded_name or not _EXCLUDED_FOLDERS.isdisjoint(folders)
 
 
 def build_tar_archive(files: Mapping[str, bytes], links: Mapping[str, str] | None = None) -> bytes:
@@ -157,9 +146,7 @@ def is_plan_input_file(relative_path: str) -> bool:
     Files in `.terraform` do not count, even the modules that `terraform init` downloaded.
     """
     *folders, file = relative_path.split("/")
-    return not (_EXCLUDED_FOLDERS | {_TERRAFORM_DATA_FOLDER}) & set(folders) and not any(
-        fnmatch(file, pattern) for pattern in _EXCLUDED_FILE_PATTERNS
-    )
+    return _TERRAFORM_DATA_FOLDER not in folders and not _is_excluded_file(file, folders)
 
 
 def _iter_input_paths(root: Path, skipped_folders: frozenset[str]) -> Iterator[Path]:
@@ -196,6 +183,4 @@ def _iter_input_paths(root: Path, skipped_folders: frozenset[str]) -> Iterator[P
 
 def _is_excluded_path(path: Path, root: Path) -> bool:
     folders = path.relative_to(root).parts[:-1] if path.is_relative_to(root) else ()
-    return _matches_filename_pattern(path.name, _EXCLUDED_FILE_PATTERNS) or not _EXCLUDED_FOLDERS.isdisjoint(
-        folders
-    )
+    return _is_excluded_file(path.name, folders)

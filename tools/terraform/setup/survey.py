@@ -12,7 +12,7 @@ from pathlib import Path
 from posixpath import basename, commonpath, dirname
 
 from interlock.core.errors import BadInput
-from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, VARIABLE_FILE_SUFFIXES
 from interlock.tools.terraform.code.file_reads import find_file_reads
 from interlock.tools.terraform.code.tree import ModuleTree, build_module_tree
 from interlock.tools.terraform.modules.sources import ModuleAddress, parse_module_address
@@ -28,7 +28,6 @@ from interlock.tools.terraform.terragrunt.configs import STACK_FILE, UNIT_FILE
 from interlock.tools.terraform.terragrunt.needs import find_unit_source_folder
 from interlock.tools.terraform.terragrunt.units import Unit, read_terragrunt_units
 
-VARIABLE_FILE_SUFFIXES = (".tfvars", ".tfvars.json")
 _SCANNED_SUFFIXES = (*CODE_FILE_SUFFIXES, *VARIABLE_FILE_SUFFIXES, ".hcl", ".tfbackend", ".conf")
 _SKIPPED_FOLDERS = frozenset({"node_modules", "vendor", "site-packages"})
 _NON_ROOT_FOLDERS = frozenset({"modules", "examples", "test", "tests", "fixtures"})

@@ -15,11 +15,11 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.hcl.blocks import parse_hcl_file
-from interlock.core.hcl.module_files import list_module_code_files
+from interlock.core.hcl.module_files import VARIABLE_FILE_SUFFIXES, list_module_code_files
 from interlock.core.text.wording import format_name_list
 from interlock.tools.terraform.settings import BackendSettings
 from interlock.tools.terraform.setup.backend_values import build_backend_settings, list_s3_workspaces
-from interlock.tools.terraform.setup.survey import VARIABLE_FILE_SUFFIXES, Survey
+from interlock.tools.terraform.setup.survey import Survey
 from interlock.tools.terraform.setup.templates import GENERATED_STACK_FOLDER
 from interlock.tools.terraform.state.backend_declarations import (
     STATE_LOCATION_KEYS,
