@@ -6,7 +6,7 @@ from abc import abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 from functools import partial
-from typing import Any, ClassVar
+from typing import Any
 
 from pydantic import JsonValue
 
@@ -15,20 +15,11 @@ from interlock.agent.source_contract.interface import HealthCheck
 from interlock.agent.source_contract.named_source import NamedSource
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart
 from interlock.core.policy.egress import Origins
-from interlock.core.settings import Settings
-from interlock.tools.registry import ToolRunner
 from interlock.tools.telemetry.entries import Entry, EntrySet
 
 
 class TelemetrySource(NamedSource[EntrySet[Any]]):
     """A source that has one tool, and whose entries can be recorded."""
-
-    set_type: ClassVar[type[EntrySet[Any]]]
-
-    @classmethod
-    @abstractmethod
-    def is_configured(cls, settings: Settings) -> bool:
-        """Return whether the source's section has an entry."""
 
     @classmethod
     @abstractmethod
@@ -46,7 +37,7 @@ class TelemetrySource(NamedSource[EntrySet[Any]]):
         """Return the part that records the cluster's entries that the user may read."""
         return (
             {cls.name: partial(cls._record_readable_entries, request)}
-            if cls.is_configured(request.settings)
+            if cls.get_configured_entries(request.settings)
             else {}
         )
 
@@ -55,23 +46,15 @@ class TelemetrySource(NamedSource[EntrySet[Any]]):
         entries = self.build_entries()
         return [self.set_type(entries, self.runtime.clusters.names)] if entries else []
 
-    def list_unavailable_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
-        """Return the source's tool if this user may read no entry."""
-        entry_set = tool_runner.get_backend(self.set_type)
-        return [] if entry_set and entry_set.readable else [self.set_type.tool]
-
     def list_unused_arguments(self) -> Mapping[str, Iterable[str]]:
         """Return `services`, which the initial context sets, and `source` if there is only one entry."""
         return {self.set_type.tool: ["services", "source"] if len(self._entries) == 1 else ["services"]}
 
     def list_health_checks(self) -> Mapping[str, HealthCheck]:
         """Return a health check only if live entries are configured."""
-        if self.runtime.replay or not self.is_configured(self.runtime.settings):
+        if self.runtime.replay or not self.get_configured_entries(self.runtime.settings):
             return {}
         return super().list_health_checks()
-
-    def find_entries(self) -> EntrySet[Any] | None:
-        return self.find_backend(self.set_type)
 
     def predict_origins(self, tool: str, args: Mapping[str, JsonValue], default_cluster: str) -> Origins:
         """Return the entries that the arguments name, with those behind them, or else the cluster's entries."""

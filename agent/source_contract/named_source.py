@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
-from typing import Any, Generic, TypeVar
+from typing import Any, ClassVar, Generic, TypeVar
 
 from pydantic import JsonValue
 
@@ -17,7 +17,10 @@ from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins
+from interlock.core.services.settings import collect_service_secrets
+from interlock.core.settings import Settings
 from interlock.tools.named_sources import NamedSources
+from interlock.tools.registry import ToolRunner
 
 SetT = TypeVar("SetT", bound=NamedSources[Any])
 _MAX_PARALLEL_CHECKS = 16
@@ -26,9 +29,32 @@ _MAX_PARALLEL_CHECKS = 16
 class NamedSource(Source, Generic[SetT]):
     """A source whose entries each have a name, `readers` and a label in policies."""
 
-    @abstractmethod
+    set_type: type[SetT]
+    settings_type: ClassVar[type[Any]]
+    """The model of the settings section, which has the entries under `sources`."""
+
+    @classmethod
+    def get_configured_entries(cls, settings: Settings) -> Mapping[str, Any]:
+        """Return the settings of each entry by name."""
+        entries: Mapping[str, Any] = settings.get_section(cls.settings_type).sources
+        return entries
+
+    @classmethod
+    def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
+        """Return the credentials of the entries."""
+        return collect_service_secrets(cls.get_configured_entries(settings).values(), environment)
+
+    def get_entry_settings(self) -> Mapping[str, Any]:
+        return self.get_configured_entries(self.runtime.settings)
+
     def find_entries(self) -> SetT | None:
         """Return the backend that holds the entries, or None if there are none."""
+        return self.find_backend(self.set_type)
+
+    def list_unavailable_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
+        """Return the source's tool if this user may read no entry."""
+        entries = tool_runner.get_backend(self.set_type)
+        return [] if entries and entries.names else [self.set_type.tool]
 
     @abstractmethod
     def check_entry_health(self, entries: SetT, name: str) -> Health:

@@ -5,14 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 
-from pydantic import BaseModel, JsonValue
+from pydantic import JsonValue
 
 from interlock.agent.backends.telemetry import TelemetrySource
 from interlock.agent.source_contract.source import RecordingRequest
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
-from interlock.core.services.settings import collect_service_secrets
-from interlock.core.settings import Settings
 from interlock.tools.cloud.accounts import ALL_PARTS, CloudAccount, CloudAccounts, build_cloud_account
 from interlock.tools.cloud.provider import Scope
 from interlock.tools.cloud.recording import load_recorded_accounts
@@ -26,18 +24,9 @@ class CloudSource(TelemetrySource):
     """The source for `cloud.sources`, or for the cloud resources of a replay."""
 
     name, prefix, set_type = CloudAccounts.section, CloudAccounts.prefix, CloudAccounts
+    settings_type = CloudsSettings
     systems = frozenset({name})
     toolsets = {"telemetry": ("cloud_",)}  # noqa: RUF012
-
-    @classmethod
-    def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
-        """Return the credentials of the accounts."""
-        return collect_service_secrets(settings.get_section(CloudsSettings).sources.values(), environment)
-
-    @classmethod
-    def is_configured(cls, settings: Settings) -> bool:
-        """Return whether the section has an entry."""
-        return bool(settings.get_section(CloudsSettings).sources)
 
     @classmethod
     def record_entries(
@@ -66,9 +55,6 @@ class CloudSource(TelemetrySource):
     def list_unused_arguments(self) -> Mapping[str, Iterable[str]]:
         """Return `source` if there is only one account."""
         return {self.set_type.tool: ["source"] if len(self._entries) == 1 else []}
-
-    def get_entry_settings(self) -> Mapping[str, BaseModel]:
-        return self.runtime.settings.get_section(CloudsSettings).sources
 
 
 def _list_dependency_addresses(request: RecordingRequest) -> list[str]:

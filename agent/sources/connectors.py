@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from functools import cached_property
 from typing import Any
 
-from pydantic import BaseModel, JsonValue
+from pydantic import JsonValue
 
 from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
@@ -29,6 +29,8 @@ class ConnectorSource(NamedSource[Connectors]):
     """The source for the connectors in `connectors.sources`. It has no connectors during a replay."""
 
     name = "connectors"
+    set_type = Connectors
+    settings_type = ConnectorsSettings
     prefix = CONNECTOR_PREFIX
 
     @classmethod
@@ -72,9 +74,6 @@ class ConnectorSource(NamedSource[Connectors]):
             return {}
         return super().list_health_checks()
 
-    def find_entries(self) -> Connectors | None:
-        return self.find_backend(Connectors)
-
     def predict_origins(self, tool: str, args: Mapping[str, JsonValue], default_cluster: str) -> Origins:
         """Return the connector that the arguments name, or else all connectors that provide the tool."""
         labels = frozenset(self.tools[tool].systems)
@@ -100,9 +99,6 @@ class ConnectorSource(NamedSource[Connectors]):
     def check_entry_health(self, entries: Connectors, name: str) -> Health:
         with wrap_plugin_errors(name):
             return Health(self.name, "ok", f"{name} {entries.open_connector(name).check()}")
-
-    def get_entry_settings(self) -> Mapping[str, BaseModel]:
-        return self.runtime.settings.get_section(ConnectorsSettings).sources
 
 
 SOURCE = ConnectorSource

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 
-from pydantic import BaseModel, JsonValue
+from pydantic import JsonValue
 
 from interlock.agent.backends.telemetry import TelemetrySource
 from interlock.agent.source_contract.source import RecordingRequest
@@ -21,6 +21,7 @@ class DatabaseSource(TelemetrySource):
     """The source for `databases.sources`, or for the databases of a replay."""
 
     name, prefix, set_type = Databases.section, Databases.prefix, Databases
+    settings_type = DatabasesSettings
     systems = frozenset({name})
     toolsets = {"telemetry": ("database_",)}  # noqa: RUF012
 
@@ -29,11 +30,6 @@ class DatabaseSource(TelemetrySource):
         """Return the passwords of the logins."""
         entries = settings.get_section(DatabasesSettings).sources.values()
         return collect_service_secrets((entry.credentials for entry in entries), environment)
-
-    @classmethod
-    def is_configured(cls, settings: Settings) -> bool:
-        """Return whether the section has an entry."""
-        return bool(settings.get_section(DatabasesSettings).sources)
 
     @classmethod
     def record_entries(
@@ -50,9 +46,6 @@ class DatabaseSource(TelemetrySource):
         return [
             build_database_server(name, entry, self.runtime.environment) for name, entry in entries.items()
         ]
-
-    def get_entry_settings(self) -> Mapping[str, BaseModel]:
-        return self.runtime.settings.get_section(DatabasesSettings).sources
 
 
 SOURCE = DatabaseSource

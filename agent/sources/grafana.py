@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from pydantic import BaseModel, JsonValue
+from pydantic import JsonValue
 
 from interlock.agent.health import Health
 from interlock.agent.source_contract.interface import HealthCheck
@@ -12,8 +12,6 @@ from interlock.agent.source_contract.named_source import NamedSource
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.policy import AuthzRequest
 from interlock.core.policy.egress import Origins
-from interlock.core.services.settings import collect_service_secrets
-from interlock.core.settings import Settings
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.grafana.servers import GrafanaServer, GrafanaServers
 from interlock.tools.grafana.settings import GrafanaSettings
@@ -21,20 +19,17 @@ from interlock.tools.logs.access import LOG_SOURCE_PREFIX
 from interlock.tools.logs.settings import LogsSettings
 from interlock.tools.metrics.access import format_metric_source_label
 from interlock.tools.metrics.settings import MetricsSettings
-from interlock.tools.registry import ToolRunner
 
 
 class GrafanaSource(NamedSource[GrafanaServers]):
     """The source for `grafana.sources`. It has no servers during a replay."""
 
     name = "grafana"
+    set_type = GrafanaServers
+    settings_type = GrafanaSettings
     systems = frozenset({name})
     prefix = GrafanaServers.prefix
     toolsets = {"metrics": ("grafana_",)}  # noqa: RUF012
-
-    @classmethod
-    def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
-        return collect_service_secrets(settings.get_section(GrafanaSettings).sources.values(), environment)
 
     def open_backends(self) -> Iterable[object]:
         entries = self.runtime.settings.get_section(GrafanaSettings).sources
@@ -45,13 +40,6 @@ class GrafanaSource(NamedSource[GrafanaServers]):
             for name, entry in entries.items()
         }
         return [GrafanaServers(servers)]
-
-    def find_entries(self) -> GrafanaServers | None:
-        return self.find_backend(GrafanaServers)
-
-    def list_unavailable_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
-        servers = tool_runner.get_backend(GrafanaServers)
-        return [] if servers and servers.names else [GrafanaServers.tool]
 
     def list_health_checks(self) -> Mapping[str, HealthCheck]:
         return super().list_health_checks() if self.backends else {}
@@ -84,9 +72,6 @@ class GrafanaSource(NamedSource[GrafanaServers]):
             detail = f"{name} answers, but no store is configured for {format_name_list(unmapped_names, 10)}"
             return Health(self.name, "warn", detail, f"set grafana.sources.{name}.data_sources")
         return Health(self.name, "ok", f"{name} answers, {format_count(len(data_sources), 'data source')}")
-
-    def get_entry_settings(self) -> Mapping[str, BaseModel]:
-        return self.runtime.settings.get_section(GrafanaSettings).sources
 
     def _map_store_urls(self) -> dict[str, str]:
         metric_stores = self.runtime.settings.get_section(MetricsSettings).sources

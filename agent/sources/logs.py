@@ -8,15 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 
-from pydantic import BaseModel
-
 from interlock.agent.health import Health
 from interlock.agent.source_contract.named_source import NamedSource
 from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
-from interlock.core.services.settings import collect_service_secrets
-from interlock.core.settings import Settings
 from interlock.tools.logs.access import LOG_SOURCE_PREFIX, TOOL
 from interlock.tools.logs.jsonl import JsonLinesLogs
 from interlock.tools.logs.settings import PODS_SOURCE, LogsSettings
@@ -28,14 +24,11 @@ class LogSource(NamedSource[LogSources]):
     """The source for the stores in `logs.sources`, or for the logs of a replay."""
 
     name = "logs"
+    set_type = LogSources
+    settings_type = LogsSettings
     systems = frozenset({"logs"})
     prefix = LOG_SOURCE_PREFIX
     toolsets = {"logs": ("log_", "pod_logs")}  # noqa: RUF012
-
-    @classmethod
-    def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
-        """Return the credentials of the log stores."""
-        return collect_service_secrets(settings.get_section(LogsSettings).sources.values(), environment)
 
     def open_backends(self) -> Iterable[object]:
         """Return one backend that holds all stores, if any are configured.
@@ -57,9 +50,6 @@ class LogSource(NamedSource[LogSources]):
     def list_unused_arguments(self) -> Mapping[str, Iterable[str]]:
         """Return the tool arguments that need a store, if no store is configured."""
         return {} if self.backends else {TOOL: ("source", "service", "labels", "query")}
-
-    def find_entries(self) -> LogSources | None:
-        return self.find_backend(LogSources)
 
     def can_see_call_results(self, reader: Principal, calls: Sequence[CallRecord]) -> bool:
         """Return whether the reader may query each store and namespace that the calls read.
@@ -121,9 +111,6 @@ class LogSource(NamedSource[LogSources]):
             else "docs/connect/logs.md lists the formats that are read"
         )
         return Health("logs", "warn", detail, hint)
-
-    def get_entry_settings(self) -> Mapping[str, BaseModel]:
-        return self.runtime.settings.get_section(LogsSettings).sources
 
     def list_read_entries(self, call: CallRecord) -> set[str]:
         return {name for name, _ in self._iter_queried_store_namespaces(call)}

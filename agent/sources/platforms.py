@@ -10,7 +10,7 @@ from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
 
-from pydantic import BaseModel, JsonValue
+from pydantic import JsonValue
 
 from interlock.agent.backends.platforms import TOOL_BY_SHAPE, ConnectedPlatformsTool, list_connected_platforms
 from interlock.agent.health import Health
@@ -18,7 +18,6 @@ from interlock.agent.source_contract.named_source import NamedSource
 from interlock.agent.source_contract.source import RecordingRequest, RecordPart
 from interlock.core.errors import Forbidden, InterlockError
 from interlock.core.policy.egress import Origins
-from interlock.core.services.settings import collect_service_secrets
 from interlock.core.settings import Settings
 from interlock.tools.platforms.forge import Forge
 from interlock.tools.platforms.platform import Platform
@@ -39,15 +38,12 @@ class PlatformSource(NamedSource[Platforms]):
     """The data source for ML, CI and cost platforms such as MLflow, from `platforms.sources` or a replay."""
 
     name = "platforms"
+    set_type = Platforms
+    settings_type = PlatformsSettings
     systems = frozenset({SYSTEM})
     tool_names = frozenset({ConnectedPlatformsTool.name})
     prefix = PLATFORM_SOURCE_PREFIX
     toolsets = {"platforms": ("platform_",)}  # noqa: RUF012
-
-    @classmethod
-    def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
-        """Return the credentials of the platforms."""
-        return collect_service_secrets(settings.get_section(PlatformsSettings).sources.values(), environment)
 
     @classmethod
     def list_default_tools(cls, settings: Settings) -> Iterable[Tool[Any]]:
@@ -87,9 +83,6 @@ class PlatformSource(NamedSource[Platforms]):
         shapes = {shape for platform in list_connected_platforms(tool_runner) for shape in platform.shapes}
         return [tool for shape, tool in TOOL_BY_SHAPE.items() if shape not in shapes]
 
-    def find_entries(self) -> Platforms | None:
-        return self.find_backend(Platforms)
-
     def predict_origins(self, tool: str, args: Mapping[str, JsonValue], default_cluster: str) -> Origins:
         """Return the platform that the arguments name, or else all platforms.
 
@@ -123,9 +116,6 @@ class PlatformSource(NamedSource[Platforms]):
         return Health(
             "platforms", "ok", f"{platform.name}: {platform.title} answers{f': {counts}' if counts else ''}"
         )
-
-    def get_entry_settings(self) -> Mapping[str, BaseModel]:
-        return self.runtime.settings.get_section(PlatformsSettings).sources
 
 
 def _can_read_commits(platform: Platform) -> bool:

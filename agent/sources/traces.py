@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Sequence
 from datetime import datetime
 
-from pydantic import BaseModel, JsonValue
+from pydantic import JsonValue
 
 from interlock.agent.backends.telemetry import TelemetrySource
 from interlock.agent.source_contract.source import RecordingRequest
 from interlock.core.errors import InterlockError
-from interlock.core.services.settings import collect_service_secrets
-from interlock.core.settings import Settings
 from interlock.tools.traces.backend import build_trace_source, sample_for_recording
 from interlock.tools.traces.otlp import format_otlp_document
 from interlock.tools.traces.settings import TracesSettings
@@ -24,18 +22,9 @@ class TracesSource(TelemetrySource):
     """The source for `traces.sources`, or for the traces of a replay."""
 
     name, prefix, set_type = TraceSources.section, TraceSources.prefix, TraceSources
+    settings_type = TracesSettings
     systems = frozenset({name})
     toolsets = {"telemetry": ("trace_",)}  # noqa: RUF012
-
-    @classmethod
-    def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
-        """Return the credentials of the stores."""
-        return collect_service_secrets(settings.get_section(TracesSettings).sources.values(), environment)
-
-    @classmethod
-    def is_configured(cls, settings: Settings) -> bool:
-        """Return whether the section has an entry."""
-        return bool(settings.get_section(TracesSettings).sources)
 
     @classmethod
     def record_entries(
@@ -60,9 +49,6 @@ class TracesSource(TelemetrySource):
             return [TraceSource(name="recording", store=RecordedTraces.from_file(replay.traces))]
         stores = self.runtime.settings.get_section(TracesSettings).sources
         return [build_trace_source(name, store, self.runtime.environment) for name, store in stores.items()]
-
-    def get_entry_settings(self) -> Mapping[str, BaseModel]:
-        return self.runtime.settings.get_section(TracesSettings).sources
 
 
 SOURCE = TracesSource
