@@ -17,16 +17,16 @@ from pydantic import BaseModel, Field
 
 from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.cancellation import map_in_threads
-from interlock.core.errors import InterlockError
+from interlock.core.errors import InterlockError, NotServed
 from interlock.core.evidence.gaps import report_error_gap, report_gap
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.source_outages import OutageTracker
 from interlock.core.text.wording import format_count
 from interlock.tools.telemetry.clients import ClientDirectory, PodAddresses
-from interlock.tools.telemetry.digest import Digest, Observation, ServerReport
+from interlock.tools.telemetry.digest import Digest, Observation, ServerReport, render_digests
 from interlock.tools.telemetry.entries import MAX_ENTRIES_PER_CALL, Entry, EntrySet, LoginCheck
 from interlock.tools.tool import Args, Context
-from interlock.tools.typed_tool import TypedResult
+from interlock.tools.typed_tool import TypedResult, TypedTool
 
 
 class Snapshot(BaseModel, ABC):
@@ -90,6 +90,26 @@ class ServerArgs(Args):
         "", description="NAMESPACE/NAME of Services, separated by commas: their servers come first"
     )
     cluster: str = Field("", description="the cluster whose pods are the clients; empty: the default")
+
+
+class ServerStatusTool(TypedTool[ServerArgs, ServerReport]):
+    """A tool that describes the servers of one set."""
+
+    set_type: type[ServerSet]
+    cost = "moderate"
+    args = ServerArgs
+    data = ServerReport
+
+    def read_data(self, args: ServerArgs, context: Context) -> TypedResult[ServerReport]:
+        """Return a digest of each selected server."""
+        if (server_set := context.get_backend(self.set_type)) is None:
+            hint = f"name one under {self.set_type.section}.sources"
+            raise NotServed(f"no {self.set_type.noun} is configured", hint=hint)
+        return build_server_result(server_set, args, context)
+
+    def render_data(self, report: ServerReport) -> str:
+        """Render each digest with its anomalies first."""
+        return render_digests(report)
 
 
 def build_server_result(
