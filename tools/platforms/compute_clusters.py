@@ -2,23 +2,21 @@
 
 from __future__ import annotations
 
-from pydantic import JsonValue
-
 from interlock.tools.platforms.name_matching import match_names
 from interlock.tools.platforms.report import (
     PlatformArgs,
+    PlatformTool,
     build_no_platform_error,
     build_platform_result,
     get_readable_platforms,
-    render_platform_report,
 )
-from interlock.tools.platforms.sources import SYSTEM, build_platform_locators
-from interlock.tools.tool import Context, Result, Tool
+from interlock.tools.platforms.sources import build_platform_locators
+from interlock.tools.tool import Context, Result
 
 _MAX_CLUSTERS = 40
 
 
-class PlatformClusters(Tool[PlatformArgs]):
+class PlatformClusters(PlatformTool[PlatformArgs]):
     """The tool that lists compute clusters."""
 
     name = "platform_clusters"
@@ -26,8 +24,6 @@ class PlatformClusters(Tool[PlatformArgs]):
     description = (
         "Databricks clusters and why they ended, failed ones first. With a name or id also their events."
     )
-    systems = (SYSTEM,)
-    cost = "moderate"
     args = PlatformArgs
 
     def run(self, args: PlatformArgs, context: Context) -> Result:
@@ -56,10 +52,6 @@ class PlatformClusters(Tool[PlatformArgs]):
         caption = f"clusters named {args.name}" if args.name else "clusters"
         locators = build_platform_locators(cluster_platforms, caption)
         return build_platform_result(caption, {"clusters": clusters[:_MAX_CLUSTERS]}, names, limits, locators)
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render one line for each cluster, with its events below it."""
-        return render_platform_report(data)
 
 
 TOOL = PlatformClusters()

@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from pydantic import Field, JsonValue
+from pydantic import Field
 
 from interlock.tools.platforms.name_matching import match_names
 from interlock.tools.platforms.platform import CostKey
 from interlock.tools.platforms.report import (
     PlatformArgs,
+    PlatformTool,
     build_no_platform_error,
     build_platform_result,
     get_readable_platforms,
-    render_platform_report,
 )
-from interlock.tools.platforms.sources import SYSTEM, build_platform_locators
-from interlock.tools.tool import Context, Result, Tool
+from interlock.tools.platforms.sources import build_platform_locators
+from interlock.tools.tool import Context, Result
 
 _MAX_COST_ROWS = 60
 
@@ -28,14 +28,12 @@ class CostArgs(PlatformArgs):
     days: int = Field(7, ge=1, le=366, description="whole days in UTC, up to yesterday")
 
 
-class PlatformCost(Tool[CostArgs]):
+class PlatformCost(PlatformTool[CostArgs]):
     """The tool that reports cost."""
 
     name = "platform_cost"
     title = "Cost by namespace, team or service"
     description = "Cost of the last days by namespace, team or cloud service, the highest first, with the part for GPUs. Never add up two sources: they overlap."
-    systems = (SYSTEM,)
-    cost = "moderate"
     args = CostArgs
 
     def run(self, args: CostArgs, context: Context) -> Result:
@@ -67,10 +65,6 @@ class PlatformCost(Tool[CostArgs]):
             limits,
             build_platform_locators(cost_platforms, caption),
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render one line for each namespace, team or service."""
-        return render_platform_report(data)
 
 
 TOOL = PlatformCost()

@@ -5,20 +5,20 @@ It shows the versions that model endpoints serve and that Argo CD, Flux and Helm
 
 from __future__ import annotations
 
-from pydantic import Field, JsonValue
+from pydantic import Field
 
 from interlock.core.evidence.model import Locator
 from interlock.tools.platforms.custom_resources import read_cluster_endpoints
 from interlock.tools.platforms.name_matching import match_names
 from interlock.tools.platforms.report import (
     PlatformArgs,
+    PlatformTool,
     build_no_platform_error,
     build_platform_result,
     get_readable_platforms,
-    render_platform_report,
 )
-from interlock.tools.platforms.sources import SYSTEM, build_platform_locators, merge_platform_results
-from interlock.tools.tool import Context, Result, Tool
+from interlock.tools.platforms.sources import build_platform_locators, merge_platform_results
+from interlock.tools.tool import Context, Result
 
 _MAX_ENDPOINTS = 60
 
@@ -29,14 +29,12 @@ class EndpointsArgs(PlatformArgs):
     cluster: str = Field("", description="empty: the default cluster")
 
 
-class PlatformEndpoints(Tool[EndpointsArgs]):
+class PlatformEndpoints(PlatformTool[EndpointsArgs]):
     """The tool that lists endpoints and applications."""
 
     name = "platform_endpoints"
     title = "Model endpoints and GitOps applications"
     description = "Model endpoints, and applications of Argo CD, Flux and Helm: state, reason, and the version or commit that each serves. Those in trouble come first."
-    systems = (SYSTEM,)
-    cost = "moderate"
     args = EndpointsArgs
 
     def run(self, args: EndpointsArgs, context: Context) -> Result:
@@ -75,10 +73,6 @@ class PlatformEndpoints(Tool[EndpointsArgs]):
         return build_platform_result(
             caption, {"endpoints": endpoints[:_MAX_ENDPOINTS]}, names, limits, all_locators
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render one line for each endpoint."""
-        return render_platform_report(data)
 
 
 TOOL = PlatformEndpoints()

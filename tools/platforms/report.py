@@ -20,9 +20,9 @@ from interlock.tools.platforms.shapes import (
     Run,
     Version,
 )
-from interlock.tools.platforms.sources import Platforms
+from interlock.tools.platforms.sources import SYSTEM, Platforms
 from interlock.tools.platforms.unread_notes import report_unread_notes
-from interlock.tools.tool import Args, Context, Result
+from interlock.tools.tool import Args, ArgsT, Context, Result, Tool
 
 _RECORD_TYPES: Mapping[str, Any] = {
     "aliases": AliasSeen, "runs": Run, "versions": Version, "endpoints": Endpoint, "costs": Cost,
@@ -36,6 +36,17 @@ class PlatformArgs(Args):
 
     name: str = Field("", max_length=300, description="a name, or words of it; empty: all")
     source: str = Field("", description="one platform; empty: all")
+
+
+class PlatformTool(Tool[ArgsT]):
+    """A tool that returns the result of `build_platform_result`."""
+
+    systems = (SYSTEM,)
+    cost = "moderate"
+
+    def render_text(self, data: JsonValue) -> str:
+        """Render one line for each record, with its log or events below it."""
+        return render_platform_report(data)
 
 
 def get_readable_platforms(context: Context) -> Platforms:

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
-from pydantic import BaseModel, Field, JsonValue
+from pydantic import BaseModel, Field
 
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Locator
@@ -20,15 +20,15 @@ from interlock.tools.platforms.name_matching import match_names
 from interlock.tools.platforms.platform import Platform
 from interlock.tools.platforms.report import (
     PlatformArgs,
+    PlatformTool,
     build_no_platform_error,
     build_platform_result,
     get_readable_platforms,
-    render_platform_report,
 )
 from interlock.tools.platforms.run_filter import FilterState, RunFilter
 from interlock.tools.platforms.shapes import Found, Job, JobNotice, Run
-from interlock.tools.platforms.sources import SYSTEM, build_platform_locators, merge_platform_results
-from interlock.tools.tool import Context, Result, Tool
+from interlock.tools.platforms.sources import build_platform_locators, merge_platform_results
+from interlock.tools.tool import Context, Result
 
 _MAX_JOBS, _MAX_RUNS_SHOWN = 5, 50
 _QUEUED_SORT_TIME = datetime.max.replace(tzinfo=UTC)
@@ -44,14 +44,12 @@ class RunsArgs(PlatformArgs):
     cluster: str = Field("", description="empty: the default cluster")
 
 
-class PlatformRuns(Tool[RunsArgs]):
+class PlatformRuns(PlatformTool[RunsArgs]):
     """The tool that lists runs on the connected platforms and in the cluster."""
 
     name = "platform_runs"
     title = "Runs of CI, DAGs and training jobs"
     description = "The newest runs of CI pipelines, DAGs, training jobs, workflows and feature materializations. With a name also the step, error and log of its last failure."
-    systems = (SYSTEM,)
-    cost = "moderate"
     args = RunsArgs
 
     def run(self, args: RunsArgs, context: Context) -> Result:
@@ -113,10 +111,6 @@ class PlatformRuns(Tool[RunsArgs]):
         if notices:
             records["notices"] = notices
         return build_platform_result(query_description, records, sorted(names), limits, source_locators)
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render one line per run, with the log below a failed run."""
-        return render_platform_report(data)
 
 
 def sort_runs_newest_first(runs: Sequence[Run]) -> list[Run]:

@@ -5,32 +5,28 @@ It lists the versions of registered models, their aliases, and when the aliases 
 
 from __future__ import annotations
 
-from pydantic import JsonValue
-
 from interlock.tools.platforms.name_matching import match_names
 from interlock.tools.platforms.platform import Platform
 from interlock.tools.platforms.report import (
     PlatformArgs,
+    PlatformTool,
     build_no_platform_error,
     build_platform_result,
     get_readable_platforms,
-    render_platform_report,
 )
 from interlock.tools.platforms.shapes import Found, Version
-from interlock.tools.platforms.sources import SYSTEM, build_platform_locators, merge_platform_results
-from interlock.tools.tool import Context, Result, Tool
+from interlock.tools.platforms.sources import build_platform_locators, merge_platform_results
+from interlock.tools.tool import Context, Result
 
 _MAX_MODELS, _MAX_VERSIONS_SHOWN = 5, 60
 
 
-class PlatformVersions(Tool[PlatformArgs]):
+class PlatformVersions(PlatformTool[PlatformArgs]):
     """The tool that lists the versions of registered models."""
 
     name = "platform_versions"
     title = "Versions and aliases of models"
     description = "Registered models: versions, the run that made each, aliases such as champion, and when an alias was seen to move."
-    systems = (SYSTEM,)
-    cost = "moderate"
     args = PlatformArgs
 
     def run(self, args: PlatformArgs, context: Context) -> Result:
@@ -62,10 +58,6 @@ class PlatformVersions(Tool[PlatformArgs]):
             limits,
             build_platform_locators(registries, query_description),
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render one line per observed alias, then one line per version."""
-        return render_platform_report(data)
 
 
 def _fetch_matching_model_versions(platform: Platform, query: str, names: list[str]) -> Found[Version]:
