@@ -89,3 +89,8 @@ def format_short_age(now: datetime, then: datetime) -> str:
         if seconds >= 2 * unit_seconds or (unit == "d" and seconds >= unit_seconds):
             return f"{seconds // unit_seconds}{unit}"
     return f"{seconds}s"
+
+
+def format_stored_time(at: datetime) -> str:
+    """Format a time for a table. The database compares times as text, so all are in UTC and of one width."""
+    return at.astimezone(UTC).isoformat(timespec="microseconds")

@@ -37,10 +37,10 @@ from interlock.agent.incidents.rules import (
 from interlock.agent.incidents.settings import AlertsSettings, TriageRule
 from interlock.agent.incidents.store import (
     IncidentStore,
-    format_stored_time,
     lock_incident_intake,
     parse_stored_time,
 )
+from interlock.core.clock import format_stored_time
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store.tables import incident, incident_alert
 

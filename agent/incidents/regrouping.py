@@ -15,8 +15,8 @@ from interlock.agent.incidents.store import (
     MERGED_STATE,
     IncidentStore,
     build_alert_condition,
-    format_stored_time,
 )
+from interlock.core.clock import format_stored_time
 from interlock.core.store.tables import incident as incident_table
 from interlock.core.store.tables import incident_alert
 from interlock.core.text.wording import format_count

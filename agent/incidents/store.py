@@ -6,7 +6,7 @@ It reads one incident or a list, and updates single fields. The `intake` module 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from datetime import UTC, datetime
+from datetime import datetime
 from typing import Any
 
 from pydantic import JsonValue
@@ -15,7 +15,7 @@ from sqlalchemy import text as sql_text
 
 from interlock.agent.alerts.alert import AlertStatus
 from interlock.agent.incidents.incident import AlertCause, EventKind, Incident, IncidentAlert, IncidentEvent
-from interlock.core.clock import Clock
+from interlock.core.clock import Clock, format_stored_time
 from interlock.core.errors import NotFound
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import TRIAGE_POST_KEY_PREFIX
@@ -175,14 +175,6 @@ def build_alert_condition(alert: IncidentAlert) -> ColumnElement[bool]:
     return (incident_alert.c.fingerprint == alert.fingerprint) & (
         incident_alert.c.starts_at == format_stored_time(alert.starts_at)
     )
-
-
-def format_stored_time(at: datetime) -> str:
-    """Format a time for the incident tables.
-
-    The tables compare times as text, so the format is always UTC with a fixed width.
-    """
-    return at.astimezone(UTC).isoformat(timespec="microseconds")
 
 
 def parse_stored_time(text: str) -> datetime:

@@ -25,10 +25,11 @@ from interlock.agent.incidents.next_step import NO_CLUSTER_STEP, suggest_next_st
 from interlock.agent.incidents.recall import describe_past_incident, find_similar_past_incident
 from interlock.agent.incidents.rules import NAMESPACE_LABEL, rank_severity
 from interlock.agent.incidents.settings import AlertsSettings
-from interlock.agent.incidents.store import IncidentStore, format_stored_time
+from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.question.model import Question
 from interlock.agent.routing.target_cluster import find_alert_cluster
 from interlock.core.authorization import TRIAGE_SURFACE
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.formats.json_view import JsonView

@@ -11,13 +11,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 
 from pydantic import JsonValue
 from sqlalchemy import ColumnElement, Connection, insert, or_, select, update
 from sqlalchemy.exc import IntegrityError
 
-from interlock.core.clock import Clock
+from interlock.core.clock import Clock, format_stored_time
 from interlock.core.errors import StoreFailed
 from interlock.core.store import Store
 from interlock.core.store.tables import inbox
@@ -59,8 +59,8 @@ def add_delivery(connection: Connection, delivery: NewDelivery, now: datetime) -
             kind=delivery.kind,
             body=dict(delivery.body),
             attempts=0,
-            received_at=_format_stored_time(now),
-            due_at=_format_stored_time(now),
+            received_at=format_stored_time(now),
+            due_at=format_stored_time(now),
         )
     )
 
@@ -111,7 +111,7 @@ class Inbox:
         none to lease. The caller still works on `running_ids`, even if it renewed their leases too late.
         """
         now = self._clock.now()
-        is_unleased = or_(inbox.c.leased_until.is_(None), inbox.c.leased_until <= _format_stored_time(now))
+        is_unleased = or_(inbox.c.leased_until.is_(None), inbox.c.leased_until <= format_stored_time(now))
         earlier = inbox.alias("before")
         earlier_in_lane = select(earlier.c.id).where(
             earlier.c.lane == inbox.c.lane, earlier.c.finished_at.is_(None), earlier.c.id < inbox.c.id
@@ -119,7 +119,7 @@ class Inbox:
         next_delivery_query = (
             select(inbox)
             .where(inbox.c.finished_at.is_(None), inbox.c.kind.in_(kinds), inbox.c.id.not_in(running_ids))
-            .where(inbox.c.due_at <= _format_stored_time(now), is_unleased, ~earlier_in_lane.exists())
+            .where(inbox.c.due_at <= format_stored_time(now), is_unleased, ~earlier_in_lane.exists())
             .order_by(inbox.c.id)
             .limit(1)
         )
@@ -136,7 +136,7 @@ class Inbox:
                 .where(inbox.c.id == row.id)
                 .values(
                     owner=self._worker_id,
-                    leased_until=_format_stored_time(self._clock.now() + self._lease_duration),
+                    leased_until=format_stored_time(self._clock.now() + self._lease_duration),
                     attempts=row.attempts + 1,
                 )
             )
@@ -148,7 +148,7 @@ class Inbox:
         A delivery that the worker silently abandoned is not in `delivery_ids`. Its lease expires and it is
         processed again.
         """
-        lease_end = _format_stored_time(self._clock.now() + self._lease_duration)
+        lease_end = format_stored_time(self._clock.now() + self._lease_duration)
         ownership_conditions = (
             inbox.c.id.in_(delivery_ids),
             inbox.c.owner == self._worker_id,
@@ -172,7 +172,7 @@ class Inbox:
                 update(inbox)
                 .where(*self._build_ownership_conditions(delivery))
                 .values(
-                    finished_at=_format_stored_time(self._clock.now()),
+                    finished_at=format_stored_time(self._clock.now()),
                     leased_until=None,
                     owner=None,
                     stop_asked_by=None,
@@ -187,7 +187,7 @@ class Inbox:
                 update(inbox)
                 .where(*self._build_ownership_conditions(delivery))
                 .values(
-                    due_at=_format_stored_time(self._clock.now() + retry_delay), leased_until=None, owner=None
+                    due_at=format_stored_time(self._clock.now() + retry_delay), leased_until=None, owner=None
                 )
             )
 
@@ -215,8 +215,3 @@ class Inbox:
 
     def _build_ownership_conditions(self, delivery: Delivery) -> tuple[ColumnElement[bool], ...]:
         return inbox.c.id == delivery.id, inbox.c.owner == self._worker_id, inbox.c.finished_at.is_(None)
-
-
-def _format_stored_time(at: datetime) -> str:
-    # The database compares times as text, so they are always in UTC and of the same width.
-    return at.astimezone(UTC).isoformat(timespec="microseconds")

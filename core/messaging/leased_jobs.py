@@ -25,7 +25,7 @@ from sqlalchemy import Connection, or_, select, text, true, update
 from sqlalchemy.exc import IntegrityError
 
 from interlock.core.cancellation import Stop, Stopped, use_stop_signal
-from interlock.core.clock import Clock
+from interlock.core.clock import Clock, format_stored_time
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.store import Store
 from interlock.core.store.tables import job
@@ -78,7 +78,7 @@ class JobQueue:
         """Create a job with this name unless it exists. An existing job keeps its due time."""
         row = {
             "name": name,
-            "due_at": _format_stored_time(due_at or self._clock.now()),
+            "due_at": format_stored_time(due_at or self._clock.now()),
             "every_seconds": int(interval.total_seconds()) if interval else None,
             "attempts": 0,
             "payload": dict(payload or {}),
@@ -97,7 +97,7 @@ class JobQueue:
         A missing job is created. A waiting job keeps its due time if that is earlier. A job that is running
         now will run once more.
         """
-        connection.execute(_SCHEDULE_JOB_SQL, {"name": name, "due": _format_stored_time(due_at)})
+        connection.execute(_SCHEDULE_JOB_SQL, {"name": name, "due": format_stored_time(due_at)})
 
     def lease_next_job(
         self, *, lease_duration: timedelta = DEFAULT_LEASE_DURATION, kinds: Collection[str] | None = None
@@ -108,7 +108,7 @@ class JobQueue:
         of their name before the first `:`. By default all jobs qualify.
         """
         now = self._clock.now()
-        is_unleased = or_(job.c.leased_until.is_(None), job.c.leased_until <= _format_stored_time(now))
+        is_unleased = or_(job.c.leased_until.is_(None), job.c.leased_until <= format_stored_time(now))
         matches_kinds = (
             true()
             if kinds is None
@@ -119,7 +119,7 @@ class JobQueue:
         with self._store.write() as connection:
             row = connection.execute(
                 select(job)
-                .where(job.c.due_at <= _format_stored_time(now), is_unleased, matches_kinds)
+                .where(job.c.due_at <= format_stored_time(now), is_unleased, matches_kinds)
                 .order_by(job.c.due_at)
                 .limit(1)
             ).first()
@@ -128,7 +128,7 @@ class JobQueue:
             update_result = connection.execute(
                 update(job)
                 .where(job.c.name == row.name, job.c.due_at == row.due_at, is_unleased)
-                .values(owner=self._worker_id, leased_until=_format_stored_time(now + lease_duration))
+                .values(owner=self._worker_id, leased_until=format_stored_time(now + lease_duration))
             )
         return Job(row.name, row.payload, row.attempts, row.due_at) if update_result.rowcount == 1 else None
 
@@ -156,7 +156,7 @@ class JobQueue:
                     connection.execute(
                         update(job)
                         .where(job.c.name == leased_job.name, job.c.owner == self._worker_id)
-                        .values(leased_until=_format_stored_time(self._clock.now() + lease_duration))
+                        .values(leased_until=format_stored_time(self._clock.now() + lease_duration))
                     )
 
         thread = threading.Thread(
@@ -192,7 +192,7 @@ class JobQueue:
                 update(job)
                 .where(is_owned)
                 .values(
-                    due_at=_format_stored_time(next_due_at),
+                    due_at=format_stored_time(next_due_at),
                     leased_until=None,
                     owner=None,
                     attempts=0,
@@ -220,7 +220,7 @@ class JobQueue:
                 update(job)
                 .where(job.c.name == leased_job.name, job.c.owner == self._worker_id)
                 .values(
-                    due_at=_format_stored_time(self._clock.now() + timedelta(seconds=delay_seconds)),
+                    due_at=format_stored_time(self._clock.now() + timedelta(seconds=delay_seconds)),
                     leased_until=None,
                     owner=None,
                     attempts=leased_job.attempts + 1,
@@ -322,10 +322,3 @@ class JobLoop:
             self._wake_condition.wait_for(
                 lambda: self.is_stopping or self._wake_count != previous_wake_count, self._pause_seconds
             )
-
-
-def _format_stored_time(at: datetime) -> str:
-    # The database compares times as text, so they are always in UTC and of the same width.
-    from datetime import UTC
-
-    return at.astimezone(UTC).isoformat(timespec="microseconds")
