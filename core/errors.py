@@ -35,6 +35,10 @@ class InterlockError(Exception):
         self.message = message
         self.hint = hint
 
+    def format_with_hint(self) -> str:
+        """Return the message, with the hint after it in parentheses."""
+        return f"{self.message} ({self.hint})" if self.hint else self.message
+
 
 class BadInput(InterlockError):
     """The caller's input, file or settings are invalid."""

@@ -202,7 +202,7 @@ class QuestionCalls:
         try:
             evidence = self._start_call(call).take_result()
         except InterlockError as error:
-            error_text = error.message + (f" ({error.hint})" if error.hint else "")
+            error_text = error.format_with_hint()
             self._emit(ToolFinished(call=call_id, tool=call.tool, error=error_text))
             # The text after the colon comes from the server and contains the user's long name.
             refusal = error.message.partition(": ")[0] if isinstance(error, Forbidden) else ""

@@ -97,7 +97,7 @@ class ToolCallGuard(AgentMiddleware):
         try:
             tool_result = handler(request)
         except InterlockError as error:
-            error_text = self._redact(error.message + (f" ({error.hint})" if error.hint else ""))
+            error_text = self._redact(error.format_with_hint())
             emit(ToolFinished(call=call_id, tool=name, error=error_text))
             return ToolMessage(f"error: {error_text}", name=name, tool_call_id=call_id, status="error")
         emit(self._record_finished_tool_call(call_id, name, key, tool_result))

@@ -55,9 +55,9 @@ class ResourceReader:
             caller = require_current_caller()
             return await self.workers.run_job(lambda _: read_resource(caller), _ignore_progress)
         except (NotFound, Forbidden, UnknownName) as error:
-            raise ResourceNotFoundError(_format_error_with_hint(error)) from None
+            raise ResourceNotFoundError(error.format_with_hint()) from None
         except InterlockError as error:
-            raise ResourceError(_format_error_with_hint(error)) from None
+            raise ResourceError(error.format_with_hint()) from None
         except Exception as error:
             log.error("a resource failed inside: %s", type(error).__name__)
             raise ResourceError("something failed inside; see the server's log") from None
@@ -189,10 +189,6 @@ def register_resources(server: MCPServer[Any], resource_reader: ResourceReader) 
         return await resource_reader.read_as_current_caller(
             lambda caller: resource_reader.read_proposal_json(caller, id)
         )
-
-
-def _format_error_with_hint(error: InterlockError) -> str:
-    return f"{error.message} ({error.hint})" if error.hint else error.message
 
 
 async def _ignore_progress(_: float, __: str) -> None:

@@ -108,11 +108,7 @@ def _try_read(read: tuple[Part, Callable[[], Found[Any]]]) -> Found[Any] | str:
         with wrap_parsing_errors():
             return read[1]()
     except InterlockError as error:
-        return describe_error(error)
-
-
-def describe_error(error: InterlockError) -> str:
-    return f"{error.message} ({error.hint})" if error.hint else error.message
+        return error.format_with_hint()
 
 
 class CloudAccounts(EntrySet[CloudAccount]):

@@ -11,7 +11,7 @@ from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.text.wording import format_count
-from interlock.tools.cloud.accounts import ALL_PARTS, CloudAccount, CloudAccounts, Part, describe_error
+from interlock.tools.cloud.accounts import ALL_PARTS, CloudAccount, CloudAccounts, Part
 from interlock.tools.cloud.code_owners import attach_terraform_code
 from interlock.tools.cloud.model import AccountReport
 from interlock.tools.cloud.provider import Scope
@@ -69,7 +69,7 @@ class CloudResources(Tool[CloudResourcesArgs]):
                     product=account.provider.product,
                     since=scope.since,
                     until=now,
-                    not_read=(describe_error(error),),
+                    not_read=(error.format_with_hint(),),
                 )
 
         reports = [

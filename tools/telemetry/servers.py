@@ -173,7 +173,7 @@ def read_snapshots(servers: Sequence[Server]) -> dict[str, Snapshot | str]:
             return server.name, server.outages.read_within_deadline(server.read_snapshot, deadline_factor=2)
         except InterlockError as error:
             report_error_gap("server", error, server.name)
-            return server.name, error.message + (f" ({error.hint})" if error.hint else "")
+            return server.name, error.format_with_hint()
         except (ValueError, LookupError, TypeError, AttributeError) as error:
             report_gap("server", "unknown_shape", server.name)
             # The error's text is left out, because it can quote the reply.

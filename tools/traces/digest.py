@@ -116,7 +116,7 @@ def _digest_source(
         else:
             traces = _digest_sample(source, spans, args, int(end.timestamp() * MICROSECONDS), digest)
     except InterlockError as error:
-        digest.not_read.append(error.message + (f" ({error.hint})" if error.hint else ""))
+        digest.not_read.append(error.format_with_hint())
         return digest, []
     if isinstance(source.store, RecordedTraces):
         digest.not_read += source.store.gaps
