@@ -1,63 +1,25 @@
-"""Wraps Interlock's splitter, embedder and search as llama-index components.
+"""Wraps Interlock's embedder and search as llama-index components.
 
 The index embeds through the ingestion pipeline. It stores sections itself, first, so that search by words
-needs neither the vectors nor this slow import. The splitter and the retriever serve the Python API.
-
-Text is redacted here too, before it is split.
+needs neither the vectors nor this slow import. The retriever serves the Python API.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, Protocol
+from typing import Protocol
 
 from llama_index.core.base.base_retriever import BaseRetriever
 from llama_index.core.embeddings import BaseEmbedding
 from llama_index.core.ingestion import IngestionPipeline
-from llama_index.core.schema import BaseNode, NodeWithScore, QueryBundle, TextNode, TransformComponent
+from llama_index.core.schema import NodeWithScore, QueryBundle, TextNode
 from pydantic import PrivateAttr
 
-from interlock.index import sources
-from interlock.index.chunks import Chunk, FileWarning, RedactText
-from interlock.index.content_ids import compute_chunk_content_ids
 from interlock.index.embedding import Embedder
 from interlock.index.search import Hit
 
 PATH_METADATA_KEY = "file_path"
 _MAX_BATCH_TEXTS = 256
-
-
-class SectionSplitter(TransformComponent):
-    """Redacts documents and splits them into heading sections and code blocks.
-
-    Each node's ID is its content ID. The `file_path` metadata decides the document's format.
-    """
-
-    _redact: RedactText = PrivateAttr()
-    _source: str = PrivateAttr()
-
-    def __init__(self, redact: RedactText, source: str = "") -> None:
-        super().__init__()
-        self._redact, self._source = redact, source
-
-    def __call__(self, nodes: Sequence[BaseNode], **kwargs: Any) -> list[BaseNode]:  # noqa: ANN401 - its own form
-        """Split documents into redacted sections, leaving out front matter and unreadable documents."""
-        return [section for node in nodes for section in self._split_document(node)]
-
-    def _split_document(self, node: BaseNode) -> list[BaseNode]:
-        path = str(node.metadata.get(PATH_METADATA_KEY) or node.node_id)
-        # A document already holds text, whatever its file type was. So read it as plain text, and let the
-        # file name choose the splitter.
-        redacted = sources.extract_redacted_lines("page.md", node.get_content().encode(), self._redact)
-        if isinstance(redacted, FileWarning):
-            return []
-        chunks, _ = sources.split_lines_into_chunks(path, redacted.lines, None)
-        chunk_ids = compute_chunk_content_ids(self._source, path, chunks)
-        return [
-            _convert_chunk_to_node(chunk, content_id)
-            for chunk, content_id in zip(chunks, chunk_ids, strict=True)
-            if chunk.role != "front"
-        ]
 
 
 class EmbedderAdapter(BaseEmbedding):
@@ -104,36 +66,10 @@ class IndexRetriever(BaseRetriever):
         return [NodeWithScore(node=_convert_hit_to_node(hit), score=hit.score) for hit in hits]
 
 
-def build_ingestion_pipeline(
-    redact: RedactText,
-    embedder: Embedder,
-    source: str = "",
-    **pipeline_options: Any,  # noqa: ANN401 - its own options
-) -> IngestionPipeline:
-    """Build a llama-index ingestion pipeline that uses Interlock's splitter and embedder.
-
-    Pass the docstore and the vector store in `pipeline_options`.
-    """
-    return IngestionPipeline(
-        transformations=[SectionSplitter(redact, source), EmbedderAdapter(embedder)], **pipeline_options
-    )
-
-
 def run_embedding_pipeline(texts: Sequence[str], embedder: Embedder) -> list[list[float]]:
     """Return the vector of each redacted text. The index is the cache, so the pipeline keeps none."""
     pipeline = IngestionPipeline(transformations=[EmbedderAdapter(embedder)], disable_cache=True)
     return [node.get_embedding() for node in pipeline.run(nodes=[TextNode(text=text) for text in texts])]
-
-
-def _convert_chunk_to_node(chunk: Chunk, content_id: bytes) -> TextNode:
-    line_range = {"start_line": chunk.start_line, "end_line": chunk.end_line}
-    metadata = {
-        PATH_METADATA_KEY: chunk.path,
-        "title": chunk.title,
-        "trail": " > ".join(chunk.heading_path),
-        **line_range,
-    }
-    return TextNode(id_=content_id.hex(), text=chunk.text, metadata=metadata)
 
 
 def _convert_hit_to_node(hit: Hit) -> TextNode:
