@@ -59,15 +59,6 @@ class FileWarning:
 
 
 @dataclass(frozen=True, slots=True)
-class Corpus:
-    """The chunks of one folder, and the warnings from reading it."""
-
-    folder: str
-    chunks: tuple[Chunk, ...]
-    warnings: tuple[FileWarning, ...] = ()
-
-
-@dataclass(frozen=True, slots=True)
 class Block:
     """A range of lines that becomes a chunk when a file is split for indexing.
 

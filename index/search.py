@@ -18,9 +18,8 @@ from itertools import chain
 from typing import TYPE_CHECKING
 
 from interlock.core.errors import InterlockError
-from interlock.index.chunks import Chunk, ContentKind, Corpus, PageMetadata
+from interlock.index.chunks import Chunk, ContentKind, PageMetadata
 from interlock.index.ranking import (
-    analysis,
     dense,
     duplicates,
     fields,
@@ -109,13 +108,6 @@ class Index:
     _code_mask: Mask
     _dense: VectorSearch | None
     _embedder: Embedder | None
-
-    @classmethod
-    def from_corpora(cls, corpora: Iterable[Corpus]) -> Index:
-        """Build a keyword-only index from corpora, each of which holds the chunks of one folder."""
-        return cls.from_counted_chunks(
-            (chunk, analysis.count_chunk_terms(chunk)) for corpus in corpora for chunk in corpus.chunks
-        )
 
     @classmethod
     def from_counted_chunks(

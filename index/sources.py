@@ -1,4 +1,4 @@
-"""Reads the files of a folder and splits them into chunks.
+"""Reads files and splits them into chunks.
 
 Guarantees: text passes through `redact` before any other code sees it. A file is refused if redaction changes
 its number of lines, so a citation always points to the line that it quotes. One bad file never stops the
@@ -14,7 +14,7 @@ from pathlib import Path
 
 from interlock.index import folder as folders
 from interlock.index import formats
-from interlock.index.chunks import Chunk, ContentKind, Corpus, FileWarning, Outline, RedactText
+from interlock.index.chunks import Chunk, ContentKind, FileWarning, Outline, RedactText
 from interlock.index.folder import SourceFile
 from interlock.index.splitting import bulk
 
@@ -25,31 +25,6 @@ class RedactedLines:
 
     lines: list[str]
     warnings: tuple[FileWarning, ...] = ()
-
-
-def load_folder_corpus(path: Path | str, kind: ContentKind | None = None, *, redact: RedactText) -> Corpus:
-    """Split every readable file under `path` into chunks, whose paths are relative to `path`.
-
-    `kind` applies to all files; by default each file's name decides its kind. `redact` must preserve the
-    number of lines.
-    """
-    root = folders.resolve_knowledge_folder(path)
-    all_warnings: list[FileWarning] = []
-    chunks: list[Chunk] = []
-    readable_files, name_warnings = exclude_files_with_secret_names(
-        list(folders.walk_source_files(root, all_warnings)), redact
-    )
-    all_warnings += name_warnings
-    for file in readable_files:
-        content = read_supported_file(root, file)
-        file_chunks, file_warnings = (
-            ((), (content,))
-            if isinstance(content, FileWarning)
-            else redact_and_chunk_file(file.path, content, kind, redact)
-        )
-        chunks += (replace(chunk, meta=replace(chunk.meta, folder=str(path))) for chunk in file_chunks)
-        all_warnings += file_warnings
-    return Corpus(str(path), tuple(chunks), tuple(all_warnings))
 
 
 def exclude_files_with_secret_names(

@@ -20,12 +20,11 @@ import yaml
 from evals.bench import unrelated
 from evals.bench.ranking import read_queries
 from evals.bench.retrieval import open_bench
+from evals.corpus import Corpus, build_keyword_index, load_folder_corpus
 from evals.runner import Outcome, Scored, scored
 from interlock.core.settings.load import resolve_cache_dir
-from interlock.index.chunks import Corpus
 from interlock.index.ranking import fusion
 from interlock.index.search import Index
-from interlock.index.sources import load_folder_corpus
 
 if TYPE_CHECKING:
     from interlock.index.embedding import Embedder
@@ -85,7 +84,7 @@ def main(data: Path, cache: Path | None) -> Iterator[Scored | str]:
     asked = {"development": [q.text for q in read_queries(data / "queries-dev.jsonl")], **read_questions()}
     chunks = load_folder_corpus(data / "corpus", redact=str).chunks
     bench = open_bench(chunks, cache or resolve_cache_dir(os.environ) / "bench")
-    words = Index.from_corpora([Corpus("corpus", tuple(bench.chunks))])
+    words = build_keyword_index([Corpus("corpus", tuple(bench.chunks))])
     yield from _judged(WORDS, words, None, asked, fusion.MIN_LEXICAL_SCORE_RATIO)
     if bench.embedder is not None:
         yield from _judged(MEANING, bench.index, bench.embedder, asked, fusion.MIN_HYBRID_SCORE_RATIO)

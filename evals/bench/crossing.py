@@ -20,10 +20,10 @@ import click
 from evals.bench.folds import ALERT, UNNAMED, Fold, folds, with_rules
 from evals.bench.ranking import FORMS as APART
 from evals.bench.report import Figure, report
+from evals.corpus import load_folder_corpus
 from interlock.index.chunks import Chunk, ContentKind
 from interlock.index.ranking import analysis, fusion
 from interlock.index.search import Index
-from interlock.index.sources import load_folder_corpus
 
 FORMS = (*APART, ALERT, UNNAMED)
 WEIGHTS = (0.0, 0.25, 0.5, 0.75, 1.0)

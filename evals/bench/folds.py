@@ -19,8 +19,8 @@ from pathlib import Path, PurePosixPath
 import yaml
 
 from evals.bench.ranking import Query, read_queries
+from evals.corpus import load_folder_corpus
 from interlock.index.chunks import Chunk
-from interlock.index.sources import load_folder_corpus
 
 OWN = Path(__file__).parent / "own_questions.yaml"
 _TEMPLATE = re.compile(r"\{\{.*?\}\}|https?://\S+", re.DOTALL)

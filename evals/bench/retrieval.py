@@ -33,12 +33,12 @@ from evals.bench.ranking import (
 )
 from evals.bench.report import Figure, report
 from evals.bench.vectors import vectors_of
+from evals.corpus import load_folder_corpus
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.index.chunks import Chunk
 from interlock.index.embedding.local import LocalEmbedder, open_local_embedder
 from interlock.index.ranking import analysis
 from interlock.index.search import Index
-from interlock.index.sources import load_folder_corpus
 
 if TYPE_CHECKING:
     from interlock.index.embedding import Vectors

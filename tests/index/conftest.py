@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from interlock.index.chunks import Chunk, Corpus
-from interlock.index.sources import load_folder_corpus
+from evals.corpus import Corpus, load_folder_corpus
+from interlock.index.chunks import Chunk
 
 Write = Callable[[dict[str, str | bytes]], Path]
 Load = Callable[[dict[str, str | bytes]], Corpus]

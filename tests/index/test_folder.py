@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from evals.corpus import Corpus, load_folder_corpus
 from interlock.core.errors import BadInput
 from interlock.index import folder, formats
-from interlock.index.chunks import Chunk, Corpus, FileWarning
-from interlock.index.sources import load_folder_corpus
+from interlock.index.chunks import Chunk, FileWarning
 
 Write = Callable[[dict[str, str | bytes]], Path]
 Load = Callable[[dict[str, str | bytes]], Corpus]

@@ -10,10 +10,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from interlock.index import formats, sources
-from interlock.index.chunks import Corpus
+from evals.corpus import Corpus, build_keyword_index, load_folder_corpus
+from interlock.index import formats
 from interlock.index.readers import decode_plain_text
-from interlock.index.search import Index
 
 NAMES = ["a.md", "a.adoc", "a.html", "a.tf", "a.yaml", "Dockerfile", "a.sh"]
 Covers = Callable[[list[str], list[tuple[int, int]]], None]
@@ -110,8 +109,8 @@ def measure_indexing_seconds(path: Path, text: str, share: float) -> float:
     text = text[: (len(text) - dropped_length) // 2] + text[(len(text) + dropped_length) // 2 :]
     path.write_text(text, newline="")
     start = time.process_time()
-    corpus = sources.load_folder_corpus(path.parent, redact=str)
-    Index.from_corpora([corpus]).search(text[:5000])
+    corpus = load_folder_corpus(path.parent, redact=str)
+    build_keyword_index([corpus]).search(text[:5000])
     return time.process_time() - start
 
 

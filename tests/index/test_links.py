@@ -245,7 +245,7 @@ def test_rules_and_pages_count_as_they_are_now() -> None:
 
 def test_a_search_without_links_and_rules_loads_nothing_for_them() -> None:
     code = (
-        "import sys; from interlock.index.search import Index; Index.from_corpora([]).find_best_pages('pod restarts');"
+        "import sys; from interlock.index.search import Index; Index.from_counted_chunks([]).find_best_pages('pod restarts');"
         "sys.exit('interlock.index.links' in sys.modules)"
     )
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0

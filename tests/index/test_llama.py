@@ -6,8 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from interlock.index.chunks import Corpus
-from interlock.index.search import Index
+from evals.corpus import Corpus, build_keyword_index
 
 Load = Callable[[dict[str, str | bytes]], Corpus]
 pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning")
@@ -18,7 +17,7 @@ def test_the_retriever_gives_our_hits(load: Load) -> None:
     from interlock.index.llama import IndexRetriever
 
     corpus: Corpus = load({"a.md": PAGE, "b.md": "# Whelk\nfeed the whelk"})
-    found = IndexRetriever(Index.from_corpora([corpus]), k=1).retrieve("restart limpet")
+    found = IndexRetriever(build_keyword_index([corpus]), k=1).retrieve("restart limpet")
     assert [(hit.node.metadata["file_path"], hit.node.metadata["start_line"]) for hit in found] == [
         ("a.md", 4)
     ]

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from interlock.index.chunks import Corpus
-from interlock.index.search import Hit, Index
+from evals.corpus import Corpus, build_keyword_index
+from interlock.index.search import Hit
 
 Load = Callable[[dict[str, str | bytes]], Corpus]
 
@@ -24,7 +24,7 @@ def places(hit: Hit) -> set[str]:
 def test_a_copy_that_was_edited_a_little_is_one_hit_with_the_original(load: Load) -> None:
     page = RUNBOOK.format(name="RulerDown")
     edited = page.replace("ten minutes", "fifteen minutes") + "\nAsk the platform team.\n"
-    index = Index.from_corpora(
+    index = build_keyword_index(
         [load({"a/RulerDown.md": page, "b/RulerDown.md": edited, "c.md": "# Other\nlogs\n"})]
     )
     first, *others = index.search("RulerDown")
@@ -34,7 +34,7 @@ def test_a_copy_that_was_edited_a_little_is_one_hit_with_the_original(load: Load
 
 def test_two_pages_of_one_template_are_two_hits(load: Load) -> None:
     names = ("RulerDown", "QuerierDown")
-    index = Index.from_corpora([load({f"{name}.md": RUNBOOK.format(name=name) for name in names})])
+    index = build_keyword_index([load({f"{name}.md": RUNBOOK.format(name=name) for name in names})])
     assert [len(hit.copies) for hit in index.search("component down alerts not evaluated")] == [0, 0]
 
 
@@ -43,12 +43,12 @@ def test_two_pages_of_one_name_that_say_different_things_are_two_hits(load: Load
         "a/RulerDown.md": RUNBOOK.format(name="RulerDown"),
         "b/RulerDown.md": "# RulerDown\n\nCall the vendor with the contract number of the blue folder.\n",
     }
-    assert len(Index.from_corpora([load(files)]).search("RulerDown")) == 2
+    assert len(build_keyword_index([load(files)]).search("RulerDown")) == 2
 
 
 def test_a_verbatim_copy_under_another_name_is_one_hit(load: Load) -> None:
     page = "# Disk\n" + " ".join(f"word{n}" for n in range(200)) + "\n"
-    index = Index.from_corpora([load({"disk.md": page, "old/storage.md": page})])
+    index = build_keyword_index([load({"disk.md": page, "old/storage.md": page})])
     (hit,) = index.search("word7 word8")
     assert places(hit) == {"disk.md", "old/storage.md"}
 
@@ -56,14 +56,14 @@ def test_a_verbatim_copy_under_another_name_is_one_hit(load: Load) -> None:
 def test_the_same_block_of_code_in_two_environments_is_two_hits(load: Load) -> None:
     block = 'resource "aws_instance" "web" {\n  size = "big"\n}\n'
     assert (
-        len(Index.from_corpora([load({"prod/a.tf": block, "test/a.tf": block})]).search("web instance")) == 2
+        len(build_keyword_index([load({"prod/a.tf": block, "test/a.tf": block})]).search("web instance")) == 2
     )
 
 
 def test_copies_do_not_take_the_places_of_other_pages(load: Load) -> None:
     page = RUNBOOK.format(name="RulerDown")
     files: dict[str, str | bytes] = {f"{n}/RulerDown.md": page for n in range(5)}
-    index = Index.from_corpora([load(files | {"other.md": "# Other\nlogs of the previous container\n"})])
+    index = build_keyword_index([load(files | {"other.md": "# Other\nlogs of the previous container\n"})])
     hits = index.search("logs of the previous container", k=2)
     assert {len(places(hit)) for hit in hits} == {1, 5}
 
@@ -71,7 +71,7 @@ def test_copies_do_not_take_the_places_of_other_pages(load: Load) -> None:
 def test_a_copy_in_a_folder_that_is_not_shown_is_not_named(load: Load) -> None:
     corpus = load({"a.md": RUNBOOK.format(name="RulerDown")})
     hidden = [replace(chunk, meta=replace(chunk.meta, folder="hidden")) for chunk in corpus.chunks]
-    index = Index.from_corpora([corpus, Corpus("hidden", tuple(hidden))])
+    index = build_keyword_index([corpus, Corpus("hidden", tuple(hidden))])
     (both,) = index.find_best_pages("RulerDown").hits
     assert len(both.copies) == 1
     (hit,) = index.find_best_pages("RulerDown", folders={corpus.folder}).hits

@@ -9,9 +9,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from interlock.index.chunks import Chunk, Corpus
+from evals.corpus import Corpus, load_folder_corpus
+from interlock.index.chunks import Chunk
 from interlock.index.ranking import analysis
-from interlock.index.sources import load_folder_corpus
 from interlock.index.splitting import markdown
 from interlock.index.splitting.passage import MAX_TOKENS, build_embedding_text, estimate_token_count
 

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from evals.corpus import build_keyword_index, load_folder_corpus
 from interlock.index.search import Index
-from interlock.index.sources import load_folder_corpus
 
 
 @pytest.fixture
@@ -22,7 +22,7 @@ def index(tmp_path: Path) -> Index:
     pages |= {f"notes-{n}.md": f"# Notes {n}\n\nWe use PostgreSQL for team {n}.\n" for n in range(12)}
     for name, text in pages.items():
         (tmp_path / name).write_text(text, "utf-8")
-    return Index.from_corpora([load_folder_corpus(tmp_path, redact=str)])
+    return build_keyword_index([load_folder_corpus(tmp_path, redact=str)])
 
 
 def first(index: Index, query: str) -> str:

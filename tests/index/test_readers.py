@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from interlock.index.chunks import Corpus
+from evals.corpus import Corpus
 from interlock.index.readers import asciidoc, html, pdf
 
 Load = Callable[[dict[str, str | bytes]], Corpus]

@@ -7,7 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from interlock.index.chunks import Chunk, Corpus
+from evals.corpus import Corpus, build_keyword_index
+from interlock.index.chunks import Chunk
 from interlock.index.search import Hit, Index
 
 Load = Callable[[dict[str, str | bytes]], Corpus]
@@ -25,7 +26,7 @@ PAGES: dict[str, str | bytes] = {
 
 @pytest.fixture
 def index(load: Load) -> Index:
-    return Index.from_corpora([load(PAGES)])
+    return build_keyword_index([load(PAGES)])
 
 
 def found(hits: list[Hit]) -> list[tuple[str, int, int]]:
@@ -61,7 +62,7 @@ def test_an_alert_finds_the_page_of_its_name_first(index: Index, query: str) -> 
 
 
 def test_a_page_that_is_named_outright_beats_one_that_says_the_word_more_often(load: Load) -> None:
-    index = Index.from_corpora(
+    index = build_keyword_index(
         [load({"quota.md": "# quota\nx", "z.md": "# quota quota of a\n" + "quota " * 50})]
     )
     assert index.search("quotas")[0].path == "z.md"
@@ -100,14 +101,14 @@ def test_an_unrelated_question_has_only_weak_hits(index: Index) -> None:
 
 
 def test_an_empty_index_answers(load: Load) -> None:
-    assert Index.from_corpora([]).search("pod") == []
-    assert Index.from_corpora([load({})]).search("pod") == []
+    assert build_keyword_index([]).search("pod") == []
+    assert build_keyword_index([load({})]).search("pod") == []
 
 
 def test_the_same_page_in_two_folders_is_one_hit_that_names_both(load: Load) -> None:
     corpus = load({"a.md": "# Alpha\nthe first letter"})
     other = Corpus("other", tuple(_moved(corpus)))
-    (hit,) = Index.from_corpora([corpus, other]).search("alpha")
+    (hit,) = build_keyword_index([corpus, other]).search("alpha")
     assert {(hit.meta.folder, hit.path), *((c.folder, c.path) for c in hit.copies)} == {
         (corpus.folder, "a.md"),
         ("other", "a.md"),

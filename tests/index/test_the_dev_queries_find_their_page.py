@@ -7,8 +7,8 @@ from pathlib import Path, PurePosixPath
 import pytest
 
 from evals.bench import ranking, unrelated
+from evals.corpus import build_keyword_index, load_folder_corpus
 from interlock.index.search import Index
-from interlock.index.sources import load_folder_corpus
 
 pytestmark = pytest.mark.shared
 
@@ -20,7 +20,7 @@ def data(shared_dir: Path) -> Path:
 
 @pytest.fixture(scope="module")
 def index(data: Path) -> Index:
-    return Index.from_corpora([load_folder_corpus(data / "corpus", redact=str)])
+    return build_keyword_index([load_folder_corpus(data / "corpus", redact=str)])
 
 
 @pytest.fixture(scope="module")

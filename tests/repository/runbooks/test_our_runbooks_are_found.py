@@ -9,8 +9,8 @@ import pytest
 import yaml
 
 from evals.bench import folds, unrelated
+from evals.corpus import build_keyword_index, load_folder_corpus
 from interlock.index.search import Index
-from interlock.index.sources import load_folder_corpus
 
 Pages = Any
 
@@ -19,7 +19,7 @@ ASKED: dict[str, str] = yaml.safe_load(folds.OWN.read_text("utf-8"))
 
 @pytest.fixture(scope="module")
 def index(repo_root: Path) -> Index:
-    return Index.from_corpora([load_folder_corpus(repo_root / "runbooks", redact=str)])
+    return build_keyword_index([load_folder_corpus(repo_root / "runbooks", redact=str)])
 
 
 def stems(index: Index, query: str, k: int) -> list[str]:
