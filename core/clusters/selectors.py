@@ -13,7 +13,7 @@ def format_label_selector(selector: JsonView) -> str:
         f"{key}={value}" for key, value in sorted(selector.get_string_map("matchLabels").items())
     ]
     return ",".join(
-        [*equality_terms, *map(_format_match_expression, selector.get_children("matchExpressions"))]
+        [*equality_terms, *map(format_match_expression, selector.get_children("matchExpressions"))]
     )
 
 
@@ -39,7 +39,7 @@ def list_selector_label_keys(selector: JsonView) -> set[str]:
     }
 
 
-def _format_match_expression(expression: JsonView) -> str:
+def format_match_expression(expression: JsonView) -> str:
     key, values = expression.get_text("key"), ",".join(expression.get_string_list("values"))
     text_by_operator = {
         "In": f"{key} in ({values})",

@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from interlock.core.formats.json_view import JsonView
 from interlock.replay.kinds import Kind
 from interlock.replay.kube_api.statuses import Failure, build_bad_request_error
 
@@ -18,33 +19,14 @@ FieldReader = Callable[[Json], str]
 COMMON_FIELDS = ("metadata.name", "metadata.namespace")
 
 
-def _build_field_path_reader(path: str) -> FieldReader:
+def _build_field_path_reader(path: str, default: str = "") -> FieldReader:
     parts = path.split(".")
-
-    def read_field_value(obj: Json) -> str:
-        value: Any = obj
-        for part in parts:
-            value = value.get(part) if isinstance(value, dict) else None
-        return _format_field_value(value)
-
-    return read_field_value
-
-
-def _format_field_value(value: object) -> str:
-    if value is None:
-        return ""
-    return str(value).lower() if isinstance(value, bool) else str(value)
-
-
-def _build_field_reader_with_default(default: str, path: str) -> FieldReader:
-    read_field = _build_field_path_reader(path)
-    return lambda obj: read_field(obj) or default
+    return lambda obj: JsonView(obj).get_text(*parts) or default
 
 
 def _read_event_source(event: Json) -> str:
-    return _build_field_path_reader("source.component")(event) or _build_field_path_reader(
-        "reportingComponent"
-    )(event)
+    view = JsonView(event)
+    return view.get_text("source", "component") or view.get_text("reportingComponent")
 
 
 _OBJECT_REFERENCE_FIELDS = ("kind", "namespace", "name", "uid", "apiVersion", "resourceVersion", "fieldPath")
@@ -75,13 +57,13 @@ _POD_FIELDS = {
     "status.podIPs": _build_field_path_reader("status.podIP"),
     "status.nominatedNodeName": _build_field_path_reader("status.nominatedNodeName"),
 }
-_REPLICA_FIELDS = {"status.replicas": _build_field_reader_with_default("0", "status.replicas")}
-_JOB_FIELDS = {"status.successful": _build_field_reader_with_default("0", "status.succeeded")}
+_REPLICA_FIELDS = {"status.replicas": _build_field_path_reader("status.replicas", default="0")}
+_JOB_FIELDS = {"status.successful": _build_field_path_reader("status.succeeded", default="0")}
 _FIELDS_BY_RESOURCE: Mapping[tuple[str, str], Mapping[str, FieldReader]] = {
     ("", "pods"): _POD_FIELDS,
     ("", "events"): _CORE_EVENT_FIELDS,
     ("events.k8s.io", "events"): _EVENTS_API_FIELDS,
-    ("", "nodes"): {"spec.unschedulable": _build_field_reader_with_default("false", "spec.unschedulable")},
+    ("", "nodes"): {"spec.unschedulable": _build_field_path_reader("spec.unschedulable", default="false")},
     ("", "namespaces"): {"status.phase": _build_field_path_reader("status.phase")},
     ("", "secrets"): {"type": _build_field_path_reader("type")},
     ("", "replicationcontrollers"): _REPLICA_FIELDS,

@@ -13,16 +13,12 @@ from pathlib import Path
 from typing import Any
 
 from interlock.core.clock import parse_time
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.replay.files.logfiles import LogFile, LogOptions, find_container_log, read_log
 from interlock.replay.kinds import BUILT_IN_KINDS
 from interlock.replay.kube_api.lists import is_query_flag_set, parse_int_parameter
-from interlock.replay.kube_api.printers.cells import (
-    get_int_at_path,
-    get_list_at_path,
-    get_text_at_path,
-    get_value_at_path,
-)
 from interlock.replay.kube_api.statuses import (
     Failure,
     Response,
@@ -67,7 +63,7 @@ def parse_log_options(pod_name: str, query: Mapping[str, str], now: datetime) ->
 
 
 def serve_pod_log(
-    folder: Path, pod: Json, query: Mapping[str, str], options: LogOptions, refusals: Mapping[str, str]
+    folder: Path, raw_pod: Json, query: Mapping[str, str], options: LogOptions, refusals: Mapping[str, str]
 ) -> Response:
     """Return the response with the log of one container of a recorded pod.
 
@@ -75,23 +71,12 @@ def serve_pod_log(
     container is unknown, if none is named and the pod has several, if there is no log yet, or if the log was
     not recorded.
     """
-    name, namespace = (
-        get_text_at_path(pod, "metadata", "name"),
-        get_text_at_path(pod, "metadata", "namespace"),
-    )
+    pod = KubeObject(raw_pod)
+    name, namespace = pod.name, pod.namespace
     container = _resolve_container_name(pod, query.get("container", ""))
     previous = is_query_flag_set(query, "previous")
+    is_only_container = sum(len(pod.get_children("spec", key)) for key in _CONTAINER_FIELDS) <= 1
     try:
-        is_only_container = (
-            len(
-                [
-                    container_spec
-                    for key in _CONTAINER_FIELDS
-                    for container_spec in get_list_at_path(pod, "spec", key)
-                ]
-            )
-            <= 1
-        )
         log = find_container_log(
             folder, namespace, name, container, previous=previous, is_only_container=is_only_container
         )
@@ -128,14 +113,14 @@ def _build_invalid_log_option_error(pod_name: str, field: str, message: str) -> 
     return Failure(422, f'PodLogOptions "{pod_name}" is invalid: {field}: {message}', details)
 
 
-def _resolve_container_name(pod: Json, requested_name: str) -> str:
+def _resolve_container_name(pod: KubeObject, requested_name: str) -> str:
     """Return the requested container name, or the name of the pod's only container.
 
     Raises Failure (400) if the pod has no such container, or if none is requested and the pod has several.
     """
-    pod_name = get_text_at_path(pod, "metadata", "name")
+    pod_name = pod.name
     names_by_field = {
-        key: [get_text_at_path(container, "name") for container in get_list_at_path(pod, "spec", key)]
+        key: [container.get_text("name") for container in pod.get_children("spec", key)]
         for key in _CONTAINER_FIELDS
     }
     if requested_name:
@@ -154,32 +139,31 @@ def _resolve_container_name(pod: Json, requested_name: str) -> str:
     raise build_bad_request_error(message)
 
 
-def _respond_to_missing_log(pod: Json, container: str, *, previous: bool) -> Response:
+def _respond_to_missing_log(pod: KubeObject, container: str, *, previous: bool) -> Response:
     """Return an empty log for a pod that was never scheduled, and otherwise raise Failure.
 
     The code is 400 if the pod's status shows that the log cannot exist, and otherwise 404 (not recorded).
     """
-    name = get_text_at_path(pod, "metadata", "name")
-    if not get_text_at_path(pod, "spec", "nodeName"):
+    name = pod.name
+    if not pod.get_text("spec", "nodeName"):
         return Response(200, b"", "text/plain")  # never scheduled, so it cannot have a log
     status = next(
         (
             container_status
             for key in _STATUS_FIELDS
-            for container_status in get_list_at_path(pod, "status", key)
-            if get_value_at_path(container_status, "name") == container
+            for container_status in pod.get_children("status", key)
+            if container_status.get_text("name") == container
         ),
-        None,
+        JsonView({}),
     )
-    has_run_before = (
-        get_value_at_path(status, "lastState", "terminated") is not None
-        or get_int_at_path(status, "restartCount") > 0
+    has_run_before = status.get_value("lastState", "terminated") is not None or bool(
+        status.get_int("restartCount")
     )
-    if previous and status is not None and not has_run_before:
+    if previous and status and not has_run_before:
         raise build_bad_request_error(
             f'previous terminated container "{container}" in pod "{name}" not found'
         )
-    waiting_reason = get_text_at_path(status, "state", "waiting", "reason")
+    waiting_reason = status.get_text("state", "waiting", "reason")
     if not previous and waiting_reason and not has_run_before:
         raise build_bad_request_error(
             f'container "{container}" in pod "{name}" is waiting to start: {waiting_reason}'

@@ -17,6 +17,9 @@ from datetime import UTC, datetime
 from functools import cache
 from typing import Literal, cast
 
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
+from interlock.core.text.wording import parse_time_or_none
 from interlock.replay.kinds import BUILT_IN_KINDS, Kind, PrinterColumn
 from interlock.replay.kube_api import printers
 from interlock.replay.kube_api.printers.cells import (
@@ -25,10 +28,7 @@ from interlock.replay.kube_api.printers.cells import (
     Column,
     Json,
     Printer,
-    format_time_since,
-    get_object_name,
-    get_value_at_path,
-    parse_optional_timestamp,
+    format_short_duration,
 )
 
 IncludeObject = Literal["None", "Metadata", "Object"]
@@ -92,11 +92,10 @@ def _build_table_row(
 
 
 def _build_name_and_creation_cells(obj: Json, _now: datetime) -> list[Cell]:
-    created_at = parse_optional_timestamp(obj["metadata"].get("creationTimestamp"))
-    return [
-        get_object_name(obj),
-        created_at.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ") if created_at else None,
-    ]
+    kube_object = KubeObject(obj)
+    created_at = kube_object.created_at
+    created_text = created_at.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ") if created_at else None
+    return [kube_object.name, created_text]
 
 
 _DEFAULT_PRINTER = Printer([NAME_COLUMN, Column("Created At", "date")], _build_name_and_creation_cells)
@@ -118,7 +117,7 @@ def build_custom_resource_printer(printer_columns: tuple[PrinterColumn, ...]) ->
 
     def build_row_cells(obj: Json, now: datetime) -> list[Cell]:
         return [
-            get_object_name(obj),
+            KubeObject(obj).name,
             *(_build_custom_column_cell(obj, column, now) for column in printer_columns),
         ]
 
@@ -148,7 +147,8 @@ def _build_custom_column_cell(obj: Json, column: PrinterColumn, now: datetime) -
 def _convert_to_column_type(value: object, column_type: str, now: datetime) -> Cell:
     match column_type:
         case "date":
-            return format_time_since(value, now) if parse_optional_timestamp(value) else "<invalid>"
+            moment = parse_time_or_none(value) if isinstance(value, str) else None
+            return format_short_duration(now - moment) if moment else "<invalid>"
         case "integer" if isinstance(value, (int, float)) and not isinstance(value, bool):
             return int(value)
         case "number" if isinstance(value, (int, float)) and not isinstance(value, bool):
@@ -190,7 +190,8 @@ def _apply_json_path_step(parent: object, step: re.Match[str]) -> Iterator[objec
         yield from (
             element
             for element in elements
-            if get_value_at_path(element, *step["field"].split(".")) == step["wanted"]
+            if isinstance(element, dict)
+            and JsonView(element).get_value(*step["field"].split(".")) == step["wanted"]
         )
     elif isinstance(parent, dict):
         key = step["quoted"] if step["quote"] else re.sub(r"\\(.)", r"\1", step["key"])

@@ -10,9 +10,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from interlock.core.formats.json_view import JsonView
 from interlock.replay.kinds import BUILT_IN_KINDS, Kind, PrinterColumn
 from interlock.replay.kube_api.printers.cells import (
-    format_selector_or_none,
+    format_label_selector,
     format_short_duration,
     format_truncated_list,
 )
@@ -123,6 +124,16 @@ def test_a_completed_container_beside_a_running_one_is_not_the_whole_truth() -> 
     assert cells("pods", pod("a", status=ready))[2] == "Running"
 
 
+def test_a_started_sidecar_counts_as_a_ready_container() -> None:
+    spec = {"initContainers": [{"name": "proxy", "restartPolicy": "Always"}]}
+    status = {
+        "phase": "Running",
+        "initContainerStatuses": [container("proxy", ready=True, running={}) | {"started": True}],
+        "containerStatuses": [container(ready=True, running={})],
+    }
+    assert cells("pods", pod("a", spec=spec, status=status))[1:3] == ["2/2", "Running"]
+
+
 def test_a_deleted_pod_is_terminating_unless_its_node_is_lost() -> None:
     gone = {"metadata": {"deletionTimestamp": "2026-01-02T00:00:00Z"}}
     assert cells("pods", pod("a", **gone))[2] == "Terminating"
@@ -208,15 +219,15 @@ def test_more_than_three_endpoints_are_counted() -> None:
 
 
 def test_selectors_and_short_lists_are_written_as_the_server_writes_them() -> None:
-    terms = [
+    terms: list[Object] = [
         {"key": "z", "operator": "NotIn", "values": ["b", "a"]},
         {"key": "c", "operator": "DoesNotExist"},
     ]
     assert (
-        format_selector_or_none({"matchLabels": {"k": "v"}, "matchExpressions": terms})
+        format_label_selector(JsonView({"matchLabels": {"k": "v"}, "matchExpressions": [*terms]}))
         == "!c,k=v,z notin (a,b)"
     )
-    assert format_selector_or_none({}) == "<none>"
+    assert cells("networkpolicies", thing("NetworkPolicy", "n"), "networking.k8s.io")[1] == "<none>"
     assert format_truncated_list(["a", "b", "c"]) == "a,b,c"
 
 

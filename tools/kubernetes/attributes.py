@@ -17,10 +17,10 @@ from interlock.core.clock import format_short_age, format_time
 from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import TERMINAL_PHASES, compute_pod_status
 from interlock.core.clusters.pod_template import get_pod_template
+from interlock.core.clusters.rules.placement import format_node_status
 from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.columns import (
-    format_node_status,
     list_container_images,
     list_node_pressure_conditions,
     list_node_roles,

@@ -14,6 +14,7 @@ from interlock.core.clock import format_short_age
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.quantities import require_nonnegative_quantity
+from interlock.core.clusters.rules.placement import format_node_status
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.objects import list_secret_key_names
 
@@ -62,18 +63,6 @@ def list_node_pressure_conditions(node: JsonView) -> list[str]:
         for condition in conditions
         if condition.get_text("type") != "Ready" and condition.get_text("status") == "True"
     ]
-
-
-def format_node_status(node: KubeObject) -> str:
-    """Return Ready or NotReady, or Unknown if the node has no Ready condition.
-
-    A Ready condition with the status Unknown gives NotReady. SchedulingDisabled is appended for a cordoned
-    node.
-    """
-    status = {"True": "Ready", "False": "NotReady", "Unknown": "NotReady"}.get(
-        node.get_condition("Ready").get_text("status"), "Unknown"
-    )
-    return f"{status},SchedulingDisabled" if node.get_bool("spec", "unschedulable") else status
 
 
 def _build_table_row(kube_object: KubeObject, cells: Cells, now: datetime) -> Cells:

@@ -15,10 +15,11 @@ from interlock.core.clusters.namespace_fallback import is_partial_listing
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.reader import ClusterReads
+from interlock.core.clusters.rules.placement import format_node_status
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.kubernetes.columns import format_node_status, list_node_pressure_conditions
+from interlock.tools.kubernetes.columns import list_node_pressure_conditions
 from interlock.tools.kubernetes.eventlines import KubeEvent, list_events
 from interlock.tools.kubernetes.names import find_missing_namespace_error
 from interlock.tools.kubernetes.select import PARTIAL_COUNT_SUFFIX

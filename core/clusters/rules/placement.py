@@ -106,3 +106,15 @@ def _is_beyond_bound(value: str, operator: str, bound: str) -> bool:
     if not _INTEGER_PATTERN.fullmatch(value) or not _INTEGER_PATTERN.fullmatch(bound):
         return False
     return int(value) > int(bound) if operator == "Gt" else int(value) < int(bound)
+
+
+def format_node_status(node: KubeObject) -> str:
+    """Return Ready or NotReady, or Unknown if the node has no Ready condition.
+
+    A Ready condition with the status Unknown gives NotReady. SchedulingDisabled is appended for a cordoned
+    node.
+    """
+    status = {"True": "Ready", "False": "NotReady", "Unknown": "NotReady"}.get(
+        node.get_condition("Ready").get_text("status"), "Unknown"
+    )
+    return f"{status},SchedulingDisabled" if node.get_bool("spec", "unschedulable") else status

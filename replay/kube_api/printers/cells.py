@@ -4,15 +4,19 @@ truncated lists.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any, Literal
 
-from interlock.core.clock import parse_time
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.selectors import format_match_expression
+from interlock.core.formats.json_view import JsonView
 
 Json = dict[str, Any]
 Cell = str | int | float | bool | None
+Value = Cell | datetime
+"""What a printer reads from an object. A time is printed as its age."""
 NONE = "<none>"
 UNSET = "<unset>"
 UNKNOWN = "<unknown>"
@@ -68,64 +72,37 @@ def _parse_column_spec(spec: str, priority: int) -> Column:
     return Column(name, column_type or "string", priority=priority)  # type: ignore[arg-type]
 
 
-def get_value_at_path(obj: object, *path: str | int) -> Any:  # noqa: ANN401  JSON from outside has no type until a cell is made
-    """Return the JSON value at a path, or None if the path does not exist."""
-    for part in path:
-        if isinstance(part, str) and isinstance(obj, dict):
-            obj = obj.get(part)
-        elif isinstance(part, int) and isinstance(obj, list) and part < len(obj):
-            obj = obj[part]
-        else:
-            return None
-    return obj
+def build_printer(
+    columns: str | Sequence[Column],
+    read_values: Callable[[KubeObject], Sequence[Value]],
+    *,
+    format_name: Callable[[KubeObject], str] = lambda kube_object: kube_object.name,
+    build_conditions: Callable[[Json], list[Json]] = lambda _: [],
+) -> Printer:
+    """Build the printer of a built-in kind. `read_values` gives the cells of all columns but Name and Age."""
+    all_columns = parse_column_specs(columns) if isinstance(columns, str) else columns
+
+    def build_cells(obj: Json, now: datetime) -> list[Cell]:
+        kube_object = KubeObject(obj)
+        common_values: dict[str, Value] = {
+            "Name": format_name(kube_object),
+            "Age": kube_object.created_at or UNKNOWN,
+        }
+        own_values = iter(read_values(kube_object))
+        values = [
+            common_values[column.name] if column.name in common_values else next(own_values)
+            for column in all_columns
+        ]
+        return [
+            format_short_duration(now - value) if isinstance(value, datetime) else value for value in values
+        ]
+
+    return Printer(all_columns, build_cells, build_conditions)
 
 
-def get_text_at_path(obj: object, *path: str | int) -> str:
-    """Return the value at a path as a string, or an empty string if there is none."""
-    value = get_value_at_path(obj, *path)
-    return "" if value is None else str(value)
-
-
-def get_int_at_path(obj: object, *path: str | int) -> int:
+def get_count(view: JsonView, *path: str) -> int:
     """Return the integer at a path, or 0 if there is none."""
-    value = get_value_at_path(obj, *path)
-    return value if isinstance(value, int) else 0
-
-
-def get_list_at_path(obj: object, *path: str | int) -> list[Any]:
-    """Return the list at a path, or an empty list if there is none."""
-    value = get_value_at_path(obj, *path)
-    return value if isinstance(value, list) else []
-
-
-def get_dict_at_path(obj: object, *path: str | int) -> Json:
-    """Return the mapping at a path, or an empty mapping if there is none."""
-    value = get_value_at_path(obj, *path)
-    return value if isinstance(value, dict) else {}
-
-
-def get_object_name(obj: Json) -> str:
-    """Return the object's `metadata.name`."""
-    return get_text_at_path(obj, "metadata", "name")
-
-
-def format_object_age(obj: Json, now: datetime) -> str:
-    """Format the time since the object was created."""
-    return format_time_since(get_value_at_path(obj, "metadata", "creationTimestamp"), now)
-
-
-def format_time_since(timestamp: object, now: datetime) -> str:
-    """Format the time since a timestamp, or return `<unknown>` if it is missing or invalid."""
-    parsed_time = parse_optional_timestamp(timestamp)
-    return UNKNOWN if parsed_time is None else format_short_duration(now - parsed_time)
-
-
-def parse_optional_timestamp(timestamp: object) -> datetime | None:
-    """Parse a timestamp, or return None if it is missing or invalid."""
-    try:
-        return parse_time(timestamp) if isinstance(timestamp, str) else None
-    except ValueError:
-        return None
+    return view.get_int(*path) or 0
 
 
 def format_short_duration(duration: timedelta) -> str:
@@ -157,64 +134,23 @@ def _format_two_unit_duration(large: int, large_unit: str, small: int, small_uni
     return f"{large}{large_unit}{small}{small_unit}" if small else f"{large}{large_unit}"
 
 
-def format_label_set(labels: object) -> str:
+def format_label_set(labels: JsonView) -> str:
     """Format labels as `a=b,c=d`, sorted by key, or return `<none>` if there are none."""
-    return (
-        ",".join(f"{key}={value}" for key, value in sorted(labels.items()))
-        if isinstance(labels, dict) and labels
-        else NONE
-    )
+    return ",".join(f"{key}={value}" for key, value in sorted(labels.raw.items())) or NONE
 
 
-def format_selector_or_none(label_selector: object) -> str:
-    """Format a LabelSelector, or return `<none>` if it has no terms."""
-    return format_label_selector(label_selector) or NONE
-
-
-def format_label_selector(label_selector: object) -> str:
+def format_label_selector(selector: JsonView) -> str:
     """Format a LabelSelector as `a=b,c in (d,e),!f`, sorted by key."""
-    terms = [
-        (key, f"{key}={label_value}")
-        for key, label_value in get_dict_at_path(label_selector, "matchLabels").items()
-    ]
-    terms += [
-        (get_text_at_path(expression, "key"), _format_match_expression(expression))
-        for expression in get_list_at_path(label_selector, "matchExpressions")
-    ]
+    terms = [(key, f"{key}={value}") for key, value in selector.get_child("matchLabels").raw.items()]
+    for expression in selector.get_children("matchExpressions"):
+        values = sorted(expression.get_string_list("values"))
+        sorted_expression = JsonView({**expression.raw, "values": [*values]})
+        terms.append((expression.get_text("key"), format_match_expression(sorted_expression)))
     return ",".join(term for _, term in sorted(terms, key=lambda keyed_term: keyed_term[0]))
 
 
-def _format_match_expression(expression: Json) -> str:
-    values = "(" + ",".join(sorted(expression.get("values") or ())) + ")"
-    match expression.get("operator"):
-        case "In":
-            return f"{expression['key']} in {values}"
-        case "NotIn":
-            return f"{expression['key']} notin {values}"
-        case "Exists":
-            return get_text_at_path(expression, "key")
-    return f"!{get_text_at_path(expression, 'key')}"
-
-
-def format_container_names_and_images(obj: Json, *path: str) -> tuple[str, str]:
-    """Return the comma-separated names and the comma-separated images of a pod template's containers."""
-    specs = get_list_at_path(obj, *path)
-    return ",".join(get_text_at_path(container, "name") for container in specs), ",".join(
-        get_text_at_path(container, "image") for container in specs
-    )
-
-
-def format_truncated_list(values: Sequence[str], max_count: int = MAX_LISTED_VALUES) -> str:
-    """Join the first `max_count` values with commas, and append `+ N more...` if values were omitted."""
-    first_values = ",".join(values[:max_count])
-    return f"{first_values} + {len(values) - max_count} more..." if len(values) > max_count else first_values
-
-
-def join_or_none_placeholder(values: Iterable[str], separator: str = ",") -> str:
-    """Join the values, or return `<none>` if the result is empty."""
-    return separator.join(values) or NONE
-
-
-def format_optional_bool(value: object) -> str:
-    """Format an optional boolean as `True`, `False` or `<unset>`."""
-    return UNSET if value is None else str(bool(value))
+def format_truncated_list(values: Sequence[str]) -> str:
+    """Join the first values with commas, and append `+ N more...` if values were omitted."""
+    first_values = ",".join(values[:MAX_LISTED_VALUES])
+    omitted_count = len(values) - MAX_LISTED_VALUES
+    return f"{first_values} + {omitted_count} more..." if omitted_count > 0 else first_values

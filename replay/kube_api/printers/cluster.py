@@ -2,23 +2,15 @@
 
 from __future__ import annotations
 
-from datetime import datetime
-
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.rules.placement import format_node_status
 from interlock.replay.kube_api.printers.cells import (
     NONE,
     UNKNOWN,
-    Cell,
     Column,
-    Json,
-    Printer,
-    format_object_age,
-    format_time_since,
-    get_dict_at_path,
-    get_int_at_path,
-    get_list_at_path,
-    get_object_name,
-    get_text_at_path,
-    get_value_at_path,
+    Value,
+    build_printer,
+    get_count,
     parse_column_specs,
 )
 
@@ -26,199 +18,84 @@ ROLE_PREFIX = "node-role.kubernetes.io/"
 ROLE_LABEL = "kubernetes.io/role"
 
 
-def _build_node_cells(node: Json, now: datetime) -> list[Cell]:
-    node_info = get_dict_at_path(node, "status", "nodeInfo")
-    default_cells = [
-        get_object_name(node),
-        _format_node_status(node),
-        _format_node_roles(node),
-        format_object_age(node, now),
-        get_text_at_path(node_info, "kubeletVersion"),
-    ]
-    system_cells = [
-        get_text_at_path(node_info, key) or UNKNOWN
-        for key in ("osImage", "kernelVersion", "containerRuntimeVersion")
-    ]
+def _read_node(node: KubeObject) -> list[Value]:
+    node_info = node.get_child("status", "nodeInfo")
     return [
-        *default_cells,
+        format_node_status(node),
+        _format_node_roles(node),
+        node_info.get_text("kubeletVersion"),
         _find_node_address(node, "InternalIP"),
         _find_node_address(node, "ExternalIP"),
-        *system_cells,
+        *(
+            node_info.get_text(key) or UNKNOWN
+            for key in ("osImage", "kernelVersion", "containerRuntimeVersion")
+        ),
     ]
 
 
-def _format_node_status(node: Json) -> str:
-    ready_condition = next(
-        (
-            condition
-            for condition in get_list_at_path(node, "status", "conditions")
-            if get_value_at_path(condition, "type") == "Ready"
-        ),
-        None,
-    )
-    if ready_condition is None:
-        status = "Unknown"
-    elif get_value_at_path(ready_condition, "status") == "True":
-        status = "Ready"
-    else:
-        status = "NotReady"
-    return status + (",SchedulingDisabled" if get_value_at_path(node, "spec", "unschedulable") else "")
-
-
-def _format_node_roles(node: Json) -> str:
-    labels = get_dict_at_path(node, "metadata", "labels")
-    roles = {key.removeprefix(ROLE_PREFIX) for key in labels if key.startswith(ROLE_PREFIX)}
-    roles.add(str(labels.get(ROLE_LABEL) or ""))
+def _format_node_roles(node: KubeObject) -> str:
+    roles = {key.removeprefix(ROLE_PREFIX) for key in node.labels if key.startswith(ROLE_PREFIX)}
+    roles.add(node.labels.get(ROLE_LABEL, ""))
     return ",".join(sorted(roles - {""})) or NONE
 
 
-def _find_node_address(node: Json, address_type: str) -> str:
-    return next(
-        (
-            get_text_at_path(address, "address")
-            for address in get_list_at_path(node, "status", "addresses")
-            if get_value_at_path(address, "type") == address_type
-        ),
-        NONE,
-    )
+def _find_node_address(node: KubeObject, address_type: str) -> str:
+    for address in node.get_children("status", "addresses"):
+        if address.get_text("type") == address_type:
+            return address.get_text("address")
+    return NONE
 
 
-def _build_namespace_cells(namespace: Json, now: datetime) -> list[Cell]:
+def _read_core_event(event: KubeObject) -> list[Value]:
+    first_seen = event.get_time("firstTimestamp") or event.get_time("eventTime")
+    last_seen = event.get_time("lastTimestamp") or first_seen
+    count = event.get_int("count") or 1
+    if series := event.get_child("series"):
+        last_seen = series.get_time("lastObservedTime")
+        count = get_count(series, "count") + 1
+    target = event.get_child("involvedObject")
+    kind = target.get_text("kind").lower()
+    component = event.get_text("source", "component") or event.get_text("reportingComponent")
+    host = event.get_text("source", "host") or event.get_text("reportingInstance")
     return [
-        get_object_name(namespace),
-        get_text_at_path(namespace, "status", "phase"),
-        format_object_age(namespace, now),
+        last_seen or UNKNOWN,
+        event.get_text("type"),
+        event.get_text("reason"),
+        f"{kind}/{target.get_text('name')}" if target.get_text("name") else kind,
+        target.get_text("fieldPath"),
+        f"{component}, {host}" if host else component,
+        event.get_text("message").strip(),
+        first_seen or UNKNOWN,
+        count,
     ]
 
 
-def build_core_event_cells(event: Json, now: datetime) -> list[Cell]:
-    """Build the table cells for an event of the core API group."""
-    first_seen = format_time_since(
-        get_value_at_path(event, "firstTimestamp") or get_value_at_path(event, "eventTime"), now
-    )
-    last_seen = (
-        format_time_since(get_value_at_path(event, "lastTimestamp"), now)
-        if get_value_at_path(event, "lastTimestamp")
-        else first_seen
-    )
-    count = get_int_at_path(event, "count") or 1
-    if get_value_at_path(event, "series"):
-        last_seen, count = (
-            format_time_since(get_value_at_path(event, "series", "lastObservedTime"), now),
-            get_int_at_path(event, "series", "count") + 1,
-        )
-    source = _format_event_source(
-        get_dict_at_path(event, "source"),
-        get_text_at_path(event, "reportingComponent"),
-        get_text_at_path(event, "reportingInstance"),
-    )
-    return _assemble_event_cells(
-        event, "involvedObject", (last_seen, first_seen), source, get_text_at_path(event, "message"), count
-    )
-
-
-def _build_events_api_cells(event: Json, now: datetime) -> list[Cell]:
-    """Build the table cells for an event of events.k8s.io, whose fields have different names."""
-    core_event = {
-        **event,
-        "involvedObject": get_dict_at_path(event, "regarding"),
-        "message": get_text_at_path(event, "note"),
-        "source": get_dict_at_path(event, "deprecatedSource"),
-        "count": get_int_at_path(event, "deprecatedCount"),
-        "firstTimestamp": get_value_at_path(event, "deprecatedFirstTimestamp"),
-        "lastTimestamp": get_value_at_path(event, "deprecatedLastTimestamp"),
-        "reportingComponent": get_text_at_path(event, "reportingController"),
+def _read_events_api_event(event: KubeObject) -> list[Value]:
+    """Read an event of events.k8s.io, whose fields have different names."""
+    core_fields = {
+        "involvedObject": event.get_value("regarding"),
+        "message": event.get_value("note"),
+        "source": event.get_value("deprecatedSource"),
+        "count": event.get_value("deprecatedCount"),
+        "firstTimestamp": event.get_value("deprecatedFirstTimestamp"),
+        "lastTimestamp": event.get_value("deprecatedLastTimestamp"),
+        "reportingComponent": event.get_value("reportingController"),
     }
-    return build_core_event_cells(core_event, now)
+    return _read_core_event(KubeObject({**event.raw, **core_fields}))
 
 
-def _assemble_event_cells(
-    event: Json,
-    object_field: str,
-    last_and_first_seen: tuple[str, str],
-    source: str,
-    message: str,
-    count: int,
-) -> list[Cell]:
-    target = get_text_at_path(event, object_field, "kind").lower()
-    target += (
-        f"/{get_text_at_path(event, object_field, 'name')}"
-        if get_text_at_path(event, object_field, "name")
-        else ""
-    )
-    leading_cells: list[Cell] = [
-        last_and_first_seen[0],
-        get_text_at_path(event, "type"),
-        get_text_at_path(event, "reason"),
-        target,
-        get_text_at_path(event, object_field, "fieldPath"),
-    ]
-    return [*leading_cells, source, message.strip(), last_and_first_seen[1], count, get_object_name(event)]
+def _read_priority_class(priority_class: KubeObject) -> list[Value]:
+    return [get_count(priority_class, "value"), bool(priority_class.get_bool("globalDefault"))]
 
 
-def _format_event_source(source: Json, controller: str, instance: str) -> str:
-    component, host = (
-        get_text_at_path(source, "component") or controller,
-        get_text_at_path(source, "host") or instance,
-    )
-    return f"{component}, {host}" if host else component
-
-
-def _build_lease_cells(lease: Json, now: datetime) -> list[Cell]:
+def _read_api_service(api_service: KubeObject) -> list[Value]:
+    service = api_service.get_child("spec", "service")
+    condition = api_service.get_condition("Available")
+    availability = condition.get_text("status") or "Unknown"
+    reason = condition.get_text("reason")
     return [
-        get_object_name(lease),
-        get_text_at_path(lease, "spec", "holderIdentity"),
-        format_object_age(lease, now),
-    ]
-
-
-def _build_priority_class_cells(priority_class: Json, now: datetime) -> list[Cell]:
-    return [
-        get_object_name(priority_class),
-        get_int_at_path(priority_class, "value"),
-        bool(get_value_at_path(priority_class, "globalDefault")),
-        format_object_age(priority_class, now),
-    ]
-
-
-def _build_runtime_class_cells(runtime_class: Json, now: datetime) -> list[Cell]:
-    return [
-        get_object_name(runtime_class),
-        get_text_at_path(runtime_class, "handler"),
-        format_object_age(runtime_class, now),
-    ]
-
-
-def _build_webhook_configuration_cells(configuration: Json, now: datetime) -> list[Cell]:
-    return [
-        get_object_name(configuration),
-        len(get_list_at_path(configuration, "webhooks")),
-        format_object_age(configuration, now),
-    ]
-
-
-def _build_api_service_cells(api_service: Json, now: datetime) -> list[Cell]:
-    service = get_dict_at_path(api_service, "spec", "service")
-    service_name = (
-        f"{get_text_at_path(service, 'namespace')}/{get_text_at_path(service, 'name')}"
-        if service
-        else "Local"
-    )
-    available_condition = next(
-        (
-            condition
-            for condition in get_list_at_path(api_service, "status", "conditions")
-            if get_value_at_path(condition, "type") == "Available"
-        ),
-        None,
-    )
-    availability = get_text_at_path(available_condition, "status") or "Unknown"
-    reason = get_text_at_path(available_condition, "reason")
-    return [
-        get_object_name(api_service),
-        service_name,
+        f"{service.get_text('namespace')}/{service.get_text('name')}" if service else "Local",
         f"{availability} ({reason})" if availability != "True" and reason else availability,
-        format_object_age(api_service, now),
     ]
 
 
@@ -227,28 +104,30 @@ _EVENT_COLUMNS = [
     *parse_column_specs("Message||First Seen|Count")[1:],
     Column("Name", format="name", priority=1),
 ]
+_WEBHOOK_PRINTER = build_printer(
+    "Webhooks:integer|Age", lambda configuration: [len(configuration.get_children("webhooks"))]
+)
+
 PRINTERS = {
-    ("", "nodes"): Printer(
-        parse_column_specs(
-            "Status|Roles|Age|Version||Internal-IP|External-IP|OS-Image|Kernel-Version|Container-Runtime"
-        ),
-        _build_node_cells,
+    ("", "nodes"): build_printer(
+        "Status|Roles|Age|Version||Internal-IP|External-IP|OS-Image|Kernel-Version|Container-Runtime",
+        _read_node,
     ),
-    ("", "namespaces"): Printer(parse_column_specs("Status|Age"), _build_namespace_cells),
-    ("", "events"): Printer(_EVENT_COLUMNS, build_core_event_cells),
-    ("events.k8s.io", "events"): Printer(_EVENT_COLUMNS, _build_events_api_cells),
-    ("coordination.k8s.io", "leases"): Printer(parse_column_specs("Holder|Age"), _build_lease_cells),
-    ("scheduling.k8s.io", "priorityclasses"): Printer(
-        parse_column_specs("Value:integer|Global-Default:boolean|Age"), _build_priority_class_cells
+    ("", "namespaces"): build_printer(
+        "Status|Age", lambda namespace: [namespace.get_text("status", "phase")]
     ),
-    ("node.k8s.io", "runtimeclasses"): Printer(parse_column_specs("Handler|Age"), _build_runtime_class_cells),
-    ("admissionregistration.k8s.io", "mutatingwebhookconfigurations"): Printer(
-        parse_column_specs("Webhooks:integer|Age"), _build_webhook_configuration_cells
+    ("", "events"): build_printer(_EVENT_COLUMNS, _read_core_event),
+    ("events.k8s.io", "events"): build_printer(_EVENT_COLUMNS, _read_events_api_event),
+    ("coordination.k8s.io", "leases"): build_printer(
+        "Holder|Age", lambda lease: [lease.get_text("spec", "holderIdentity")]
     ),
-    ("admissionregistration.k8s.io", "validatingwebhookconfigurations"): Printer(
-        parse_column_specs("Webhooks:integer|Age"), _build_webhook_configuration_cells
+    ("scheduling.k8s.io", "priorityclasses"): build_printer(
+        "Value:integer|Global-Default:boolean|Age", _read_priority_class
     ),
-    ("apiregistration.k8s.io", "apiservices"): Printer(
-        parse_column_specs("Service|Available|Age"), _build_api_service_cells
+    ("node.k8s.io", "runtimeclasses"): build_printer(
+        "Handler|Age", lambda runtime_class: [runtime_class.get_text("handler")]
     ),
+    ("admissionregistration.k8s.io", "mutatingwebhookconfigurations"): _WEBHOOK_PRINTER,
+    ("admissionregistration.k8s.io", "validatingwebhookconfigurations"): _WEBHOOK_PRINTER,
+    ("apiregistration.k8s.io", "apiservices"): build_printer("Service|Available|Age", _read_api_service),
 }

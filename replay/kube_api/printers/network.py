@@ -3,144 +3,96 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from datetime import datetime
 
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 from interlock.replay.kube_api.printers.cells import (
     MAX_LISTED_VALUES,
     NONE,
     UNKNOWN,
     UNSET,
-    Cell,
-    Json,
-    Printer,
+    Value,
+    build_printer,
+    format_label_selector,
     format_label_set,
-    format_object_age,
-    format_selector_or_none,
     format_truncated_list,
-    get_dict_at_path,
-    get_int_at_path,
-    get_list_at_path,
-    get_object_name,
-    get_text_at_path,
-    get_value_at_path,
-    join_or_none_placeholder,
-    parse_column_specs,
+    get_count,
 )
 
 
-def _build_service_cells(service: Json, now: datetime) -> list[Cell]:
-    service_type = get_text_at_path(service, "spec", "type") or "ClusterIP"
-    cluster_ip = (
-        get_text_at_path(service, "spec", "clusterIPs", 0)
-        or get_text_at_path(service, "spec", "clusterIP")
-        or NONE
-    )
-    ports = join_or_none_placeholder(map(_format_service_port, get_list_at_path(service, "spec", "ports")))
+def _read_service(service: KubeObject) -> list[Value]:
+    service_type = service.get_text("spec", "type") or "ClusterIP"
+    first_ip = next(iter(service.get_string_list("spec", "clusterIPs")), "")
     return [
-        get_object_name(service),
         service_type,
-        cluster_ip,
+        first_ip or service.get_text("spec", "clusterIP") or NONE,
         _format_external_ips(service, service_type),
-        ports,
-        format_object_age(service, now),
-        format_label_set(get_value_at_path(service, "spec", "selector")),
+        ",".join(map(_format_service_port, service.get_children("spec", "ports"))) or NONE,
+        format_label_set(service.get_child("spec", "selector")),
     ]
 
 
-def _format_service_port(port: Json) -> str:
-    node_port, protocol = get_int_at_path(port, "nodePort"), get_text_at_path(port, "protocol") or "TCP"
-    return (
-        f"{get_int_at_path(port, 'port')}:{node_port}/{protocol}"
-        if node_port > 0
-        else f"{get_int_at_path(port, 'port')}/{protocol}"
-    )
+def _format_service_port(port: JsonView) -> str:
+    node_port = get_count(port, "nodePort")
+    node_port_suffix = f":{node_port}" if node_port > 0 else ""
+    return f"{get_count(port, 'port')}{node_port_suffix}/{port.get_text('protocol') or 'TCP'}"
 
 
-def _format_external_ips(service: Json, service_type: str) -> str:
-    ips = [str(ip) for ip in get_list_at_path(service, "spec", "externalIPs")]
+def _format_external_ips(service: KubeObject, service_type: str) -> str:
+    ips = service.get_string_list("spec", "externalIPs")
     match service_type:
         case "ClusterIP" | "NodePort":
-            return join_or_none_placeholder(ips)
+            return ",".join(ips) or NONE
         case "LoadBalancer":
             return ",".join([*_list_load_balancer_addresses(service), *ips]) or "<pending>"
         case "ExternalName":
-            return get_text_at_path(service, "spec", "externalName")
+            return service.get_text("spec", "externalName")
     return UNKNOWN
 
 
-def _list_load_balancer_addresses(obj: Json) -> list[str]:
-    ingress_points = get_list_at_path(obj, "status", "loadBalancer", "ingress")
-    return sorted(
-        {
-            get_text_at_path(ingress_point, "ip") or get_text_at_path(ingress_point, "hostname")
-            for ingress_point in ingress_points
-        }
-        - {""}
-    )
+def _list_load_balancer_addresses(kube_object: KubeObject) -> list[str]:
+    ingress_points = kube_object.get_children("status", "loadBalancer", "ingress")
+    addresses = {point.get_text("ip") or point.get_text("hostname") for point in ingress_points}
+    return sorted(addresses - {""})
 
 
-def _build_endpoints_cells(endpoints: Json, now: datetime) -> list[Cell]:
-    addresses = [
-        address
-        for subset in get_list_at_path(endpoints, "subsets")
-        for address in _iter_endpoint_addresses(subset)
-    ]
-    return [
-        get_object_name(endpoints),
-        format_truncated_list(addresses) if get_list_at_path(endpoints, "subsets") else NONE,
-        format_object_age(endpoints, now),
-    ]
+def _read_endpoints(endpoints: KubeObject) -> list[Value]:
+    subsets = endpoints.get_children("subsets")
+    addresses = [address for subset in subsets for address in _iter_endpoint_addresses(subset)]
+    return [format_truncated_list(addresses) if subsets else NONE]
 
 
-def _iter_endpoint_addresses(subset: Json) -> Iterator[str]:
-    ips = [get_text_at_path(address, "ip") for address in get_list_at_path(subset, "addresses")]
-    if not get_list_at_path(subset, "ports"):
+def _iter_endpoint_addresses(subset: JsonView) -> Iterator[str]:
+    ips = [address.get_text("ip") for address in subset.get_children("addresses")]
+    ports = [get_count(port, "port") for port in subset.get_children("ports")]
+    if not ports:
         yield from ips
-    for port in get_list_at_path(subset, "ports"):
-        yield from (
-            f"[{ip}]:{get_int_at_path(port, 'port')}"
-            if ":" in ip
-            else f"{ip}:{get_int_at_path(port, 'port')}"
-            for ip in ips
-        )
+    for port in ports:
+        yield from (f"[{ip}]:{port}" if ":" in ip else f"{ip}:{port}" for ip in ips)
 
 
-def _build_endpoint_slice_cells(endpoint_slice: Json, now: datetime) -> list[Cell]:
-    ports = [get_text_at_path(port, "port") or "*" for port in get_list_at_path(endpoint_slice, "ports")]
-    addresses = [
-        str(address)
-        for endpoint in get_list_at_path(endpoint_slice, "endpoints")
-        for address in get_list_at_path(endpoint, "addresses")
-    ]
-    port_and_address_cells = (
+def _read_endpoint_slice(endpoint_slice: KubeObject) -> list[Value]:
+    ports = [port.get_text("port") or "*" for port in endpoint_slice.get_children("ports")]
+    endpoints = endpoint_slice.get_children("endpoints")
+    addresses = [address for endpoint in endpoints for address in endpoint.get_string_list("addresses")]
+    return [
+        endpoint_slice.get_text("addressType"),
         format_truncated_list(ports) or UNSET,
         format_truncated_list(addresses) or UNSET,
-    )
-    return [
-        get_object_name(endpoint_slice),
-        get_text_at_path(endpoint_slice, "addressType"),
-        *port_and_address_cells,
-        format_object_age(endpoint_slice, now),
     ]
 
 
-def _build_ingress_cells(ingress: Json, now: datetime) -> list[Cell]:
-    class_and_host_cells = (
-        get_text_at_path(ingress, "spec", "ingressClassName") or NONE,
-        _format_ingress_hosts(get_list_at_path(ingress, "spec", "rules")),
-    )
-    ports = "80, 443" if get_list_at_path(ingress, "spec", "tls") else "80"
+def _read_ingress(ingress: KubeObject) -> list[Value]:
     return [
-        get_object_name(ingress),
-        *class_and_host_cells,
+        ingress.get_text("spec", "ingressClassName") or NONE,
+        _format_ingress_hosts(ingress.get_children("spec", "rules")),
         ",".join(_list_load_balancer_addresses(ingress)),
-        ports,
-        format_object_age(ingress, now),
+        "80, 443" if ingress.get_children("spec", "tls") else "80",
     ]
 
 
-def _format_ingress_hosts(rules: list[Json]) -> str:
-    hosts = [host for rule in rules if (host := get_text_at_path(rule, "host"))]
+def _format_ingress_hosts(rules: list[JsonView]) -> str:
+    hosts = [host for rule in rules if (host := rule.get_text("host"))]
     if not hosts:
         return "*"
     first_hosts = ",".join(hosts[:MAX_LISTED_VALUES])
@@ -151,45 +103,28 @@ def _format_ingress_hosts(rules: list[Json]) -> str:
     )
 
 
-def _build_ingress_class_cells(ingress_class: Json, now: datetime) -> list[Cell]:
-    parameters = get_dict_at_path(ingress_class, "spec", "parameters")
-    group = get_text_at_path(parameters, "apiGroup")
-    kind = get_text_at_path(parameters, "kind") + (f".{group}" if group else "")
-    parameters_cell = f"{kind}/{get_text_at_path(parameters, 'name')}" if parameters else NONE
-    return [
-        get_object_name(ingress_class),
-        get_text_at_path(ingress_class, "spec", "controller"),
-        parameters_cell,
-        format_object_age(ingress_class, now),
-    ]
+def _read_ingress_class(ingress_class: KubeObject) -> list[Value]:
+    parameters = ingress_class.get_child("spec", "parameters")
+    group = parameters.get_text("apiGroup")
+    kind = parameters.get_text("kind") + (f".{group}" if group else "")
+    parameters_cell = f"{kind}/{parameters.get_text('name')}" if parameters else NONE
+    return [ingress_class.get_text("spec", "controller"), parameters_cell]
 
 
-def _build_network_policy_cells(policy: Json, now: datetime) -> list[Cell]:
-    return [
-        get_object_name(policy),
-        format_selector_or_none(get_dict_at_path(policy, "spec", "podSelector")),
-        format_object_age(policy, now),
-    ]
+def _read_network_policy(policy: KubeObject) -> list[Value]:
+    return [format_label_selector(policy.get_child("spec", "podSelector")) or NONE]
 
+
+_INGRESS_PRINTER = build_printer("Class|Hosts|Address|Ports|Age", _read_ingress)
 
 PRINTERS = {
-    ("", "services"): Printer(
-        parse_column_specs("Type|Cluster-IP|External-IP|Port(s)|Age||Selector"), _build_service_cells
+    ("", "services"): build_printer("Type|Cluster-IP|External-IP|Port(s)|Age||Selector", _read_service),
+    ("", "endpoints"): build_printer("Endpoints|Age", _read_endpoints),
+    ("discovery.k8s.io", "endpointslices"): build_printer(
+        "AddressType|Ports|Endpoints|Age", _read_endpoint_slice
     ),
-    ("", "endpoints"): Printer(parse_column_specs("Endpoints|Age"), _build_endpoints_cells),
-    ("discovery.k8s.io", "endpointslices"): Printer(
-        parse_column_specs("AddressType|Ports|Endpoints|Age"), _build_endpoint_slice_cells
-    ),
-    ("networking.k8s.io", "ingresses"): Printer(
-        parse_column_specs("Class|Hosts|Address|Ports|Age"), _build_ingress_cells
-    ),
-    ("extensions", "ingresses"): Printer(
-        parse_column_specs("Class|Hosts|Address|Ports|Age"), _build_ingress_cells
-    ),
-    ("networking.k8s.io", "ingressclasses"): Printer(
-        parse_column_specs("Controller|Parameters|Age"), _build_ingress_class_cells
-    ),
-    ("networking.k8s.io", "networkpolicies"): Printer(
-        parse_column_specs("Pod-Selector|Age"), _build_network_policy_cells
-    ),
+    ("networking.k8s.io", "ingresses"): _INGRESS_PRINTER,
+    ("extensions", "ingresses"): _INGRESS_PRINTER,
+    ("networking.k8s.io", "ingressclasses"): build_printer("Controller|Parameters|Age", _read_ingress_class),
+    ("networking.k8s.io", "networkpolicies"): build_printer("Pod-Selector|Age", _read_network_policy),
 }

@@ -2,20 +2,13 @@
 
 from __future__ import annotations
 
-from datetime import datetime
-
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.formats.json_view import JsonView
 from interlock.replay.kube_api.printers.cells import (
     UNSET,
-    Cell,
     Column,
-    Json,
-    Printer,
-    format_object_age,
-    get_dict_at_path,
-    get_list_at_path,
-    get_object_name,
-    get_text_at_path,
-    get_value_at_path,
+    Value,
+    build_printer,
     parse_column_specs,
 )
 
@@ -32,138 +25,96 @@ DEFAULT_CLASS_ANNOTATIONS = (
 )
 
 
-def _format_access_modes(obj: Json, *path: str) -> str:
-    access_modes = get_list_at_path(obj, *path)
+def _format_access_modes(section: JsonView) -> str:
+    access_modes = section.get_string_list("accessModes")
     return ",".join(abbreviation for mode, abbreviation in ACCESS_MODE_ABBREVIATIONS if mode in access_modes)
 
 
-def _get_storage_class_name(obj: Json) -> str:
-    annotated_class = get_value_at_path(obj, "metadata", "annotations", BETA_CLASS_ANNOTATION)
-    return (
-        str(annotated_class)
-        if annotated_class is not None
-        else get_text_at_path(obj, "spec", "storageClassName")
-    )
+def _get_storage_class_name(volume: KubeObject) -> str:
+    return volume.annotations.get(BETA_CLASS_ANNOTATION, volume.get_text("spec", "storageClassName"))
 
 
-def _format_volume_phase(obj: Json) -> str:
-    return (
-        "Terminating"
-        if get_value_at_path(obj, "metadata", "deletionTimestamp")
-        else get_text_at_path(obj, "status", "phase")
-    )
+def _format_volume_phase(volume: KubeObject) -> str:
+    is_deleted = volume.get_text("metadata", "deletionTimestamp")
+    return "Terminating" if is_deleted else volume.get_text("status", "phase")
 
 
-def _build_persistent_volume_cells(volume: Json, now: datetime) -> list[Cell]:
-    claim = get_dict_at_path(volume, "spec", "claimRef")
-    claim_name = f"{get_text_at_path(claim, 'namespace')}/{get_text_at_path(claim, 'name')}" if claim else ""
-    size = get_text_at_path(volume, "spec", "capacity", "storage") or "0"
-    spec_cells = [
-        get_object_name(volume),
-        size,
-        _format_access_modes(volume, "spec", "accessModes"),
-        get_text_at_path(volume, "spec", "persistentVolumeReclaimPolicy"),
-    ]
-    status_cells = [
+def _read_persistent_volume(volume: KubeObject) -> list[Value]:
+    claim = volume.get_child("spec", "claimRef")
+    return [
+        volume.get_text("spec", "capacity", "storage") or "0",
+        _format_access_modes(volume.get_child("spec")),
+        volume.get_text("spec", "persistentVolumeReclaimPolicy"),
         _format_volume_phase(volume),
-        claim_name,
+        f"{claim.get_text('namespace')}/{claim.get_text('name')}" if claim else "",
         _get_storage_class_name(volume),
-        get_text_at_path(volume, "status", "reason"),
-        format_object_age(volume, now),
+        volume.get_text("status", "reason"),
+        volume.get_text("spec", "volumeMode") or UNSET,
     ]
-    return [*spec_cells, *status_cells, get_text_at_path(volume, "spec", "volumeMode") or UNSET]
 
 
-def _build_volume_claim_cells(claim: Json, now: datetime) -> list[Cell]:
-    volume = get_text_at_path(claim, "spec", "volumeName")
-    size = (get_text_at_path(claim, "status", "capacity", "storage") or "0") if volume else ""
-    modes = _format_access_modes(claim, "status", "accessModes") if volume else ""
-    default_cells = [
-        get_object_name(claim),
+def _read_volume_claim(claim: KubeObject) -> list[Value]:
+    volume = claim.get_text("spec", "volumeName")
+    return [
         _format_volume_phase(claim),
         volume,
-        size,
-        modes,
+        (claim.get_text("status", "capacity", "storage") or "0") if volume else "",
+        _format_access_modes(claim.get_child("status")) if volume else "",
         _get_storage_class_name(claim),
-        format_object_age(claim, now),
+        claim.get_text("spec", "volumeMode") or UNSET,
     ]
-    return [*default_cells, get_text_at_path(claim, "spec", "volumeMode") or UNSET]
 
 
-def _build_storage_class_cells(storage_class: Json, now: datetime) -> list[Cell]:
-    annotations = get_dict_at_path(storage_class, "metadata", "annotations")
-    is_default = any(annotations.get(key) == "true" for key in DEFAULT_CLASS_ANNOTATIONS)
-    leading_cells: list[Cell] = [
-        get_object_name(storage_class) + (" (default)" if is_default else ""),
-        get_text_at_path(storage_class, "provisioner"),
-    ]
-    leading_cells += [
-        get_text_at_path(storage_class, "reclaimPolicy") or "Delete",
-        get_text_at_path(storage_class, "volumeBindingMode") or "Immediate",
-    ]
+def _format_storage_class_name(storage_class: KubeObject) -> str:
+    is_default = any(storage_class.annotations.get(key) == "true" for key in DEFAULT_CLASS_ANNOTATIONS)
+    return f"{storage_class.name} (default)" if is_default else storage_class.name
+
+
+def _read_storage_class(storage_class: KubeObject) -> list[Value]:
     return [
-        *leading_cells,
-        bool(get_value_at_path(storage_class, "allowVolumeExpansion")),
-        format_object_age(storage_class, now),
+        storage_class.get_text("provisioner"),
+        storage_class.get_text("reclaimPolicy") or "Delete",
+        storage_class.get_text("volumeBindingMode") or "Immediate",
+        bool(storage_class.get_bool("allowVolumeExpansion")),
     ]
 
 
-def _build_volume_attachment_cells(attachment: Json, now: datetime) -> list[Cell]:
-    volume = get_text_at_path(attachment, "spec", "source", "persistentVolumeName")
-    leading_cells: list[Cell] = [
-        get_object_name(attachment),
-        get_text_at_path(attachment, "spec", "attacher"),
-        volume,
-        get_text_at_path(attachment, "spec", "nodeName"),
-    ]
+def _read_volume_attachment(attachment: KubeObject) -> list[Value]:
     return [
-        *leading_cells,
-        bool(get_value_at_path(attachment, "status", "attached")),
-        format_object_age(attachment, now),
+        attachment.get_text("spec", "attacher"),
+        attachment.get_text("spec", "source", "persistentVolumeName"),
+        attachment.get_text("spec", "nodeName"),
+        bool(attachment.get_bool("status", "attached")),
     ]
 
 
-def _build_csi_driver_cells(driver: Json, now: datetime) -> list[Cell]:
-    modes = ",".join(map(str, get_list_at_path(driver, "spec", "volumeLifecycleModes"))) or "Persistent"
-    attach_required, pod_info_on_mount = (
-        get_value_at_path(driver, "spec", "attachRequired"),
-        bool(get_value_at_path(driver, "spec", "podInfoOnMount")),
-    )
+def _read_csi_driver(driver: KubeObject) -> list[Value]:
     return [
-        get_object_name(driver),
-        attach_required is None or bool(attach_required),
-        pod_info_on_mount,
-        modes,
-        format_object_age(driver, now),
-    ]
-
-
-def _build_csi_node_cells(csi_node: Json, now: datetime) -> list[Cell]:
-    return [
-        get_object_name(csi_node),
-        len(get_list_at_path(csi_node, "spec", "drivers")),
-        format_object_age(csi_node, now),
+        driver.get_bool("spec", "attachRequired") is not False,
+        bool(driver.get_bool("spec", "podInfoOnMount")),
+        ",".join(driver.get_string_list("spec", "volumeLifecycleModes")) or "Persistent",
     ]
 
 
 _VOLUME_COLUMN_SPECS = "Capacity|Access Modes|Reclaim Policy|Status|Claim|StorageClass|Reason|Age||VolumeMode"
 _ATTACHMENT_COLUMNS = parse_column_specs("Attacher|PV|Node|Attached:boolean|Age")
 _ATTACHMENT_COLUMNS[1] = Column("Attacher", format="name")  # as the real server declares it
+
 PRINTERS = {
-    ("", "persistentvolumes"): Printer(
-        parse_column_specs(_VOLUME_COLUMN_SPECS), _build_persistent_volume_cells
+    ("", "persistentvolumes"): build_printer(_VOLUME_COLUMN_SPECS, _read_persistent_volume),
+    ("", "persistentvolumeclaims"): build_printer(
+        "Status|Volume|Capacity|Access Modes|StorageClass|Age||VolumeMode", _read_volume_claim
     ),
-    ("", "persistentvolumeclaims"): Printer(
-        parse_column_specs("Status|Volume|Capacity|Access Modes|StorageClass|Age||VolumeMode"),
-        _build_volume_claim_cells,
+    ("storage.k8s.io", "storageclasses"): build_printer(
+        "Provisioner|ReclaimPolicy|VolumeBindingMode|AllowVolumeExpansion|Age",
+        _read_storage_class,
+        format_name=_format_storage_class_name,
     ),
-    ("storage.k8s.io", "storageclasses"): Printer(
-        parse_column_specs("Provisioner|ReclaimPolicy|VolumeBindingMode|AllowVolumeExpansion|Age"),
-        _build_storage_class_cells,
+    ("storage.k8s.io", "volumeattachments"): build_printer(_ATTACHMENT_COLUMNS, _read_volume_attachment),
+    ("storage.k8s.io", "csidrivers"): build_printer(
+        "AttachRequired:boolean|PodInfoOnMount:boolean|Modes|Age", _read_csi_driver
     ),
-    ("storage.k8s.io", "volumeattachments"): Printer(_ATTACHMENT_COLUMNS, _build_volume_attachment_cells),
-    ("storage.k8s.io", "csidrivers"): Printer(
-        parse_column_specs("AttachRequired:boolean|PodInfoOnMount:boolean|Modes|Age"), _build_csi_driver_cells
+    ("storage.k8s.io", "csinodes"): build_printer(
+        "Drivers:integer|Age", lambda csi_node: [len(csi_node.get_children("spec", "drivers"))]
     ),
-    ("storage.k8s.io", "csinodes"): Printer(parse_column_specs("Drivers:integer|Age"), _build_csi_node_cells),
 }

@@ -2,227 +2,149 @@
 
 from __future__ import annotations
 
-from datetime import datetime
-
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.formats.json_view import JsonView
 from interlock.replay.kube_api.printers.cells import (
     NONE,
-    Cell,
-    Json,
-    Printer,
-    format_container_names_and_images,
+    UNSET,
+    Value,
+    build_printer,
     format_label_selector,
     format_label_set,
-    format_object_age,
-    format_optional_bool,
-    format_selector_or_none,
     format_short_duration,
-    format_time_since,
-    get_dict_at_path,
-    get_int_at_path,
-    get_list_at_path,
-    get_object_name,
-    get_text_at_path,
-    get_value_at_path,
-    parse_column_specs,
-    parse_optional_timestamp,
+    get_count,
 )
 
-CONTAINERS_PATH = ("spec", "template", "spec", "containers")
+_DAEMON_SET_COUNT_FIELDS = (
+    "desiredNumberScheduled",
+    "currentNumberScheduled",
+    "numberReady",
+    "updatedNumberScheduled",
+    "numberAvailable",
+)
 
 
-def _build_deployment_cells(deployment: Json, now: datetime) -> list[Cell]:
-    ready = f"{get_int_at_path(deployment, 'status', 'readyReplicas')}/{get_int_at_path(deployment, 'spec', 'replicas')}"
-    updated, available = (
-        get_int_at_path(deployment, "status", "updatedReplicas"),
-        get_int_at_path(deployment, "status", "availableReplicas"),
-    )
+def _format_containers(pod_spec: JsonView) -> list[Value]:
+    """Return the comma-separated names and the comma-separated images of the containers."""
+    containers = pod_spec.get_children("containers")
+    return [",".join(container.get_text(key) for container in containers) for key in ("name", "image")]
+
+
+def _read_wide_values(workload: JsonView) -> list[Value]:
+    selector = format_label_selector(workload.get_child("spec", "selector"))
+    return [*_format_containers(get_pod_spec(workload)), selector or NONE]
+
+
+def _format_ready_replicas(workload: KubeObject) -> str:
+    return f"{get_count(workload, 'status', 'readyReplicas')}/{get_count(workload, 'spec', 'replicas')}"
+
+
+def _read_deployment(deployment: KubeObject) -> list[Value]:
     return [
-        get_object_name(deployment),
-        ready,
-        updated,
-        available,
-        format_object_age(deployment, now),
-        *format_container_names_and_images(deployment, *CONTAINERS_PATH),
-        _format_workload_selector(deployment),
+        _format_ready_replicas(deployment),
+        get_count(deployment, "status", "updatedReplicas"),
+        get_count(deployment, "status", "availableReplicas"),
+        *_format_containers(get_pod_spec(deployment)),
+        format_label_selector(deployment.get_child("spec", "selector")),
     ]
 
 
-def _format_workload_selector(obj: Json) -> str:
-    return format_label_selector(get_dict_at_path(obj, "spec", "selector"))
+def _read_replica_set(replica_set: KubeObject) -> list[Value]:
+    return [*_read_replica_counts(replica_set), *_read_wide_values(replica_set)]
 
 
-def _build_replica_set_cells(replica_set: Json, now: datetime) -> list[Cell]:
+def _read_replication_controller(controller: KubeObject) -> list[Value]:
+    selector = format_label_set(controller.get_child("spec", "selector"))
+    return [*_read_replica_counts(controller), *_format_containers(get_pod_spec(controller)), selector]
+
+
+def _read_replica_counts(controller: KubeObject) -> list[Value]:
     return [
-        *_build_replica_count_cells(replica_set, now),
-        *format_container_names_and_images(replica_set, *CONTAINERS_PATH),
-        format_selector_or_none(get_dict_at_path(replica_set, "spec", "selector")),
+        get_count(controller, "spec", "replicas"),
+        get_count(controller, "status", "replicas"),
+        get_count(controller, "status", "readyReplicas"),
     ]
 
 
-def _build_replication_controller_cells(controller: Json, now: datetime) -> list[Cell]:
-    return [
-        *_build_replica_count_cells(controller, now),
-        *format_container_names_and_images(controller, *CONTAINERS_PATH),
-        format_label_set(get_value_at_path(controller, "spec", "selector")),
-    ]
+def _read_stateful_set(stateful_set: KubeObject) -> list[Value]:
+    return [_format_ready_replicas(stateful_set), *_format_containers(get_pod_spec(stateful_set))]
 
 
-def _build_replica_count_cells(controller: Json, now: datetime) -> list[Cell]:
-    status = get_dict_at_path(controller, "status")
-    desired = get_int_at_path(controller, "spec", "replicas")
-    return [
-        get_object_name(controller),
-        desired,
-        get_int_at_path(status, "replicas"),
-        get_int_at_path(status, "readyReplicas"),
-        format_object_age(controller, now),
-    ]
+def _read_daemon_set(daemon_set: KubeObject) -> list[Value]:
+    counts = [get_count(daemon_set, "status", count_field) for count_field in _DAEMON_SET_COUNT_FIELDS]
+    node_selector = format_label_set(get_pod_spec(daemon_set).get_child("nodeSelector"))
+    return [*counts, node_selector, *_read_wide_values(daemon_set)]
 
 
-def _build_stateful_set_cells(stateful_set: Json, now: datetime) -> list[Cell]:
-    ready = f"{get_int_at_path(stateful_set, 'status', 'readyReplicas')}/{get_int_at_path(stateful_set, 'spec', 'replicas')}"
-    return [
-        get_object_name(stateful_set),
-        ready,
-        format_object_age(stateful_set, now),
-        *format_container_names_and_images(stateful_set, *CONTAINERS_PATH),
-    ]
+def _read_job(job: KubeObject) -> list[Value]:
+    return [_format_job_completions(job), _read_job_duration(job), *_read_wide_values(job)]
 
 
-def _build_daemon_set_cells(daemon_set: Json, now: datetime) -> list[Cell]:
-    count_fields = (
-        "desiredNumberScheduled",
-        "currentNumberScheduled",
-        "numberReady",
-        "updatedNumberScheduled",
-    )
-    count_cells: list[Cell] = [
-        get_int_at_path(daemon_set, "status", count_field)
-        for count_field in (*count_fields, "numberAvailable")
-    ]
-    node_selector = format_label_set(get_value_at_path(daemon_set, *CONTAINERS_PATH[:3], "nodeSelector"))
-    return [
-        get_object_name(daemon_set),
-        *count_cells,
-        node_selector,
-        format_object_age(daemon_set, now),
-        *format_container_names_and_images(daemon_set, *CONTAINERS_PATH),
-        format_selector_or_none(get_dict_at_path(daemon_set, "spec", "selector")),
-    ]
-
-
-def _build_job_cells(job: Json, now: datetime) -> list[Cell]:
-    default_cells: list[Cell] = [
-        get_object_name(job),
-        _format_job_completions(job),
-        _format_job_duration(job, now),
-        format_object_age(job, now),
-    ]
-    return [
-        *default_cells,
-        *format_container_names_and_images(job, *CONTAINERS_PATH),
-        format_selector_or_none(get_dict_at_path(job, "spec", "selector")),
-    ]
-
-
-def _format_job_completions(job: Json) -> str:
-    succeeded, desired = (
-        get_int_at_path(job, "status", "succeeded"),
-        get_value_at_path(job, "spec", "completions"),
-    )
-    if desired is not None:
+def _format_job_completions(job: KubeObject) -> str:
+    succeeded = get_count(job, "status", "succeeded")
+    if desired := job.get_text("spec", "completions"):
         return f"{succeeded}/{desired}"
-    parallelism = get_int_at_path(job, "spec", "parallelism")
+    parallelism = get_count(job, "spec", "parallelism")
     return f"{succeeded}/1 of {parallelism}" if parallelism > 1 else f"{succeeded}/1"
 
 
-def _format_job_duration(job: Json, now: datetime) -> str:
-    start, end = (
-        parse_optional_timestamp(get_value_at_path(job, "status", "startTime")),
-        parse_optional_timestamp(get_value_at_path(job, "status", "completionTime")),
-    )
-    return format_short_duration((end or now) - start) if start else ""
+def _read_job_duration(job: KubeObject) -> Value:
+    start = job.get_time("status", "startTime")
+    end = job.get_time("status", "completionTime")
+    if start and end:
+        return format_short_duration(end - start)
+    return start or ""
 
 
-def _build_cron_job_cells(cron_job: Json, now: datetime) -> list[Cell]:
-    last_schedule_time = get_value_at_path(cron_job, "status", "lastScheduleTime")
-    default_cells: list[Cell] = [
-        get_object_name(cron_job),
-        get_text_at_path(cron_job, "spec", "schedule"),
-        format_optional_bool(get_value_at_path(cron_job, "spec", "suspend")),
-    ]
-    default_cells += [
-        len(get_list_at_path(cron_job, "status", "active")),
-        format_time_since(last_schedule_time, now) if last_schedule_time else NONE,
-        format_object_age(cron_job, now),
-    ]
-    job_spec_path = ("spec", "jobTemplate", "spec")
+def _read_cron_job(cron_job: KubeObject) -> list[Value]:
+    is_suspended = cron_job.get_bool("spec", "suspend")
     return [
-        *default_cells,
-        *format_container_names_and_images(cron_job, *job_spec_path, *CONTAINERS_PATH[1:]),
-        format_selector_or_none(get_dict_at_path(cron_job, *job_spec_path, "selector")),
+        cron_job.get_text("spec", "schedule"),
+        UNSET if is_suspended is None else str(is_suspended),
+        len(cron_job.get_children("status", "active")),
+        cron_job.get_time("status", "lastScheduleTime") or NONE,
+        *_read_wide_values(cron_job.get_child("spec", "jobTemplate")),
     ]
 
 
-def _build_pod_template_cells(template: Json, _now: datetime) -> list[Cell]:
-    return [
-        get_object_name(template),
-        *format_container_names_and_images(template, "template", "spec", "containers"),
-        format_label_set(get_value_at_path(template, "template", "metadata", "labels")),
-    ]
+def _read_pod_template(template: KubeObject) -> list[Value]:
+    labels = format_label_set(template.get_child("template", "metadata", "labels"))
+    return [*_format_containers(template.get_child("template", "spec")), labels]
 
 
-def _build_controller_revision_cells(revision: Json, now: datetime) -> list[Cell]:
-    owners = get_list_at_path(revision, "metadata", "ownerReferences")
-    owner = next((reference for reference in owners if get_value_at_path(reference, "controller")), None)
-    return [
-        get_object_name(revision),
-        _format_owner_reference(owner) if owner else NONE,
-        get_int_at_path(revision, "revision"),
-        format_object_age(revision, now),
-    ]
+def _read_controller_revision(revision: KubeObject) -> list[Value]:
+    owners = revision.get_children("metadata", "ownerReferences")
+    owner = next((reference for reference in owners if reference.get_bool("controller")), None)
+    return [_format_owner_reference(owner) if owner else NONE, get_count(revision, "revision")]
 
 
-def _format_owner_reference(owner: Json) -> str:
-    group = get_text_at_path(owner, "apiVersion").rpartition("/")[0]
-    return (
-        f"{get_text_at_path(owner, 'kind')}{'.' if group else ''}{group}".lower()
-        + f"/{get_text_at_path(owner, 'name')}"
-    )
+def _format_owner_reference(owner: JsonView) -> str:
+    group = owner.get_text("apiVersion").rpartition("/")[0]
+    kind = f"{owner.get_text('kind')}.{group}" if group else owner.get_text("kind")
+    return f"{kind.lower()}/{owner.get_text('name')}"
 
 
-_REPLICA_COLUMNS = parse_column_specs(
-    "Desired:integer|Current:integer|Ready:integer|Age||Containers|Images|Selector"
-)
+_REPLICA_COLUMN_SPECS = "Desired:integer|Current:integer|Ready:integer|Age||Containers|Images|Selector"
 _DAEMON_SET_COLUMN_SPECS = (
     "Desired:integer|Current:integer|Ready:integer|Up-to-date:integer|Available:integer|Node Selector|Age"
 )
+
 PRINTERS = {
-    ("apps", "deployments"): Printer(
-        parse_column_specs("Ready|Up-to-date|Available|Age||Containers|Images|Selector"),
-        _build_deployment_cells,
+    ("apps", "deployments"): build_printer(
+        "Ready|Up-to-date|Available|Age||Containers|Images|Selector", _read_deployment
     ),
-    ("apps", "replicasets"): Printer(_REPLICA_COLUMNS, _build_replica_set_cells),
-    ("", "replicationcontrollers"): Printer(_REPLICA_COLUMNS, _build_replication_controller_cells),
-    ("apps", "statefulsets"): Printer(
-        parse_column_specs("Ready|Age||Containers|Images"), _build_stateful_set_cells
+    ("apps", "replicasets"): build_printer(_REPLICA_COLUMN_SPECS, _read_replica_set),
+    ("", "replicationcontrollers"): build_printer(_REPLICA_COLUMN_SPECS, _read_replication_controller),
+    ("apps", "statefulsets"): build_printer("Ready|Age||Containers|Images", _read_stateful_set),
+    ("apps", "daemonsets"): build_printer(
+        _DAEMON_SET_COLUMN_SPECS + "||Containers|Images|Selector", _read_daemon_set
     ),
-    ("apps", "daemonsets"): Printer(
-        parse_column_specs(_DAEMON_SET_COLUMN_SPECS + "||Containers|Images|Selector"), _build_daemon_set_cells
+    ("batch", "jobs"): build_printer("Completions|Duration|Age||Containers|Images|Selector", _read_job),
+    ("batch", "cronjobs"): build_printer(
+        "Schedule|Suspend:boolean|Active:integer|Last Schedule|Age||Containers|Images|Selector",
+        _read_cron_job,
     ),
-    ("batch", "jobs"): Printer(
-        parse_column_specs("Completions|Duration|Age||Containers|Images|Selector"), _build_job_cells
-    ),
-    ("batch", "cronjobs"): Printer(
-        parse_column_specs(
-            "Schedule|Suspend:boolean|Active:integer|Last Schedule|Age||Containers|Images|Selector"
-        ),
-        _build_cron_job_cells,
-    ),
-    ("", "podtemplates"): Printer(
-        parse_column_specs("Containers|Images|Pod Labels"), _build_pod_template_cells
-    ),
-    ("apps", "controllerrevisions"): Printer(
-        parse_column_specs("Controller|Revision|Age"), _build_controller_revision_cells
-    ),
+    ("", "podtemplates"): build_printer("Containers|Images|Pod Labels", _read_pod_template),
+    ("apps", "controllerrevisions"): build_printer("Controller|Revision|Age", _read_controller_revision),
 }
