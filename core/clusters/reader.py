@@ -12,7 +12,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Protocol, TypeVar
+from typing import Protocol, TypedDict, TypeVar, Unpack
 
 from pydantic import JsonValue
 
@@ -87,6 +87,19 @@ class Listing:
         return self.complete and namespace not in self.withheld_namespaces
 
 
+class Selectors(TypedDict, total=False):
+    label_selector: str
+    field_selector: str
+
+
+class ListOptions(Selectors, total=False):
+    limit: int | None
+
+
+class TableOptions(Selectors, total=False):
+    min_metadata_rows: int | None
+
+
 class ClusterReads(Protocol):
     """The read operations that a tool may perform on a cluster."""
 
@@ -97,35 +110,17 @@ class ClusterReads(Protocol):
         """Return one object."""
 
     def list_objects(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        label_selector: str = "",
-        field_selector: str = "",
-        limit: int | None = None,
+        self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         """List the objects of a kind."""
 
     def list_metadata(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        label_selector: str = "",
-        field_selector: str = "",
-        limit: int | None = None,
+        self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         """List only the metadata of the objects of a kind: names, labels, owners and ages."""
 
     def read_table(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        label_selector: str = "",
-        field_selector: str = "",
-        min_metadata_rows: int | None = None,
+        self, resource: str, namespace: str | None = None, **options: Unpack[TableOptions]
     ) -> Table | None:
         """Return the server's table of all objects of a kind, or None if the server provides no table."""
 
@@ -193,52 +188,22 @@ class ClusterReader:
         return _build_sanitized_object(resource_type, self._transport.get(path).parse_document("metadata"))
 
     def list_objects(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        label_selector: str = "",
-        field_selector: str = "",
-        limit: int | None = None,
+        self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         """List at most `limit` objects of a kind, page by page. A limit of None lists all objects."""
-        return self._list_objects_with_retry(
-            resource,
-            namespace,
-            _build_selector_params(label_selector, field_selector),
-            limit,
-            JSON_MEDIA_TYPE,
-        )
+        return self._list_objects_with_retry(resource, namespace, options, JSON_MEDIA_TYPE)
 
     def list_metadata(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        label_selector: str = "",
-        field_selector: str = "",
-        limit: int | None = None,
+        self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         """List only the objects' metadata, which transfers fewer bytes than `list_objects`.
 
         A server that does not support this format sends the full objects.
         """
-        return self._list_objects_with_retry(
-            resource,
-            namespace,
-            _build_selector_params(label_selector, field_selector),
-            limit,
-            METADATA_MEDIA_TYPE,
-        )
+        return self._list_objects_with_retry(resource, namespace, options, METADATA_MEDIA_TYPE)
 
     def read_table(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        label_selector: str = "",
-        field_selector: str = "",
-        min_metadata_rows: int | None = None,
+        self, resource: str, namespace: str | None = None, **options: Unpack[TableOptions]
     ) -> Table | None:
         """Return the server's table of all objects of a kind, or None if the server provides no table.
 
@@ -246,27 +211,20 @@ class ClusterReader:
         (namespace, labels, owner); None means that all rows do.
         """
         resource_type = self.discovery.resolve_resource_type(resource)
-        selectors = _build_selector_params(label_selector, field_selector)
-        return _retry_once_if_expired(
-            lambda: self._fetch_table(resource_type, namespace, selectors, min_metadata_rows)
-        )
+        return _retry_once_if_expired(lambda: self._fetch_table(resource_type, namespace, options))
 
     def _list_objects_with_retry(
-        self, resource: str, namespace: str | None, selectors: dict[str, str], limit: int | None, accept: str
+        self, resource: str, namespace: str | None, options: ListOptions, accept: str
     ) -> Listing:
         resource_type = self.discovery.resolve_resource_type(resource)
         return _retry_once_if_expired(
-            lambda: self._fetch_object_listing(resource_type, namespace, selectors, limit, accept)
+            lambda: self._fetch_object_listing(resource_type, namespace, options, accept)
         )
 
     def _fetch_object_listing(
-        self,
-        resource_type: ResourceType,
-        namespace: str | None,
-        selectors: dict[str, str],
-        limit: int | None,
-        accept: str,
+        self, resource_type: ResourceType, namespace: str | None, options: ListOptions, accept: str
     ) -> Listing:
+        limit = options.get("limit")
         objects: list[KubeObject] = []
         warnings: dict[str, None] = {}
         withheld_namespaces: frozenset[str] | None = frozenset()
@@ -274,7 +232,7 @@ class ClusterReader:
 
         def build_page_params() -> dict[str, str]:
             return {
-                **selectors,
+                **_build_selector_params(options),
                 "limit": str(page_size if limit is None else min(page_size, limit - len(objects))),
             }
 
@@ -308,12 +266,9 @@ class ClusterReader:
         )
 
     def _fetch_table(
-        self,
-        resource_type: ResourceType,
-        namespace: str | None,
-        selectors: dict[str, str],
-        min_metadata_rows: int | None,
+        self, resource_type: ResourceType, namespace: str | None, options: TableOptions
     ) -> Table | None:
+        min_metadata_rows = options.get("min_metadata_rows")
         rows: list[TableRow] = []
         columns: list[str] = []
         warnings: dict[str, None] = {}
@@ -322,7 +277,7 @@ class ClusterReader:
             cells_only = min_metadata_rows is not None and len(rows) >= min_metadata_rows
             page_size = CELLS_ONLY_PAGE_SIZE if cells_only else PAGE_SIZE
             return {
-                **selectors,
+                **_build_selector_params(options),
                 "limit": str(page_size),
                 "includeObject": "None" if cells_only else "Metadata",
             }
@@ -466,12 +421,12 @@ def _parse_table_row_object(resource_type: ResourceType, row: JsonView) -> KubeO
     )
 
 
-def _build_selector_params(label_selector: str, field_selector: str) -> dict[str, str]:
-    return {
-        param_name: selector
-        for param_name, selector in (("labelSelector", label_selector), ("fieldSelector", field_selector))
-        if selector
+def _build_selector_params(selectors: Selectors) -> dict[str, str]:
+    params = {
+        "labelSelector": selectors.get("label_selector"),
+        "fieldSelector": selectors.get("field_selector"),
     }
+    return {name: selector for name, selector in params.items() if selector}
 
 
 def _retry_once_if_expired(read: Callable[[], _Read]) -> _Read:

@@ -9,15 +9,12 @@ import re
 import threading
 from collections.abc import Callable, Hashable, Iterator
 from dataclasses import dataclass, replace
-from datetime import datetime
 from functools import cached_property
-from typing import TypeVar
+from typing import TypeVar, Unpack
 
-from interlock.core.clusters.discovery import ResourceType
-from interlock.core.clusters.history_records import DEFAULT_RECORD_LIMIT, HistoryPage
 from interlock.core.clusters.namespace_fallback import is_partial_listing
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.reader import ClusterReads, Listing
+from interlock.core.clusters.reader import ClusterReads, Listing, ListOptions, Selectors, TableOptions
 from interlock.core.clusters.tables import Table
 from interlock.core.errors import Forbidden, InterlockError, NotServed
 
@@ -48,6 +45,10 @@ class SnapshotReader:
         self._reader = reader
         self.name = reader.name
         self.discovery = reader.discovery
+        # Logs, the history and the version are not cached.
+        self.logs = reader.logs
+        self.read_history = reader.read_history
+        self.version = reader.version
         self._full_listings: dict[_ListKey, _IndexedListing] = {}
         self._metadata_listings: dict[_ListKey, _IndexedListing] = {}
         self._cut_listings: dict[tuple[_ListKey, int | None], Listing] = {}
@@ -63,7 +64,7 @@ class SnapshotReader:
 
     def has_listed(self, resource: str, namespace: str | None) -> bool:
         """Return whether a list of these objects was read in full or refused."""
-        key = self._build_cache_key(resource, namespace, "", "")
+        key = self._build_cache_key(resource, namespace, {})
         return key in self._refusals or not self._full_listings.keys().isdisjoint(
             _iter_broader_cache_keys(key)
         )
@@ -78,120 +79,63 @@ class SnapshotReader:
         return self._objects[key]
 
     def list_objects(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        label_selector: str = "",
-        field_selector: str = "",
-        limit: int | None = None,
+        self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         """List the objects of a kind, from the cache if this list or a broader one was read completely
         before.
         """
-        key = self._build_cache_key(resource, namespace, label_selector, field_selector)
+        key = self._build_cache_key(resource, namespace, options)
+        limit = options.get("limit")
         with self._get_lock(key):
             listing = _find_cached_listing(key, self._full_listings) or self._cut_listings.get((key, limit))
             if listing is None:
                 listing = self._read_unless_refused_before(
-                    key, lambda: self._fetch_and_cache_objects(key, limit)
+                    key, lambda: self._fetch_and_cache_objects(key, options)
                 )
         return _truncate_listing(listing, limit)
 
     def list_metadata(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        label_selector: str = "",
-        field_selector: str = "",
-        limit: int | None = None,
+        self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         """List the objects' metadata, from the cache if this list or a broader one was read completely.
 
         A cached list of full objects is also used, so the result may hold more than metadata.
         """
-        key = self._build_cache_key(resource, namespace, label_selector, field_selector)
+        key = self._build_cache_key(resource, namespace, options)
+        limit = options.get("limit")
         with self._get_lock(key):
             listing = _find_cached_listing(key, self._full_listings) or _find_cached_listing(
                 key, self._metadata_listings
             )
             if listing is None:
                 listing = self._read_unless_refused_before(
-                    key, lambda: self._fetch_and_cache_metadata(key, limit)
+                    key, lambda: self._fetch_and_cache_metadata(key, options)
                 )
         return _truncate_listing(listing, limit)
 
     def read_table(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        label_selector: str = "",
-        field_selector: str = "",
-        min_metadata_rows: int | None = None,
+        self, resource: str, namespace: str | None = None, **options: Unpack[TableOptions]
     ) -> Table | None:
         """Return the table of all objects of a kind, from the cache if the same table was read before."""
-        key = self._build_cache_key(resource, namespace, label_selector, field_selector)
+        key = self._build_cache_key(resource, namespace, options)
+        table_key = (key, options.get("min_metadata_rows"))
         with self._get_lock(key):
-            if (key, min_metadata_rows) not in self._tables:
-                self._tables[key, min_metadata_rows] = self._read_unless_refused_before(
-                    key, lambda: self._fetch_table(key, min_metadata_rows)
+            if table_key not in self._tables:
+                self._tables[table_key] = self._read_unless_refused_before(
+                    key, lambda: self._reader.read_table(key[0], key[1], **options)
                 )
-        return self._tables[key, min_metadata_rows]
-
-    def logs(
-        self,
-        namespace: str,
-        pod: str,
-        container: str = "",
-        *,
-        previous: bool = False,
-        tail: int | None = None,
-        since_seconds: int | None = None,
-        limit_bytes: int = 1_000_000,
-        timestamps: bool = True,
-    ) -> str:
-        """Return a container's log. Logs are not cached."""
-        return self._reader.logs(
-            namespace,
-            pod,
-            container,
-            previous=previous,
-            tail=tail,
-            since_seconds=since_seconds,
-            limit_bytes=limit_bytes,
-            timestamps=timestamps,
-        )
-
-    def read_history(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        name: str = "",
-        since: datetime | None = None,
-        limit: int = DEFAULT_RECORD_LIMIT,
-    ) -> HistoryPage:
-        """Return records of the cluster's history. They are not cached."""
-        return self._reader.read_history(resource, namespace, name=name, since=since, limit=limit)
-
-    def version(self) -> str:
-        """Return the server's version."""
-        return self._reader.version()
+        return self._tables[table_key]
 
     def _get_lock(self, key: Hashable) -> threading.Lock:
         return self._locks.setdefault(key, threading.Lock())
 
-    def _build_cache_key(
-        self, resource: str, namespace: str | None, label_selector: str, field_selector: str
-    ) -> _ListKey:
-        resource_type: ResourceType = self.discovery.resolve_resource_type(resource)
+    def _build_cache_key(self, resource: str, namespace: str | None, selectors: Selectors) -> _ListKey:
+        resource_type = self.discovery.resolve_resource_type(resource)
         return (
             resource_type.full_name,
             (namespace or None) if resource_type.namespaced else None,
-            label_selector,
-            field_selector,
+            selectors.get("label_selector", ""),
+            selectors.get("field_selector", ""),
         )
 
     def _read_unless_refused_before(self, key: _ListKey, read: Callable[[], _Answer]) -> _Answer:
@@ -207,37 +151,23 @@ class SnapshotReader:
             self._refusals[key] = error
             raise
 
-    def _fetch_and_cache_objects(self, key: _ListKey, limit: int | None) -> Listing:
-        resource, namespace, label_selector, field_selector = key
-        listing = self._reader.list_objects(
-            resource, namespace, label_selector=label_selector, field_selector=field_selector, limit=limit
-        )
+    def _fetch_and_cache_objects(self, key: _ListKey, options: ListOptions) -> Listing:
+        resource, namespace, _, _ = key
+        listing = self._reader.list_objects(resource, namespace, **options)
         for kube_object in listing.objects:
             self._objects[(resource, kube_object.namespace or None, kube_object.name)] = kube_object
         if listing.complete:
             self._full_listings[key] = _IndexedListing(listing)
         else:
-            self._cut_listings[key, limit] = listing
+            self._cut_listings[key, options.get("limit")] = listing
         return listing
 
-    def _fetch_and_cache_metadata(self, key: _ListKey, limit: int | None) -> Listing:
-        resource, namespace, label_selector, field_selector = key
-        listing = self._reader.list_metadata(
-            resource, namespace, label_selector=label_selector, field_selector=field_selector, limit=limit
-        )
+    def _fetch_and_cache_metadata(self, key: _ListKey, options: ListOptions) -> Listing:
+        resource, namespace, _, _ = key
+        listing = self._reader.list_metadata(resource, namespace, **options)
         if listing.complete:
             self._metadata_listings[key] = _IndexedListing(listing)
         return listing
-
-    def _fetch_table(self, key: _ListKey, min_metadata_rows: int | None) -> Table | None:
-        resource, namespace, label_selector, field_selector = key
-        return self._reader.read_table(
-            resource,
-            namespace,
-            label_selector=label_selector,
-            field_selector=field_selector,
-            min_metadata_rows=min_metadata_rows,
-        )
 
 
 def _find_cached_listing(key: _ListKey, cached_listings: dict[_ListKey, _IndexedListing]) -> Listing | None:

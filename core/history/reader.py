@@ -13,11 +13,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 from datetime import datetime, timedelta
+from typing import Unpack
 
 from interlock.core.clock import Clock
 from interlock.core.clusters.history_records import DEFAULT_RECORD_LIMIT, EVENTS, HistoryArchive, HistoryPage
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.reader import ClusterReader, Listing
+from interlock.core.clusters.reader import ClusterReader, Listing, ListOptions
 from interlock.core.errors import Forbidden, StoreFailed
 
 EVENT_LIFETIME = timedelta(hours=1)
@@ -57,19 +58,12 @@ class HistoryReader(ClusterReader):
             return HistoryPage()
 
     def list_objects(
-        self,
-        resource: str,
-        namespace: str | None = None,
-        *,
-        label_selector: str = "",
-        field_selector: str = "",
-        limit: int | None = None,
+        self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
     ) -> Listing:
         """List objects. A list of events also has those of the last hour that the cluster no longer has."""
-        listing = super().list_objects(
-            resource, namespace, label_selector=label_selector, field_selector=field_selector, limit=limit
-        )
-        name = field_selector.removeprefix(_INVOLVED_NAME_PREFIX)
+        listing = super().list_objects(resource, namespace, **options)
+        label_selector = options.get("label_selector")
+        name = options.get("field_selector", "").removeprefix(_INVOLVED_NAME_PREFIX)
         if listing.type.full_name != EVENTS or not listing.complete or label_selector or "=" in name:
             return listing
         since = self._clock.now() - EVENT_LIFETIME
