@@ -5,6 +5,8 @@ stores.
 from __future__ import annotations
 
 import json
+from dataclasses import dataclass
+from functools import wraps
 from math import ceil
 from typing import TYPE_CHECKING
 
@@ -32,13 +34,38 @@ svg_option = click.option(
 )
 
 
+@dataclass(frozen=True)
+class MetricStoreOptions:
+    """The options that select the metric store."""
+
+    source: str
+    cluster: str
+    replay: str | None
+    config: Path | None
+
+    def call_tool(self, tool: str, args: dict[str, JsonValue]) -> Evidence:
+        with open_cli_runtime(config=self.config, replay=self.replay) as runtime:
+            return runtime.call_tool(tool, {**args, "source": self.source, "cluster": self.cluster})
+
+
 def add_metric_store_options(command: Callable[..., None]) -> Callable[..., None]:
-    """Add the options `--source`, `--cluster`, `--replay`, `--config` and `--json` to a command."""
+    """Add the options `--source`, `--cluster`, `--replay`, `--config` and `--json` to a command.
+
+    The command receives the first four as `store`.
+    """
+
+    @wraps(command)
+    def call_with_store(
+        source: str, cluster: str, replay: str | None, config: Path | None, **other_options: object
+    ) -> None:
+        command(store=MetricStoreOptions(source, cluster, replay, config), **other_options)
+
     source_option = click.option(
         "--source", default="", metavar="NAME", help="The metric store (see metrics.sources)."
     )
     cluster_option = click.option("--cluster", default="", metavar="NAME", help="The cluster to query.")
-    return add_json_option(add_config_option(add_replay_option(source_option(cluster_option(command)))))
+    decorated = source_option(cluster_option(call_with_store))
+    return add_json_option(add_config_option(add_replay_option(decorated)))
 
 
 class MetricsCommandGroup(click.Group):
@@ -99,67 +126,37 @@ def metrics() -> None:
 @svg_option
 @add_metric_store_options
 def query(
-    promql: str,
-    since: float,
-    step: int | None,
-    svg: str | None,
-    source: str,
-    cluster: str,
-    replay: str | None,
-    config: Path | None,
-    as_json: bool,
+    promql: str, since: float, step: int | None, svg: str | None, store: MetricStoreOptions, as_json: bool
 ) -> None:
     """Run a PromQL query. An invalid query is refused with the position of the error."""
     tool_args: dict[str, JsonValue] = {"query": promql, "minutes": ceil(since), "step": step or 0}
-    _print_time_series(
-        _call_metrics_tool("metrics_query", tool_args, source, cluster, replay, config), svg, as_json=as_json
-    )
+    _print_time_series(store.call_tool("metrics_query", tool_args), svg, as_json=as_json)
 
 
 @metrics.command(epilog="\b\nExample:\n  interlock metrics alerts --namespace shop")
 @click.option("-n", "--namespace", default="", help="Only alerts about this namespace.")
 @click.option("--contains", default="", metavar="TEXT", help="Only alerts that contain this text.")
 @add_metric_store_options
-def alerts(
-    namespace: str,
-    contains: str,
-    source: str,
-    cluster: str,
-    replay: str | None,
-    config: Path | None,
-    as_json: bool,
-) -> None:
+def alerts(namespace: str, contains: str, store: MetricStoreOptions, as_json: bool) -> None:
     """List the active alerts, and who silenced each silenced one."""
     tool_args: dict[str, JsonValue] = {"namespace": namespace, "contains": contains}
-    _print_table_evidence(
-        _call_metrics_tool("alerts_list", tool_args, source, cluster, replay, config), as_json=as_json
-    )
+    _print_table_evidence(store.call_tool("alerts_list", tool_args), as_json=as_json)
 
 
 @metrics.command(epilog="\b\nExample:\n  interlock metrics find http duration")
 @click.argument("words", nargs=-1)
 @add_metric_store_options
-def find(
-    words: tuple[str, ...], source: str, cluster: str, replay: str | None, config: Path | None, as_json: bool
-) -> None:
+def find(words: tuple[str, ...], store: MetricStoreOptions, as_json: bool) -> None:
     """Find metrics by keywords in their name or help text."""
-    _print_table_evidence(
-        _call_metrics_tool("metrics_find", {"words": " ".join(words)}, source, cluster, replay, config),
-        as_json=as_json,
-    )
+    _print_table_evidence(store.call_tool("metrics_find", {"words": " ".join(words)}), as_json=as_json)
 
 
 @metrics.command(epilog="\b\nExample:\n  interlock metrics targets --all")
 @click.option("--all", "everything", is_flag=True, help="Also list healthy targets.")
 @add_metric_store_options
-def targets(
-    everything: bool, source: str, cluster: str, replay: str | None, config: Path | None, as_json: bool
-) -> None:
+def targets(everything: bool, store: MetricStoreOptions, as_json: bool) -> None:
     """List the targets that the metric store cannot scrape."""
-    _print_table_evidence(
-        _call_metrics_tool("metrics_targets", {"everything": everything}, source, cluster, replay, config),
-        as_json=as_json,
-    )
+    _print_table_evidence(store.call_tool("metrics_targets", {"everything": everything}), as_json=as_json)
 
 
 def _build_question_command(name: str, title: str) -> click.Command:
@@ -184,15 +181,7 @@ def _build_question_command(name: str, title: str) -> click.Command:
     @svg_option
     @add_metric_store_options
     def measure(
-        workload: str,
-        namespace: str,
-        since: float,
-        svg: str | None,
-        source: str,
-        cluster: str,
-        replay: str | None,
-        config: Path | None,
-        as_json: bool,
+        workload: str, namespace: str, since: float, svg: str | None, store: MetricStoreOptions, as_json: bool
     ) -> None:
         tool_args: dict[str, JsonValue] = {
             "question": name,
@@ -200,20 +189,9 @@ def _build_question_command(name: str, title: str) -> click.Command:
             "namespace": namespace,
             "minutes": ceil(since),
         }
-        _print_time_series(
-            _call_metrics_tool("metrics_measure", tool_args, source, cluster, replay, config),
-            svg,
-            as_json=as_json,
-        )
+        _print_time_series(store.call_tool("metrics_measure", tool_args), svg, as_json=as_json)
 
     return measure
-
-
-def _call_metrics_tool(
-    tool: str, args: dict[str, JsonValue], source: str, cluster: str, replay: str | None, config: Path | None
-) -> Evidence:
-    with open_cli_runtime(config=config, replay=replay) as runtime:
-        return runtime.call_tool(tool, {**args, "source": source, "cluster": cluster})
 
 
 def _print_table_evidence(evidence: Evidence, *, as_json: bool) -> None:
