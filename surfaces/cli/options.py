@@ -76,16 +76,14 @@ def add_json_option(command: Callable[P, R]) -> Callable[P, R]:
     )(command)
 
 
-def add_full_option(command: Callable[P, R]) -> Callable[P, R]:
-    """Add the `--full` flag to a command."""
-    help_text = "Print the whole answer: timeline, what was ruled out, runbook, code, evidence, limits."
-    return click.option("--full", is_flag=True, help=help_text)(command)
-
-
-def add_chart_option(command: Callable[P, R]) -> Callable[P, R]:
-    """Add the `--chart` and `--no-chart` flags to a command."""
-    help_text = "Draw the answer's chart as text (default: only on a terminal)."
-    return click.option("--chart/--no-chart", default=None, help=help_text)(command)
+def add_answer_options(command: Callable[..., R]) -> Callable[..., R]:
+    """Add the options of a command that prints an answer: its sources, its model and its layout."""
+    chart_help = "Draw the answer's chart as text (default: only on a terminal)."
+    full_help = "Print the whole answer: timeline, what was ruled out, runbook, code, evidence, limits."
+    decorated = click.option("--chart/--no-chart", default=None, help=chart_help)(add_json_option(command))
+    decorated = click.option("--full", is_flag=True, help=full_help)(decorated)
+    decorated = add_source_and_demo_options(add_model_option(decorated))
+    return add_cluster_option(decorated)
 
 
 @dataclass(frozen=True)
@@ -237,11 +235,12 @@ def add_token_file_option(command: Callable[P, R]) -> Callable[P, R]:
     )(command)
 
 
-def add_decision_options(command: Callable[P, R]) -> Callable[P, R]:
-    """Add the `--token-file`, `--digest` and `--reason` options to a command."""
+def add_decision_options(command: Callable[..., R]) -> Callable[..., R]:
+    """Add `--token-file`, `--digest`, `--reason`, `--json` and the options for sources and the demo."""
+    with_source = add_source_and_demo_options(add_demo_role_option(add_json_option(command)))
     with_digest = click.option(
         "--digest", metavar="HEX", help="Identify the proposal by 12 or more characters of its digest."
-    )(command)
+    )(with_source)
     with_reason = click.option("--reason", default="", help="Your reason; it is written to the audit log.")(
         with_digest
     )

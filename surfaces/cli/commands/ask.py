@@ -7,15 +7,7 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.core.errors import BadInput
-from interlock.surfaces.cli.options import (
-    RuntimeOptions,
-    add_chart_option,
-    add_cluster_option,
-    add_full_option,
-    add_json_option,
-    add_model_option,
-    add_source_and_demo_options,
-)
+from interlock.surfaces.cli.options import RuntimeOptions, add_answer_options
 
 if TYPE_CHECKING:
     from interlock.agent.answers.answer import Answer
@@ -47,12 +39,7 @@ if TYPE_CHECKING:
     is_flag=True,
     help="Print the last draft of your last conversation, for `git apply`.",
 )
-@add_cluster_option
-@add_source_and_demo_options
-@add_model_option
-@add_full_option
-@add_chart_option
-@add_json_option
+@add_answer_options
 def ask(
     question: tuple[str, ...],
     continued: bool,

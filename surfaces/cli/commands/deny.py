@@ -4,13 +4,7 @@ from __future__ import annotations
 
 import click
 
-from interlock.surfaces.cli.options import (
-    RuntimeOptions,
-    add_decision_options,
-    add_demo_role_option,
-    add_json_option,
-    add_source_and_demo_options,
-)
+from interlock.surfaces.cli.options import RuntimeOptions, add_decision_options
 
 
 @click.command(
@@ -20,9 +14,6 @@ from interlock.surfaces.cli.options import (
 )
 @click.argument("change_id", metavar="ID")
 @add_decision_options
-@add_source_and_demo_options
-@add_demo_role_option
-@add_json_option
 def deny(
     change_id: str,
     token_file: str | None,

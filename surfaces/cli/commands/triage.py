@@ -8,15 +8,7 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.core.errors import BadInput
-from interlock.surfaces.cli.options import (
-    RuntimeOptions,
-    add_chart_option,
-    add_cluster_option,
-    add_full_option,
-    add_json_option,
-    add_model_option,
-    add_source_and_demo_options,
-)
+from interlock.surfaces.cli.options import RuntimeOptions, add_answer_options
 
 if TYPE_CHECKING:
     from interlock.agent.alerts.alert import Alert
@@ -34,12 +26,7 @@ MAX_LISTED_ALERTS = 20
 @click.option(
     "--pick", type=click.IntRange(min=1), metavar="N", help="Which alert to triage if the input has several."
 )
-@add_cluster_option
-@add_source_and_demo_options
-@add_model_option
-@add_full_option
-@add_chart_option
-@add_json_option
+@add_answer_options
 def triage(
     alert: str | None,
     pick: int | None,
