@@ -13,21 +13,13 @@ from itertools import pairwise
 from statistics import median
 from typing import Literal
 
-from pydantic import JsonValue
-
 from interlock.core.clock import format_time
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_count, format_duration
 from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
 from interlock.tools.logs.patterns.origins import count_lines_by_origin
 from interlock.tools.logs.patterns.search import MAX_ANALYSED_LINES, MAX_MESSAGE_LENGTH
-from interlock.tools.logs.provenance import (
-    build_log_locators,
-    build_search_coverage_fields,
-    describe_empty_result,
-    describe_search_limitations,
-    is_plain_miss,
-)
+from interlock.tools.logs.provenance import build_counts_result
 from interlock.tools.logs.visible_matches import search_visible_text
 from interlock.tools.tool import Context, Result
 
@@ -56,34 +48,14 @@ def build_log_count_report(
         groups = _group_lines_by_time_bucket(page.lines, None if is_truncated else query.start, end)
     else:
         groups = _group_lines_by_origin(page, count_by)
-    headline = (
-        f"{format_count(len(page.lines), 'log line')}: {query_description}"
-        if page.lines
-        else describe_empty_result(page, query_description, query)
-    )
-    statements: list[JsonValue] = [
-        headline,
+    counts = [
         *(
             f"{name}: {format_count(len(lines), 'line')}{_format_time_range(lines) if count_by != 'time' else ''}{_format_duration_statistics(lines)}"
             for name, lines in groups.items()
         ),
         *_describe_logging_gaps(page.lines, end),
     ]
-    return Result(
-        kind="report",
-        subject="",
-        data={
-            "about": query_description,
-            "total": page.total,
-            "counts": statements,
-            **build_search_coverage_fields(page, query),
-            **({} if page.lines else {"nothing": headline}),
-        },
-        locators=build_log_locators(store, page.lines[-1:], [page], query_description, (query.start, end)),
-        limits=tuple(describe_search_limitations(page)),
-        summary=f"{len(page.lines)} log lines counted",
-        says_none_found=is_plain_miss(page, query),
-    )
+    return build_counts_result(store, query, page, counts, query_description=query_description, end=end)
 
 
 def _group_lines_by_time_bucket(

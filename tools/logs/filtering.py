@@ -9,21 +9,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from pydantic import JsonValue
-
 from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.core.text.wording import format_count
 from interlock.tools.hidden_values import get_hidden_values
 from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
 from interlock.tools.logs.grouping import describe_log_groups
 from interlock.tools.logs.patterns.search import MAX_ANALYSED_LINES, MAX_MESSAGE_LENGTH
-from interlock.tools.logs.provenance import (
-    build_log_locators,
-    build_search_coverage_fields,
-    describe_empty_result,
-    describe_search_limitations,
-    is_plain_miss,
-)
+from interlock.tools.logs.provenance import build_counts_result
 from interlock.tools.logs.records import redact_log_lines
 from interlock.tools.logs.visible_matches import search_visible_text
 from interlock.tools.tool import Context, Result
@@ -60,27 +52,9 @@ def build_grouped_log_report(
     )
     end = query.end or context.clock.now()
     groups, omitted_count = describe_log_groups(redacted_lines, keys, end, query.limit)
-    headline = (
-        f"{format_count(len(page.lines), 'log line')}: {query_description}"
-        if page.lines
-        else describe_empty_result(page, query_description, query)
-    )
-    statements: list[JsonValue] = [headline, *groups]
     omissions = [f"{format_count(omitted_count, 'smaller group')} left out"] if omitted_count else []
-    report = {
-        "about": query_description,
-        "total": page.total,
-        "counts": statements,
-        **build_search_coverage_fields(page, query),
-    }
-    return Result(
-        kind="report",
-        subject="",
-        data=report if page.lines else {**report, "nothing": headline},
-        locators=build_log_locators(store, page.lines[-1:], [page], query_description, (query.start, end)),
-        limits=(*describe_search_limitations(page), *omissions),
-        summary=f"{len(page.lines)} log lines counted",
-        says_none_found=is_plain_miss(page, query),
+    return build_counts_result(
+        store, query, page, groups, query_description=query_description, end=end, omissions=omissions
     )
 
 

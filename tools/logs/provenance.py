@@ -14,7 +14,7 @@ from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
 from interlock.tools.logs.match import list_line_namespaces
 from interlock.tools.logs.message import escape_line_breaks
 from interlock.tools.logs.pods import PodLogStore
-from interlock.tools.tool import SECRETS_NOT_SEARCHED_NOTE
+from interlock.tools.tool import SECRETS_NOT_SEARCHED_NOTE, Result
 
 INCOMPLETE_PREFIX = "incomplete: "
 _MAX_LISTED_STORES, _MAX_GAP_REASONS = 8, 3
@@ -190,3 +190,36 @@ def describe_search_limitations(page: LogPage) -> Iterator[str]:
         yield from page.notes or ("not all of the log store was searched",)
     yield from _describe_missing_times_and_levels(page)
     yield from (remark for remark in page.remarks if remark not in page.notes)
+
+
+def build_counts_result(
+    store: LogBackend,
+    query: LogQuery,
+    page: LogPage,
+    counts: Sequence[str],
+    *,
+    query_description: str,
+    end: datetime,
+    omissions: Sequence[str] = (),
+) -> Result:
+    """Build the report that lists the counts of a page's lines below their total."""
+    headline = (
+        f"{format_count(len(page.lines), 'log line')}: {query_description}"
+        if page.lines
+        else describe_empty_result(page, query_description, query)
+    )
+    return Result(
+        kind="report",
+        subject="",
+        data={
+            "about": query_description,
+            "total": page.total,
+            "counts": [headline, *counts],
+            **build_search_coverage_fields(page, query),
+            **({} if page.lines else {"nothing": headline}),
+        },
+        locators=build_log_locators(store, page.lines[-1:], [page], query_description, (query.start, end)),
+        limits=(*describe_search_limitations(page), *omissions),
+        summary=f"{len(page.lines)} log lines counted",
+        says_none_found=is_plain_miss(page, query),
+    )
