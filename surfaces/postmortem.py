@@ -13,6 +13,7 @@ from interlock.agent.incidents.postmortem import Postmortem
 from interlock.core.clock import format_short_age
 from interlock.core.redaction.markdown_safety import sanitize_markdown
 from interlock.core.text.invisible_chars import escape_invisible_chars
+from interlock.core.text.wording import join_first_names
 from interlock.surfaces.answers import split_sentences
 from interlock.surfaces.incidents import MAX_LISTED_ALERTS
 
@@ -79,11 +80,8 @@ def _describe_incident_impact(postmortem: Postmortem) -> Iterator[str]:
     yield f"From {incident.began_at:%Y-%m-%d %H:%M} UTC; {duration_text}"
     yield f"Cluster {incident.cluster}, namespaces: {', '.join(incident.namespaces) or 'none named'}"
     alert_names = [*dict.fromkeys(alert.name for alert in incident.alerts)]
-    omitted_suffix = (
-        f" and {len(alert_names) - MAX_LISTED_ALERTS} more" if len(alert_names) > MAX_LISTED_ALERTS else ""
-    )
     severity = f", severity {incident.severity}" if incident.severity else ""
-    yield f"Alerts: {len(incident.alerts)}{severity}: {', '.join(alert_names[:MAX_LISTED_ALERTS])}{omitted_suffix}"
+    yield f"Alerts: {len(incident.alerts)}{severity}: {join_first_names(alert_names, MAX_LISTED_ALERTS)}"
     yield from dict.fromkeys(
         summary
         for alert in incident.alerts[:MAX_LISTED_ALERTS]

@@ -43,6 +43,7 @@ from interlock.agent.incidents.store import (
 from interlock.core.clock import format_stored_time
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store.tables import incident, incident_alert
+from interlock.core.text.wording import join_first_names
 
 INCIDENT_JOB_KIND = "incident"
 THREAD_UPDATE_DELAY = timedelta(seconds=5)
@@ -362,7 +363,7 @@ class _Delivery:
         )
         joined_alerts = incident_update.begun[1:] if is_new else incident_update.begun
         if joined_alerts:
-            event_text = f"{len(joined_alerts)} more alert{'s' if len(joined_alerts) > 1 else ''}: {format_name_list(alert.name for alert in joined_alerts)}"
+            event_text = f"{len(joined_alerts)} more alert{'s' if len(joined_alerts) > 1 else ''}: {format_alert_names(alert.name for alert in joined_alerts)}"
             self._incidents.add_timeline_event(self._connection, row.id, "joined", event_text)
 
 
@@ -382,12 +383,9 @@ def insert_incident(
     return incident_id
 
 
-def format_name_list(names: Iterable[str], max_names: int = 3) -> str:
-    """Join the unique names with commas. Names beyond `max_names` are shown only as a count."""
-    unique_names = list(dict.fromkeys(names))
-    return ", ".join(unique_names[:max_names]) + (
-        f" and {len(unique_names) - max_names} more" if len(unique_names) > max_names else ""
-    )
+def format_alert_names(names: Iterable[str]) -> str:
+    """Join the unique names with commas. Names beyond the third are shown only as a count."""
+    return join_first_names(list(dict.fromkeys(names)))
 
 
 def format_incident_title(alert: Alert) -> str:

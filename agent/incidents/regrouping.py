@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from sqlalchemy import Connection, update
 
 from interlock.agent.incidents.incident import Incident, IncidentAlert
-from interlock.agent.incidents.intake import format_incident_title, format_name_list, insert_incident
+from interlock.agent.incidents.intake import format_alert_names, format_incident_title, insert_incident
 from interlock.agent.incidents.rules import find_matching_triage_rule, rank_severity
 from interlock.agent.incidents.settings import AlertsSettings, TriageRule
 from interlock.agent.incidents.store import (
@@ -78,7 +78,7 @@ class AlertMover:
         return [find_matching_triage_rule(alert.to_alert(), cluster, self.settings.rules) for alert in alerts]
 
     def _add_joined_event(self, incident_id: str, alerts: Sequence[IncidentAlert]) -> None:
-        text = f"{format_count(len(alerts), 'more alert')} of the same cause: {format_name_list(alert.name for alert in alerts)}"
+        text = f"{format_count(len(alerts), 'more alert')} of the same cause: {format_alert_names(alert.name for alert in alerts)}"
         self.incidents.add_timeline_event(self.connection, incident_id, "joined", text)
 
     def _add_alert_fields(

@@ -14,6 +14,7 @@ from interlock.agent.answers.parts import Part, Sentences, Table, render_part_ma
 from interlock.agent.llm.offered_tools import list_unavailable_tools
 from interlock.agent.source_contract.interface import SourceInterface
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
+from interlock.core.text.wording import join_first_names
 from interlock.tools.registry import ToolRunner
 
 _MAX_HELP_REQUEST_LENGTH = 80
@@ -130,5 +131,4 @@ def _list_usable_tools(sources: Sequence[SourceInterface], tool_runner: ToolRunn
 
 
 def _format_list(label: str, names: Sequence[str], limit: int = _MAX_LISTED_TOOLS) -> str:
-    more = f" and {len(names) - limit} more" if len(names) > limit else ""
-    return f"{label}: {', '.join(names[:limit])}{more}." if names else ""
+    return f"{label}: {join_first_names(names, limit)}." if names else ""

@@ -54,6 +54,12 @@ def format_name_list(names: Sequence[str], max_names: int = 3) -> str:
     return " and ".join(part for part in (", ".join(names[:-1]), *names[-1:]) if part)
 
 
+def join_first_names(names: Sequence[str], max_names: int = 3) -> str:
+    """Join the first names with commas, and count the others: `a, b`, `a, b, c and 2 more`."""
+    joined_names = ", ".join(names[:max_names])
+    return f"{joined_names} and {len(names) - max_names} more" if len(names) > max_names else joined_names
+
+
 def format_count(count: int, noun: str) -> str:
     """Format a count with its noun in the singular or plural: `1 pod`, `2 pods`."""
     return f"{count} {noun}{'' if count == 1 else 's'}"

@@ -10,6 +10,7 @@ from interlock.agent.runtime import Runtime
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.settings import IdentitySettings
+from interlock.core.text.wording import join_first_names
 from interlock.surfaces.slack.api import SlackApi
 from interlock.surfaces.slack.manifest import OPTIONAL_SCOPES, SCOPES
 from interlock.surfaces.slack.settings import SlackSettings
@@ -97,13 +98,8 @@ def _check_channel_membership(api: SlackApi, settings: SlackSettings) -> Health:
         return Health(
             CHECK_NAME, "warn", "in no channel yet; direct messages work", "/invite @interlock in a channel"
         )
-    names = ", ".join(f"#{channel.get_text('name')}" for channel in joined_channels[:_MAX_LISTED_CHANNELS])
-    omitted_suffix = (
-        f" and {len(joined_channels) - _MAX_LISTED_CHANNELS} more"
-        if len(joined_channels) > _MAX_LISTED_CHANNELS
-        else ""
-    )
-    return Health(CHECK_NAME, "ok", f"in {names}{omitted_suffix}")
+    names = [f"#{channel.get_text('name')}" for channel in joined_channels]
+    return Health(CHECK_NAME, "ok", f"in {join_first_names(names, _MAX_LISTED_CHANNELS)}")
 
 
 def _check_alert_channel(runtime: Runtime) -> Iterator[Health]:
