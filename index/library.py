@@ -14,11 +14,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from interlock.core.gc_pause import pause_garbage_collection
 from interlock.core.text.path_patterns import build_path_filter
 from interlock.index import folder
 from interlock.index.chunks import Chunk, ContentKind, FileWarning, RedactText
 from interlock.index.search import Index
-from interlock.index.store import gc_pause, writer
+from interlock.index.store import writer
 from interlock.index.store.index_db import Damaged, IndexDb
 from interlock.index.store.index_location import IndexDirectory, IndexLocation, build_source_id
 from interlock.index.store.ingest import ProgressCallback, SyncJob, ignore_progress, sync_index_with_source
@@ -247,7 +248,7 @@ class Library:
         return [part for part, _ in parts_with_deltas], [delta for _, delta in parts_with_deltas]
 
     def _reload_whole_index(self) -> bool:
-        with gc_pause.pause_garbage_collection():
+        with pause_garbage_collection():
             self._parts, deltas = self._open_all_source_indexes()
             self._index = self._build_index_from_deltas(deltas)
         return True

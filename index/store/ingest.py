@@ -14,11 +14,11 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from interlock.core.gc_pause import pause_garbage_collection
 from interlock.index import folder, sources
 from interlock.index.chunks import ContentKind, FileWarning, RedactText
 from interlock.index.folder import SourceFile
 from interlock.index.ranking import analysis
-from interlock.index.store import gc_pause
 from interlock.index.store.index_db import IndexDb
 from interlock.index.store.indexed_file import IndexedFile
 
@@ -86,7 +86,7 @@ def sync_index_with_source(index_db: IndexDb, job: SyncJob) -> SyncCounts:
 
     Raises StoreFailed if the index cannot be written. Batches that were already committed remain stored.
     """
-    with gc_pause.pause_garbage_collection():
+    with pause_garbage_collection():
         return _sync_changed_files(index_db, job)
 
 

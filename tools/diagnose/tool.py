@@ -5,9 +5,6 @@ It loads the diagnosis context, runs the checks and returns a verdict whose clai
 
 from __future__ import annotations
 
-import gc
-from collections.abc import Iterator
-from contextlib import contextmanager
 from datetime import timedelta
 from typing import ClassVar
 
@@ -16,6 +13,7 @@ from pydantic import Field
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.evidence.gaps import report_error_gap
+from interlock.core.gc_pause import pause_garbage_collection
 from interlock.tools.changes.gitops_sites import build_gitops_site
 from interlock.tools.changes.signed_changes import SignedChanges
 from interlock.tools.cloud.reader import open_cloud_reader
@@ -69,7 +67,7 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
 
     def read_data(self, args: DiagnoseArgs, context: Context) -> TypedResult[DiagnosisReport]:
         """Load the diagnosis context, run the checks and return the verdict."""
-        with pause_garbage_collector():
+        with pause_garbage_collection():
             diagnosis_context = load_diagnosis_context(args, context)
             diagnosis = _run_checks_and_comparison(diagnosis_context, context)
             verdict = build_diagnosis_verdict(diagnosis_context, diagnosis)
@@ -152,19 +150,3 @@ def _format_single_target(diagnosis_context: DiagnosisContext) -> str:
 
 
 TOOL = Diagnose()
-
-
-@contextmanager
-def pause_garbage_collector() -> Iterator[None]:
-    """Pause Python's garbage collector.
-
-    If several threads pause it at once, the thread that disabled it enables it again.
-    """
-    was_enabled = gc.isenabled()
-    if was_enabled:
-        gc.disable()
-    try:
-        yield
-    finally:
-        if was_enabled:
-            gc.enable()
