@@ -16,7 +16,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol, Self
 from urllib.parse import urlsplit
 
 from interlock.core.errors import BadInput, Unreachable
@@ -167,6 +167,23 @@ class JsonHttpClient:
             return json.loads(response_body)
         except (ValueError, RecursionError):
             raise Unreachable(f"{urlsplit(url).netloc} did not answer JSON") from None
+
+
+@dataclass(frozen=True)
+class JsonEndpoint:
+    """An endpoint that takes the model's name in the body, and the key, if one is set, as a bearer token."""
+
+    url: str
+    http: JsonHttpClient
+    extra_body: dict[str, object]
+
+    @classmethod
+    def from_model(cls, model_config: HostedModel, url: str, client_options: Mapping[str, Any]) -> Self:
+        headers = {"authorization": f"Bearer {model_config.key}"} if model_config.key else {}
+        extra_body: dict[str, object] = {"model": model_config.model}
+        if model_config.dimensions:
+            extra_body["dimensions"] = model_config.dimensions
+        return cls(url, JsonHttpClient(headers, **client_options), extra_body)
 
 
 def parse_embedding_vectors(rows: object) -> list[list[float]]:

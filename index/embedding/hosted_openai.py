@@ -7,27 +7,19 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from interlock.core.errors import Unreachable
-from interlock.index.embedding.hosted import (
-    EmbeddingApi,
-    HostedModel,
-    JsonHttpClient,
-    parse_embedding_vectors,
-)
+from interlock.index.embedding.hosted import EmbeddingApi, HostedModel, JsonEndpoint, parse_embedding_vectors
 from interlock.index.embedding.request_limits import EmbeddingRequestLimits
 
 URL = "https://api.openai.com/v1"
 
 
-class OpenAiWire:
+class OpenAiWire(JsonEndpoint):
     """The client for OpenAI's `POST /embeddings`."""
-
-    def __init__(self, url: str, http: JsonHttpClient, extra_body: dict[str, object]) -> None:
-        self._url, self._http, self._extra_body = url, http, extra_body
 
     def request_embeddings(self, texts: Sequence[str]) -> list[list[float]]:
         """Return one vector per text, sorted by the `index` field of the response."""
-        response = self._http.post_json(
-            self._url, {**self._extra_body, "input": list(texts), "encoding_format": "float"}
+        response = self.http.post_json(
+            self.url, {**self.extra_body, "input": list(texts), "encoding_format": "float"}
         )
         try:
             sorted_rows = sorted(response["data"], key=lambda row: int(row["index"]))
@@ -48,12 +40,5 @@ def allowance(model_config: HostedModel) -> EmbeddingRequestLimits:
 
 def open_wire(model_config: HostedModel, **client_options: Any) -> EmbeddingApi:  # noqa: ANN401 - the client's own options
     """Create the OpenAI client. If a key is set, it is sent as a bearer token."""
-    headers = {"authorization": f"Bearer {model_config.key}"} if model_config.key else {}
-    extra_body: dict[str, object] = {"model": model_config.model}
-    if model_config.dimensions:
-        extra_body["dimensions"] = model_config.dimensions
-    return OpenAiWire(
-        f"{(model_config.url or URL).rstrip('/')}/embeddings",
-        JsonHttpClient(headers, **client_options),
-        extra_body,
-    )
+    base_url = (model_config.url or URL).rstrip("/")
+    return OpenAiWire.from_model(model_config, f"{base_url}/embeddings", client_options)
