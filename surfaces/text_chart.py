@@ -7,7 +7,6 @@ large and the others as one row each, on the same scale. A gap stays blank, beca
 from __future__ import annotations
 
 from collections.abc import Sequence
-from datetime import datetime, timedelta
 
 from interlock.agent.answers.charts import Chart, ChartMark, ChartSeries
 from interlock.agent.charts.summary import MARK_NAMES
@@ -128,7 +127,7 @@ def _draw_time_axis(chart: Chart, plot_width: int) -> str:
 
 
 def _format_time_labels(chart: Chart, plot_width: int) -> str:
-    start_label, end_label = _format_time(chart, chart.start), f"{_format_time(chart, chart.end)} UTC"
+    start_label, end_label = chart.format_axis_time(chart.start), f"{chart.format_axis_time(chart.end)} UTC"
     return f"{start_label} {end_label:>{max(plot_width - len(start_label) - 1, 0)}}"
 
 
@@ -158,8 +157,4 @@ def format_mark_legend(chart: Chart) -> list[str]:
 
 def _format_mark(chart: Chart, mark: ChartMark) -> str:
     label = "" if mark.kind == "onset" else f": {mark.label}"
-    return f"{_MARK_SYMBOLS[mark.kind]} {_format_time(chart, mark.at)} {MARK_NAMES[mark.kind]}{label}"
-
-
-def _format_time(chart: Chart, at: datetime) -> str:
-    return f"{at:%H:%M}" if chart.end - chart.start < timedelta(hours=20) else f"{at:%d %b %H:%M}"
+    return f"{_MARK_SYMBOLS[mark.kind]} {chart.format_axis_time(mark.at)} {MARK_NAMES[mark.kind]}{label}"

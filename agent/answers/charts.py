@@ -66,6 +66,9 @@ class Chart(StrictModel):
     def get_time(self, index: int) -> datetime:
         return self.start + timedelta(seconds=index * self.step_seconds)
 
+    def format_axis_time(self, at: datetime) -> str:
+        return f"{at:%H:%M}" if self.end - self.start < timedelta(hours=20) else f"{at:%d %b %H:%M}"
+
     def format_value(self, value: float | None) -> str:
         return "no data" if value is None else format_metric_value(value, self.unit)
 

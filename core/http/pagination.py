@@ -51,6 +51,14 @@ def paginate_by_link_header(page: Page) -> Mapping[str, str] | None:
     return dict(parse_qsl(urlsplit(link_match[1]).query)) if link_match else None
 
 
+def paginate_by_next_link(page: Page) -> Mapping[str, str] | None:
+    """Return the query parameters of the next page, or None after the last page.
+
+    Only the parameters of `nextLink` are used, so the link cannot send the request to another address.
+    """
+    return dict(parse_qsl(urlsplit(page.body.get_text("nextLink")).query)) or None
+
+
 def paginate_by_token(param_name: str, *token_path: str) -> Paging:
     """Return a paging function that reads a token at `token_path` in the response and sends it as
     `param_name`.

@@ -11,21 +11,18 @@ that the state file does not list.
 
 from __future__ import annotations
 
-import fcntl
 import hashlib
 import json
 import os
 import shutil
 import sys
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TypeVar
 
 import yaml
 
-from interlock.core.cancellation import Stopped, raise_if_stopped
+from interlock.core.cancellation import Stopped, iter_until_stopped
 from interlock.core.errors import BadInput, InterlockError, StoreFailed, Unreachable
 from interlock.core.extensions.extras import build_missing_extra_error
 from interlock.core.extensions.installation import Installation
@@ -39,6 +36,7 @@ from interlock.index.documents.model import (
     build_page_file_name,
     build_page_folder_name,
 )
+from interlock.index.store.lock import hold_file_lock
 
 _PAGES_PER_BATCH = 20
 _STATE_SAVE_DIVISOR = 10
@@ -48,7 +46,6 @@ _MAX_CONSECUTIVE_FAILURES = 3
 """If the first pages of a batch fail this many times in a row, the whole source counts as unreadable."""
 _STATE_FILE, _COMPLETE_MARKER_FILE = "pages.json", "whole"
 """The file that lists the stored pages, and the marker file that shows that every page was read once."""
-_Item = TypeVar("_Item")
 
 
 @dataclass(frozen=True)
@@ -104,7 +101,7 @@ def open_page_mirror(source: RemoteSourceConfig, cache_dir: Path, *, fetch: bool
     if fetch or not (mirror_dir / _COMPLETE_MARKER_FILE).exists():
         try:
             mirror_dir.mkdir(parents=True, exist_ok=True, mode=0o700)
-            with _hold_file_lock(mirror_dir / "lock"):
+            with hold_file_lock(mirror_dir / "lock"):
                 has_stored_state = (mirror_dir / _STATE_FILE).is_file()
                 if fetch or not (mirror_dir / _COMPLETE_MARKER_FILE).exists():
                     sync_report = _sync_mirror_and_report_problems(
@@ -194,7 +191,7 @@ def sync_pages_to_disk(source: PageSource, mirror_dir: Path) -> tuple[int, int]:
     permissions than an empty wiki.
     """
     stored_pages, audience_folders = _load_mirror_state(mirror_dir)
-    listed_pages = {page.id: page for page in _iter_until_cancelled(source.list_pages())}
+    listed_pages = {page.id: page for page in iter_until_stopped(source.list_pages())}
     if stored_pages and not listed_pages:
         raise Unreachable("it lists no page any more")
     visible_pages = {page_id: page for page_id, page in listed_pages.items() if page.audience is not None}
@@ -244,7 +241,7 @@ def _fetch_readable_page_texts(
     Re-raises the source's error if the first few pages all fail.
     """
     try:
-        return list(_iter_until_cancelled(source.fetch_page_texts(pages)))
+        return list(iter_until_stopped(source.fetch_page_texts(pages)))
     except Stopped:
         raise
     except Exception:  # each reader raises its own client's exceptions
@@ -261,12 +258,6 @@ def _fetch_readable_page_texts(
             if attempt_count >= min(_MAX_CONSECUTIVE_FAILURES, len(pages)) and not page_texts:
                 raise
     return page_texts
-
-
-def _iter_until_cancelled(items: Iterable[_Item]) -> Iterator[_Item]:
-    for item in items:
-        raise_if_stopped()
-        yield item
 
 
 def _remove_stale_page_folders(mirror_dir: Path, current_folders: Collection[str]) -> None:
@@ -383,10 +374,3 @@ def _save_mirror_state(
     temp_file = mirror_dir / f".{_STATE_FILE}"
     temp_file.write_text(json.dumps(state), "utf-8")
     temp_file.replace(mirror_dir / _STATE_FILE)
-
-
-@contextmanager
-def _hold_file_lock(path: Path) -> Iterator[None]:
-    with path.open("a") as handle:
-        fcntl.flock(handle, fcntl.LOCK_EX)
-        yield

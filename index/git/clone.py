@@ -14,13 +14,11 @@ command with network access. Its credential is passed in the environment and nev
 from __future__ import annotations
 
 import base64
-import fcntl
 import hashlib
 import os
 import re
 import tempfile
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 from urllib.parse import urlsplit
@@ -35,6 +33,7 @@ from interlock.index.git.repository import (
     Repository,
 )
 from interlock.index.store.folder_lease import delete_folder_unless_leased
+from interlock.index.store.lock import hold_file_lock
 
 FETCH_TIMEOUT_SECONDS = 600.0
 MAX_FILE_BYTES = 2_000_000
@@ -105,7 +104,7 @@ def opened(source: Remote, cache_dir: Path, *, fetch: bool = True) -> Checkout:
     protocol = _validate_remote_and_get_protocol(source)
     source_dir = build_source_dir_path(source, cache_dir)
     source_dir.mkdir(parents=True, exist_ok=True)
-    with _hold_file_lock(source_dir / "lock"):
+    with hold_file_lock(source_dir / "lock"):
         cached_commit = _read_cached_commit(source_dir)
         notes = (
             _fetch_into_mirror(source, protocol, source_dir, cached_commit)
@@ -145,7 +144,7 @@ def fetch_extra_refs(source: Remote, mirror: Repository, refs: Sequence[str]) ->
         _validate_remote_and_get_protocol(replace(source, ref=ref))
     refspecs = [f"+{ref}:{_LOCAL_REF}-extra-{index}" for index, ref in enumerate(refs)]
     source_dir = mirror.git_dir.parent
-    with _hold_file_lock(source_dir / "lock"):
+    with hold_file_lock(source_dir / "lock"):
         _fetch_refspecs(source, protocol, source_dir, refspecs)
 
 
@@ -176,13 +175,6 @@ def _validate_remote_and_get_protocol(source: Remote) -> str:
 
 def _strip_url_credentials(url: str) -> str:
     return re.sub(r"//[^/@]*@", "//", url)
-
-
-@contextmanager
-def _hold_file_lock(path: Path) -> Iterator[None]:
-    with path.open("a") as handle:
-        fcntl.flock(handle, fcntl.LOCK_EX)
-        yield
 
 
 def _read_cached_commit(source_dir: Path) -> str:

@@ -82,3 +82,11 @@ def _acquire_file_lock(descriptor: int, deadline: float, on_wait: Callable[[str]
 
 def _read_lock_holder_description(descriptor: int) -> str:
     return os.pread(descriptor, 64, 0).decode("ascii", "replace") or "a process that is just starting"
+
+
+@contextmanager
+def hold_file_lock(path: Path) -> Iterator[None]:
+    """Wait for the lock on a file, and hold it during the block."""
+    with path.open("a") as handle:
+        fcntl.flock(handle, fcntl.LOCK_EX)
+        yield

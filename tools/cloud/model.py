@@ -19,10 +19,6 @@ ALERT_RESOURCE_LABEL = "cloud_resource"
 """The label of an alert that holds the id of the cloud resource that it is about."""
 
 
-def format_whole_seconds(at: datetime) -> str:
-    return format_time(at.replace(microsecond=0))
-
-
 class TerraformHint(StrictModel):
     """How Terraform would declare a resource.
 
@@ -126,9 +122,7 @@ class ResourceChange(ResourceRecord):
             self.code and f"defined in {self.code}",
         )
         operation = f" ({self.operation})" if self.operation else ""
-        return "; ".join(
-            filter(None, (f"{format_whole_seconds(self.at)} {self.description}{operation}", *notes))
-        )
+        return "; ".join(filter(None, (f"{format_time(self.at)} {self.description}{operation}", *notes)))
 
 
 class HealthEvent(ResourceRecord):
@@ -143,8 +137,8 @@ class HealthEvent(ResourceRecord):
 
     @property
     def line(self) -> str:
-        end = f" until {format_whole_seconds(self.until)}" if self.until and self.until != self.at else ""
-        heading = f"{format_whole_seconds(self.at)} health of {self.resource} is {self.status}{end}"
+        end = f" until {format_time(self.until)}" if self.until and self.until != self.at else ""
+        heading = f"{format_time(self.at)} health of {self.resource} is {self.status}{end}"
         return f"{heading}: {self.summary}" if self.summary else heading
 
 
@@ -159,9 +153,7 @@ class Alarm(ResourceRecord):
     @property
     def line(self) -> str:
         severity = f" ({self.severity})" if self.severity else ""
-        heading = (
-            f"{format_whole_seconds(self.at)} alert {self.name}{severity} on {self.resource} is {self.state}"
-        )
+        heading = f"{format_time(self.at)} alert {self.name}{severity} on {self.resource} is {self.state}"
         return f"{heading}: {self.summary}" if self.summary else heading
 
 
@@ -214,7 +206,7 @@ class AccountReport(StrictModel):
     @property
     def heading(self) -> str:
         group = f", group {self.group}" if self.group else ""
-        period = f"from {format_whole_seconds(self.since)} to {format_whole_seconds(self.until)}"
+        period = f"from {format_time(self.since)} to {format_time(self.until)}"
         return f"{self.source} ({self.product}{group}), {period}"
 
     def list_lines(self) -> list[str]:

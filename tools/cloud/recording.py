@@ -8,6 +8,7 @@ from typing import TypeVar
 
 from pydantic import BaseModel, ValidationError
 
+from interlock.core.clock import format_time
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.formats.text_file import read_text_file
 from interlock.tools.cloud.accounts import CloudAccount
@@ -19,7 +20,6 @@ from interlock.tools.cloud.model import (
     MetricSeries,
     ResourceChange,
     ResourceRecord,
-    format_whole_seconds,
 )
 from interlock.tools.cloud.provider import CloudProvider, Scope
 from interlock.tools.platforms.shapes import Found
@@ -89,7 +89,7 @@ class RecordedCloud(CloudProvider):
         resource_ids = {
             resource.id for resource in scope.resources or self.find_resources((), scope.group).items
         }
-        notes = (f"{part} before {format_whole_seconds(self._report.since)} were not recorded",)
+        notes = (f"{part} before {format_time(self._report.since)} were not recorded",)
         return Found(
             tuple(record for record in records if record.resource_id in (*resource_ids, "")),
             notes if scope.since < self._report.since else (),

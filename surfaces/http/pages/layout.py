@@ -7,6 +7,7 @@ A slow page is sent in two parts. Pass `STREAM_MARKER` as a child to `render_pag
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 
 from interlock.surfaces.demo.roles import APPROVER, REQUESTER, build_role_principal
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Child, Html, join_html, render_tag
@@ -162,15 +163,17 @@ def render_with_path_breaks(text: str) -> Html:
     return join_html(parts[:-1])
 
 
-def render_backticks_as_code(text: str) -> Html:
-    """Render Interlock's own text, with the parts between backticks shown as code.
+def render_backticks_as_code(text: str, render_text: Callable[[str], Child] = str) -> Html:
+    """Show the parts between backticks as code, and render the others with `render_text`.
 
     A text with an odd number of backticks is shown as it is.
     """
     parts = text.split("`")
     if len(parts) % 2 == 0:
-        return join_html([text])
-    return join_html(render_tag("code", part) if index % 2 else part for index, part in enumerate(parts))
+        return join_html([render_text(text)])
+    return join_html(
+        render_tag("code", part) if index % 2 else render_text(part) for index, part in enumerate(parts)
+    )
 
 
 def render_definition_list(*pairs: tuple[str, Child]) -> Html:

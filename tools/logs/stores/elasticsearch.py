@@ -18,7 +18,6 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
-from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.evidence.gaps import report_partial_read
 from interlock.core.expiring_cache import ExpiringCache
@@ -26,6 +25,7 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear
+from interlock.core.text.wording import parse_time_or_none
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.logs.connection import create_log_store_client
 from interlock.tools.logs.elasticsearch_filters import (
@@ -420,7 +420,7 @@ class ElasticStore:
             if name != time_field
         }
         record = build_store_record(
-            _parse_time_or_none(_read_hit_timestamp(hit, time_field)),
+            parse_time_or_none(_read_hit_timestamp(hit, time_field)),
             text,
             fields,
             f"{hit.get_text('_index')}/{hit.get_text('_id')}",
@@ -502,17 +502,10 @@ def _read_most_precise_time(hit: JsonView, field: str) -> datetime | None:
     millisecond.
     """
     shipper_time, runtime_time = (
-        _parse_time_or_none(hit.get_text("_source", name)) for name in (field, "time")
+        parse_time_or_none(hit.get_text("_source", name)) for name in (field, "time")
     )
     return (
         runtime_time
         if shipper_time and runtime_time and abs(runtime_time - shipper_time) < timedelta(milliseconds=1)
         else shipper_time
     )
-
-
-def _parse_time_or_none(timestamp: str) -> datetime | None:
-    try:
-        return parse_time(timestamp)
-    except ValueError:
-        return None

@@ -10,13 +10,14 @@ import re
 from collections.abc import Mapping
 from contextlib import closing
 from dataclasses import replace
-from urllib.parse import parse_qsl, urlsplit
+from urllib.parse import urlsplit
 
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import (
     Listing,
     Page,
     fetch_paginated_list,
+    paginate_by_next_link,
     paginate_by_token,
     stop_paging_after,
 )
@@ -78,7 +79,7 @@ class AzureML(Platform):
             start = run_filter.earliest_start
             return bool(start and max(filter(None, times), default=start) < start)
 
-        paging = stop_paging_after(_build_next_page_params, is_before_period)
+        paging = stop_paging_after(paginate_by_next_link, is_before_period)
         jobs = self.fetch_paged_list(
             "/jobs", "value", paging, max(run_filter.max_runs, _MAX_JOBS), _API_VERSION_PARAMS
         )
@@ -164,16 +165,8 @@ class AzureML(Platform):
 
     def _list_resources(self, path: str, max_items: int, params: Mapping[str, str] | None = None) -> Listing:
         return self.fetch_paged_list(
-            path, "value", _build_next_page_params, max_items, {**_API_VERSION_PARAMS, **(params or {})}
+            path, "value", paginate_by_next_link, max_items, {**_API_VERSION_PARAMS, **(params or {})}
         )
-
-
-def _build_next_page_params(page: Page) -> Mapping[str, str] | None:
-    """Return the query parameters of the next page, or None after the last page.
-
-    Only the parameters of `nextLink` are used, so the link cannot send the request to another address.
-    """
-    return dict(parse_qsl(urlsplit(page.body.get_text("nextLink")).query)) or None
 
 
 def _find_first_failed_child(reader: ServiceReader, parent: JsonView) -> JsonView | None:

@@ -20,7 +20,8 @@ from interlock.core.store.conversations import Turn
 from interlock.surfaces.answers import split_sentences
 from interlock.surfaces.http.pages.chat.answer_text import CITATION_PATTERN, AnswerTextRenderer
 from interlock.surfaces.http.pages.chat.prose import render_markdown_html
-from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
+from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
+from interlock.surfaces.http.pages.layout import render_backticks_as_code
 from interlock.surfaces.serve_settings import LinkSettings
 
 _NEXT_STEP_PREFIX = "Next:"
@@ -159,24 +160,13 @@ def render_offer_buttons(turn_view: TurnView, path: str) -> Html:
 
 def _render_brief_sentence(renderer: AnswerTextRenderer, text: str) -> Html:
     if not text.startswith(_NEXT_STEP_PREFIX):
-        return render_tag("p", render_text_with_code(renderer, text))
+        return render_tag("p", render_backticks_as_code(text, renderer.render_text))
     return render_tag(
         "p",
         render_tag("b", _NEXT_STEP_PREFIX),
         " ",
         renderer.render_text(text.removeprefix(_NEXT_STEP_PREFIX).lstrip()),
         class_="next",
-    )
-
-
-def render_text_with_code(renderer: AnswerTextRenderer, text: str) -> Html:
-    """Render a statement, with the parts between backticks as code."""
-    parts = text.split("`")
-    if len(parts) % 2 == 0:
-        return renderer.render_text(text)
-    return join_html(
-        render_tag("code", part) if index % 2 else renderer.render_text(part)
-        for index, part in enumerate(parts)
     )
 
 

@@ -13,7 +13,6 @@ from interlock.surfaces.http.pages.chat.answer import (
     TurnView,
     list_citable_statements,
     render_brief,
-    render_text_with_code,
 )
 from interlock.surfaces.http.pages.chat.answer_details import (
     CODE_TITLE,
@@ -33,7 +32,7 @@ from interlock.surfaces.http.pages.chat.live_changes import render_live_changes,
 from interlock.surfaces.http.pages.chat.ranked_changes import render_activities, render_ranked_changes
 from interlock.surfaces.http.pages.chat.service_map import render_service_map
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
-from interlock.surfaces.http.pages.layout import render_page, render_section
+from interlock.surfaces.http.pages.layout import render_backticks_as_code, render_page, render_section
 from interlock.surfaces.http.pages.navigation import CHAT_NAV
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 from interlock.tools.diagnose.report.stored_problems import StoredProblem, describe_field_change
@@ -202,7 +201,10 @@ def _render_recent_changes(incident: IncidentData) -> Html:
 
 def _render_bullet_list(turn_view: TurnView, lines: Sequence[str]) -> Html:
     """Render the first lines as a list, and fold the others."""
-    rows = [render_tag("li", render_text_with_code(turn_view.build_text_renderer(), line)) for line in lines]
+    rows = [
+        render_tag("li", render_backticks_as_code(line, turn_view.build_text_renderer().render_text))
+        for line in lines
+    ]
     if len(rows) <= _MAX_OPEN_ROWS + 1:
         return render_tag("ul", *rows) if rows else EMPTY_HTML
     summary = render_tag("summary", f"{len(rows) - _MAX_OPEN_ROWS} more")

@@ -11,11 +11,12 @@ import re
 from dataclasses import dataclass
 from functools import partial
 
+from interlock.core.clock import format_time
 from interlock.core.errors import Forbidden, InterlockError, Unreachable
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.kinds.aws.clients import AwsClients
 from interlock.tools.cloud.kinds.aws.resources import NODE_GROUP, list_attached_groups
-from interlock.tools.cloud.model import CloudResource, Component, ResourceChange, format_whole_seconds
+from interlock.tools.cloud.model import CloudResource, Component, ResourceChange
 from interlock.tools.cloud.operations import classify_operation
 from interlock.tools.cloud.provider import Scope
 from interlock.tools.platforms.partial_reads import read_or_state_limit, wrap_parsing_errors
@@ -138,9 +139,7 @@ def _look_up_events(clients: AwsClients, scope: Scope, attribute: str, value: st
     oldest = min(filter(None, (event.get_time("EventTime") for event in listing.items)), default=scope.until)
     return Found(
         writes,
-        (
-            f"changes{'' if attribute == 'ReadOnly' else f' of {value}'} before {format_whole_seconds(oldest)}",
-        ),
+        (f"changes{'' if attribute == 'ReadOnly' else f' of {value}'} before {format_time(oldest)}",),
     )
 
 

@@ -8,13 +8,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-from interlock.core.clock import parse_time
+from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.cloud.kinds.aws import resources
 from interlock.tools.cloud.kinds.aws.clients import AwsClients
 from interlock.tools.cloud.kinds.aws.functions import FUNCTION
-from interlock.tools.cloud.model import Alarm, CloudResource, MetricSeries, format_whole_seconds
+from interlock.tools.cloud.model import Alarm, CloudResource, MetricSeries
 from interlock.tools.cloud.provider import Scope
 from interlock.tools.platforms.shapes import Found
 
@@ -167,7 +167,7 @@ def _list_transitions(clients: AwsClients, scope: Scope) -> Found[JsonView]:
     oldest = min(
         filter(None, (transition.get_time("Timestamp") for transition in history.items)), default=scope.until
     )
-    return Found(history.items, (f"alarms that were resolved before {format_whole_seconds(oldest)}",))
+    return Found(history.items, (f"alarms that were resolved before {format_time(oldest)}",))
 
 
 def _describe_alarms(

@@ -12,14 +12,14 @@ import json
 import re
 from collections.abc import Mapping
 from dataclasses import replace
-from urllib.parse import parse_qsl, quote, urlsplit
+from urllib.parse import quote
 
 from pydantic import JsonValue
 
 from interlock.core.cancellation import sleep_unless_stopped
 from interlock.core.errors import Unreachable
 from interlock.core.formats.json_view import JsonView
-from interlock.core.http.pagination import Listing, Page, fetch_paginated_list
+from interlock.core.http.pagination import Listing, fetch_paginated_list, paginate_by_next_link
 from interlock.core.http.rate_limits import RateLimiter
 from interlock.core.http.service_reader import ServiceReader
 from interlock.tools.cloud.settings import CloudSettings
@@ -101,8 +101,3 @@ class ResourceManagerClient:
         if not isinstance(page.get_value("data"), list):
             raise Unreachable(f"{self.reader.name} did not answer with the rows of Resource Graph")
         return page
-
-
-def paginate_by_next_link(page: Page) -> Mapping[str, str] | None:
-    """Return the parameters of `nextLink`, or None after the last page."""
-    return dict(parse_qsl(urlsplit(page.body.get_text("nextLink")).query)) or None

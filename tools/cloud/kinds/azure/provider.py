@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from functools import partial
 
+from interlock.core.clock import format_time
 from interlock.core.errors import InterlockError, NotFound
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import Listing
@@ -33,7 +34,6 @@ from interlock.tools.cloud.model import (
     HealthEvent,
     MetricSeries,
     ResourceChange,
-    format_whole_seconds,
 )
 from interlock.tools.cloud.provider import CloudProvider, Scope
 from interlock.tools.cloud.settings import CloudSettings, is_resource_group_name
@@ -212,7 +212,7 @@ class AzureSubscription(CloudProvider):
         if not listing.is_truncated:
             return Found(listing.items)
         times = (event.get_time("eventTimestamp") for event in listing.items)
-        oldest = format_whole_seconds(min(filter(None, times), default=scope.until))
+        oldest = format_time(min(filter(None, times), default=scope.until))
         limit = (
             f"{subject} before {oldest}: it has more than {len(listing.items)} entries; ask for fewer minutes"
         )
