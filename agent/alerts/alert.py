@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
-from typing import Literal, TypeGuard
+from typing import Literal
 
 from pydantic import JsonValue
 
@@ -296,7 +296,7 @@ def _read_string_field(document: Mapping[str, JsonValue], key: str) -> str:
 
 def _read_string_map_field(document: Mapping[str, JsonValue], key: str) -> dict[str, str]:
     mapping = document.get(key)
-    if not _is_mapping(mapping):
+    if not isinstance(mapping, dict):
         return {}
     return {
         name: _format_label_value(value)
@@ -311,10 +311,6 @@ def _format_label_value(value: str | float) -> str:
     A file written by hand or by `jq` may contain `"port": 8080` or `"paged": true`.
     """
     return str(value).lower() if isinstance(value, bool) else str(value)
-
-
-def _is_mapping(value: JsonValue) -> TypeGuard[dict[str, JsonValue]]:
-    return isinstance(value, dict)
 
 
 def _find_common_pairs(mappings: list[dict[str, str]]) -> dict[str, str]:

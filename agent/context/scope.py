@@ -101,15 +101,13 @@ def resolve_question_scope(
     return Scope(namespaces, tuple(workloads), local_dependencies, tuple(remote))
 
 
-def read_workload_settings(reader: Reader, namespace: str, name: str = "") -> list[Passage]:
-    """Return the environment variables, arguments and ConfigMap values of all workloads in a namespace, or of
-    the workload `name`.
-    """
+def read_workload_settings(reader: Reader, namespace: str) -> list[Passage]:
+    """Return the environment variables, arguments and ConfigMap values of all workloads in a namespace."""
     call = reader.calls.call_tool(
         "kubernetes_search",
         words=[],
         namespace=namespace,
-        name=name,
+        name="",
         logs=False,
         settings=True,
         limit=_MAX_PASSAGES,

@@ -22,8 +22,8 @@ def format_duration(span: timedelta) -> str:
     span = max(span, timedelta(0))
     if span < 2 * _MINUTE:
         return f"{int(span.total_seconds())} seconds" if span < _MINUTE else "1 minute"
-    for unit, unit_name in ((_DAY, "day"), (_HOUR, "hour"), (_MINUTE, "minute")):
-        if span >= 2 * unit or (unit_name == "day" and span >= _DAY * 2):
+    for unit, unit_name in ((_DAY, "day"), (_HOUR, "hour")):
+        if span >= 2 * unit:
             return f"{span // unit} {unit_name}s"
     return f"{span // _MINUTE} minutes"
 

@@ -13,7 +13,7 @@ workflow decide what is allowed.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Annotated, Literal, TypeVar
+from typing import Annotated, Literal
 
 from fastapi import APIRouter, Query, Request, Response
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
@@ -30,7 +30,6 @@ from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.change_json import build_change_document
 from interlock.surfaces.http.change_backends import ChangeBackends
 
-T = TypeVar("T")
 CSRF_HEADER = "x-csrf-token"
 HALT_CSRF_SUBJECT = "halt"
 Reason = Annotated[str, Field(min_length=1, max_length=2_000)]

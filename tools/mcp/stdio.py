@@ -54,8 +54,8 @@ class StdioTransport:
         self,
     ) -> AsyncIterator[tuple[MemoryObjectReceiveStream[Incoming], MemoryObjectSendStream[SessionMessage]]]:
         with talk(self._argv, environment=self._environment) as program:
-            incoming_sender, incoming = _create_incoming_stream()
-            outgoing, outgoing_receiver = _create_outgoing_stream()
+            incoming_sender, incoming = anyio.create_memory_object_stream[Incoming](0)
+            outgoing, outgoing_receiver = anyio.create_memory_object_stream[SessionMessage](0)
             async with anyio.create_task_group() as task_group, incoming, outgoing:
                 task_group.start_soon(self._read_program_messages, program, incoming_sender)
                 task_group.start_soon(self._write_messages_to_program, program, outgoing_receiver)
@@ -101,16 +101,6 @@ class StdioTransport:
                         continue
                     except OSError:
                         return
-
-
-def _create_incoming_stream() -> tuple[MemoryObjectSendStream[Incoming], MemoryObjectReceiveStream[Incoming]]:
-    return anyio.create_memory_object_stream(0)
-
-
-def _create_outgoing_stream() -> tuple[
-    MemoryObjectSendStream[SessionMessage], MemoryObjectReceiveStream[SessionMessage]
-]:
-    return anyio.create_memory_object_stream(0)
 
 
 async def _read_next_chunk(descriptor: int) -> bytes:

@@ -9,7 +9,7 @@ what to do next. A posted form ends in a redirect to the change, so reloading th
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 from fastapi import APIRouter, Request
@@ -44,7 +44,6 @@ if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
     from interlock.core.identity import Principal
 
-T = TypeVar("T")
 MAX_LISTED_CHANGES, MAX_SEARCHED_CHANGES = 100, 500
 _NO_LOGIN_CONFIGURED_TEXT = (
     "Deciding needs a sign-in with an identity provider, and none is configured (identity.oidc)."

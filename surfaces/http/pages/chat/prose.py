@@ -36,9 +36,9 @@ def render_markdown_html(text: str, renderer: AnswerTextRenderer, hosts: Collect
     return _render_child_nodes(SyntaxTreeNode(get_markdown_parser().parse(text)), renderer, hosts)
 
 
-def render_inline_markdown(text: str, renderer: AnswerTextRenderer, hosts: Collection[str] = ()) -> Html:
+def render_inline_markdown(text: str, renderer: AnswerTextRenderer) -> Html:
     """Render one line of Markdown as HTML, with code and emphasis but no block elements."""
-    return _render_child_nodes(SyntaxTreeNode(get_markdown_parser().parseInline(text)), renderer, hosts)
+    return _render_child_nodes(SyntaxTreeNode(get_markdown_parser().parseInline(text)), renderer, hosts=())
 
 
 def select_warning_class(text: str) -> str | None:
