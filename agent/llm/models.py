@@ -9,7 +9,7 @@ import os
 from collections.abc import Mapping
 from importlib import import_module
 from importlib.util import find_spec
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from interlock.agent.llm.access import (
     PROVIDERS,
@@ -110,13 +110,6 @@ def open_chat_model(name: str, settings: AgentSettings, environment: Mapping[str
             hint="check its entry in agent.models",
         ) from error
     return model
-
-
-def resolve_model_options(
-    name: str, settings: AgentSettings, environment: Mapping[str, str]
-) -> dict[str, Any]:
-    """Return the constructor arguments for the LangChain class of the named model."""
-    return build_chat_model_options(resolve_model_access(name, settings, environment), settings, environment)
 
 
 def disable_langsmith_tracing() -> None:

@@ -14,7 +14,6 @@ from typing import Any
 
 import pytest
 
-from interlock.agent.llm.models import resolve_model_options
 from interlock.agent.settings import AgentSettings
 from interlock.core.clock import FixedClock
 from interlock.core.errors import Unauthenticated
@@ -24,6 +23,7 @@ from interlock.core.identity.settings import OidcSettings
 from tests.compat.release import RELEASES, listed
 from tests.fakes.embedding_server import KEY, serving_embeddings
 from tests.fakes.identity_provider import running_provider
+from tests.support.model_options import resolve_model_options
 from tests.surfaces.cli.conftest import interlock  # noqa: F401  a fixture
 
 PACKAGES = ("agent", "approvals", "core", "index", "replay", "surfaces", "tools")

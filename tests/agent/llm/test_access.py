@@ -11,7 +11,7 @@ import pytest
 
 from interlock.agent.composition.own_secrets import collect_own_secrets
 from interlock.agent.llm.access import resolve_model_access
-from interlock.agent.llm.models import resolve_model_options, validate_model_configuration
+from interlock.agent.llm.models import validate_model_configuration
 from interlock.agent.llm.schemas import to_portable_schema
 from interlock.agent.runtime import Runtime
 from interlock.agent.settings import AgentSettings
@@ -21,6 +21,7 @@ from interlock.tools.registry import build_tool_schema, load_all_tools
 from tests.fakes.certificates import Authority
 from tests.fakes.model_protocols import Answer, Json, nodes
 from tests.fakes.model_providers import ENTRA_TOKEN, KEY, standing_in
+from tests.support.model_options import resolve_model_options
 from tests.support.model_settings import KEYED, build_agent_section, repeat_test_word
 
 Open = Callable[..., Runtime]

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from interlock.agent.doctor.model_probe import check_model_health
-from interlock.agent.llm.models import resolve_model_options
 from interlock.agent.settings import AgentSettings
 from tests.fakes.model_protocols import INPUT, Answer, nodes
 from tests.fakes.model_providers import standing_in
+from tests.support.model_options import resolve_model_options
 from tests.support.model_settings import (
     KEYED,
     LIST,

@@ -95,4 +95,6 @@ def test_every_query_of_the_tables_is_promql() -> None:
     for question in QUESTIONS.values():
         for measure in question.measures:
             query = measure.query.replace("$of", 'a="b"').replace("$by", "pod").replace("$over", "5m")
-            assert set(measure.required_metrics) <= set(parse_promql(query).metric_names), question.name
+            assert set(measure.required_metrics) <= {
+                selector.metric for selector in parse_promql(query).selectors
+            }, question.name

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from functools import cached_property
 
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.tools.metrics.promql.tokens import (
@@ -96,11 +95,6 @@ class PromQuery:
     tokens: tuple[Token, ...]
     selectors: tuple[Selector, ...]
     functions: frozenset[str]
-
-    @cached_property
-    def metric_names(self) -> tuple[str, ...]:
-        """The names of the metrics that the query selects."""
-        return tuple(dict.fromkeys(selector.metric for selector in self.selectors if selector.metric))
 
     def __str__(self) -> str:
         return self.render_with_matchers(())
