@@ -298,9 +298,7 @@ class CloudWatchStore:
         )
 
 
-def open_store(name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> CloudWatchStore:
-    """Create the CloudWatch store without contacting AWS."""
-    return CloudWatchStore(name, settings, environment)
+open_store = CloudWatchStore
 
 
 def _validate_and_quote_field_name(name: str) -> str:

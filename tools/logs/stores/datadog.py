@@ -205,9 +205,7 @@ class DatadogStore:
         return convert_record_to_log_line(self._name, record)
 
 
-def open_store(name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> DatadogStore:
-    """Create the Datadog store without sending a request."""
-    return DatadogStore(name, settings, environment)
+open_store = DatadogStore
 
 
 def _format_epoch_milliseconds(at: datetime) -> str:

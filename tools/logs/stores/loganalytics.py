@@ -177,9 +177,7 @@ class LogAnalyticsStore:
         return time_ns, convert_record_to_log_line(self._name, record)
 
 
-def open_store(name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> LogAnalyticsStore:
-    """Create the Log Analytics store without sending a request."""
-    return LogAnalyticsStore(name, settings, environment)
+open_store = LogAnalyticsStore
 
 
 def _format_ticks(time_ns: int) -> str:

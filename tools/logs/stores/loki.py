@@ -378,9 +378,7 @@ def _parse_stream_entries(stream: JsonView) -> Iterator[_Entry]:
             yield int(str(raw_entry[0])), labels, str(raw_entry[1])
 
 
-def open_store(name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> LokiStore:
-    """Create the Loki store without sending a request."""
-    return LokiStore(name, settings, environment)
+open_store = LokiStore
 
 
 def _build_text_filters(query: LogQuery) -> str:

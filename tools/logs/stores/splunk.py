@@ -180,9 +180,7 @@ class SplunkStore:
             )
 
 
-def open_store(name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> SplunkStore:
-    """Create the Splunk store without sending a request."""
-    return SplunkStore(name, settings, environment)
+open_store = SplunkStore
 
 
 def _build_any_value_filter(field: str, values: Sequence[str]) -> str:

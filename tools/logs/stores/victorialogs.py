@@ -271,9 +271,7 @@ class VictoriaStore:
         )
 
 
-def open_store(name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> VictoriaStore:
-    """Create the VictoriaLogs store without sending a request."""
-    return VictoriaStore(name, settings, environment)
+open_store = VictoriaStore
 
 
 def _join_filters_with_or(filters: list[str]) -> str:
