@@ -85,7 +85,7 @@ def _read_lock_holder_description(descriptor: int) -> str:
 
 
 @contextmanager
-def hold_file_lock(path: Path) -> Iterator[None]:
+def wait_for_file_lock(path: Path) -> Iterator[None]:
     """Wait for the lock on a file, and hold it during the block."""
     with path.open("a") as handle:
         fcntl.flock(handle, fcntl.LOCK_EX)

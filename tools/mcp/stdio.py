@@ -54,8 +54,8 @@ class StdioTransport:
         self,
     ) -> AsyncIterator[tuple[MemoryObjectReceiveStream[Incoming], MemoryObjectSendStream[SessionMessage]]]:
         with talk(self._argv, environment=self._environment) as program:
-            incoming_sender, incoming = anyio.create_memory_object_stream[Incoming](0)
-            outgoing, outgoing_receiver = anyio.create_memory_object_stream[SessionMessage](0)
+            incoming_sender, incoming = anyio.create_memory_object_stream["Incoming"](0)
+            outgoing, outgoing_receiver = anyio.create_memory_object_stream["SessionMessage"](0)
             async with anyio.create_task_group() as task_group, incoming, outgoing:
                 task_group.start_soon(self._read_program_messages, program, incoming_sender)
                 task_group.start_soon(self._write_messages_to_program, program, outgoing_receiver)
