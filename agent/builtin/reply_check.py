@@ -14,8 +14,6 @@ from dataclasses import replace
 from datetime import datetime
 from functools import cache
 
-from pydantic import JsonValue
-
 from interlock.agent.answers.answer import UNVERIFIED_PREFIX, CheckedReply, ClaimOut
 from interlock.agent.answers.claim_support import is_supported_by_citations
 from interlock.agent.answers.evidence_list import EvidenceList
@@ -30,6 +28,7 @@ from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.diagnosis import parse_diagnosis
 from interlock.core.clock import format_time
+from interlock.core.formats.json_view import iter_json_strings
 from interlock.core.text.wording import (
     format_time_ago,
     format_time_of_day,
@@ -157,12 +156,12 @@ def _prefix_if_unverified(statement: Statement, evidence_list: EvidenceList, now
     source_texts = [
         *(fact.text for fact in statement.facts),
         *(
-            f"{evidence.subject} {' '.join(_iter_json_strings(evidence.args))} {evidence.full_text}"
+            f"{evidence.subject} {' '.join(iter_json_strings(evidence.args))} {evidence.full_text}"
             for evidence in cited_evidence
         ),
         *map(_format_derived_value, statement.derived_values),
     ]
-    quotable_texts = (text for evidence in cited_evidence for text in _iter_json_strings(evidence.data))
+    quotable_texts = (text for evidence in cited_evidence for text in iter_json_strings(evidence.data))
     return (
         statement.text
         if is_grounded_in_sources(statement.text, source_texts, now, quotable_texts)
@@ -210,15 +209,6 @@ def _append_citations(text: str, display_ids: Sequence[str]) -> str:
 
 def _format_derived_value(value: int | datetime | str) -> str:
     return format_time(value) if isinstance(value, datetime) else str(value)
-
-
-def _iter_json_strings(node: JsonValue) -> Iterator[str]:
-    """Yield every string value in a JSON structure."""
-    if isinstance(node, str):
-        yield node
-    elif isinstance(node, dict | list):
-        for child in node.values() if isinstance(node, dict) else node:
-            yield from _iter_json_strings(child)
 
 
 def is_grounded_in_sources(

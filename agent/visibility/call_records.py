@@ -28,7 +28,7 @@ from interlock.core.evidence.provenance import (
     reduce_locators_to_access_fields,
     select_text_arguments,
 )
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, iter_json_strings
 from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
 
 if TYPE_CHECKING:
@@ -143,7 +143,7 @@ def _iter_calls_for_mentioned_namespaces(
     suggestion or a limit.
     """
     answer_words = _extract_object_name_candidates(
-        _iter_json_strings([value for key, value in answer.items() if key != "evidence"])
+        iter_json_strings([value for key, value in answer.items() if key != "evidence"])
     )
     reads_by_name = object_names.find_namespaces_by_name(
         answer_words - _extract_object_name_candidates(evidence.full_text for evidence in cited_evidence)
@@ -167,11 +167,3 @@ def _iter_calls_for_mentioned_namespaces(
 def _extract_object_name_candidates(texts: Iterable[str]) -> set[str]:
     words = {word for text in texts for word in _OBJECT_NAME_PATTERN.findall(text.lower())}
     return words | {part for word in words for part in word.split(".")}
-
-
-def _iter_json_strings(value: JsonValue) -> Iterator[str]:
-    if isinstance(value, str):
-        yield value
-    elif isinstance(value, dict | list):
-        for child in value.values() if isinstance(value, dict) else value:
-            yield from _iter_json_strings(child)

@@ -23,6 +23,7 @@ from sqlalchemy.exc import ArgumentError, OperationalError, ProgrammingError, SQ
 
 from interlock.core.errors import BadInput, InterlockError, StoreAway, StoreFailed
 from interlock.core.extensions.extras import build_missing_extra_error
+from interlock.core.formats.json_view import parse_json_or_none
 from interlock.core.settings import Settings
 from interlock.core.store.settings import StoreSettings
 from interlock.core.store.tables import HEAD_REVISION
@@ -216,7 +217,8 @@ def _create_database_engine(url: str) -> Engine:
                 {"sslmode": "verify-full", "sslrootcert": find_system_ca_bundle()}
             )
     try:
-        engine = create_engine(database_url, json_deserializer=_parse_json_or_none, **options)
+        # An invalid JSON value becomes None, so that it does not hide all other rows.
+        engine = create_engine(database_url, json_deserializer=parse_json_or_none, **options)
     except ImportError as error:
         raise _build_missing_driver_error(url, error) from None
     if engine.dialect.name == "postgresql":
@@ -226,17 +228,6 @@ def _create_database_engine(url: str) -> Engine:
         event.listen(engine, "connect", _configure_sqlite_connection)
         event.listen(engine, "begin", _begin_sqlite_transaction)
     return engine
-
-
-def _parse_json_or_none(text: str | bytes) -> object:
-    """Parse a JSON column value.
-
-    Return None if it is invalid or nested too deeply, so that one bad value does not hide all other rows.
-    """
-    try:
-        return json.loads(text)
-    except (ValueError, RecursionError):
-        return None
 
 
 def _configure_sqlite_connection(connection: sqlite3.Connection, _: object) -> None:

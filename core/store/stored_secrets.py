@@ -15,6 +15,7 @@ from typing import Any
 from pydantic import JsonValue
 from sqlalchemy import Connection, Row, Table, inspect, select, update
 
+from interlock.core.formats.json_view import iter_json_strings
 from interlock.core.redaction.literals import build_literals_pattern
 from interlock.core.redaction.markers import merge_overlapping_matches
 from interlock.core.redaction.model import RANK_APPEARANCE
@@ -93,7 +94,7 @@ class _SecretMasker:
 
     def _mask_document(self, document: JsonValue) -> JsonValue:
         # Few documents hold a secret, and one scan of all their strings costs less than a scan of each.
-        all_text = "\n\0\n".join(_iter_strings(document))
+        all_text = "\n\0\n".join(iter_json_strings(document))
         if self._mask_text(all_text) == all_text:
             return document
         return self._mask_strings(document)
@@ -124,11 +125,3 @@ class _SecretMasker:
             pieces += [raw[position : match.start], f"<secret:{match.kind}>".encode()]
             position = match.end
         return b"".join([*pieces, raw[position:]]).decode(errors="surrogatepass")
-
-
-def _iter_strings(node: JsonValue) -> Iterator[str]:
-    if isinstance(node, str):
-        yield node
-    elif isinstance(node, dict | list):
-        for child in node.values() if isinstance(node, dict) else node:
-            yield from _iter_strings(child)

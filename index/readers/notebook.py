@@ -5,10 +5,9 @@ Cell outputs are omitted because they contain data.
 
 from __future__ import annotations
 
-import json
 import re
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_or_none
 from interlock.index.readers import ExtractedText, decode_plain_text, wrap_in_code_fence
 
 MAX_BYTES = 32 * 1024 * 1024
@@ -23,10 +22,7 @@ def convert_notebook_to_markdown(raw: bytes) -> ExtractedText:
     decoded = decode_plain_text(raw)
     if decoded.text is None:
         return decoded
-    try:
-        document = json.loads(decoded.text)
-    except (ValueError, RecursionError):
-        document = None
+    document = parse_json_or_none(decoded.text)
     if not isinstance(document, dict) or not isinstance(document.get("cells"), list):
         return ExtractedText(None, "not read: no notebook of format 4")
     notebook = JsonView(document)

@@ -27,6 +27,7 @@ from interlock.core.errors import (
     Unauthenticated,
     Unreachable,
 )
+from interlock.core.formats.json_view import parse_json_or_none
 from interlock.surfaces.cli.changes import load_change_document, require_approvals, resolve_current_user
 from interlock.surfaces.demo.roles import DEMO_LOGIN
 
@@ -250,10 +251,7 @@ class RemoteApprovals:
         except Unreachable as error:
             error.hint = error.hint or "is `interlock approvals` running there? see approvals.url"
             raise
-        try:
-            response_body = json.loads(body)
-        except (ValueError, RecursionError):
-            response_body = None
+        response_body = parse_json_or_none(body)
         if not isinstance(response_body, dict):
             raise Unreachable(f"{self._url} answers in another language (HTTP {status})")
         if status >= 400:

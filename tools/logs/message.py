@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import re
 
+from interlock.core.formats.json_view import parse_json_or_none
+
 _TIME_OR_LEVEL_PATTERN = re.compile(
     r"^(?:\[(?:\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d[^\]]{0,50}\]|UTC \[\d{1,9}\]|\d{1,7}:[MCSX] \d\d \w{3} \d{4} [\d:.]{8,12} [*#.-]|"
     r"[IWEF]\d{4} [\d:.]{8,15} {1,7}\d{1,7} \S{1,80}\]|"
@@ -47,11 +49,8 @@ def extract_bare_message(line: str) -> str:
 
 def parse_json_log_fields(line: str) -> dict[str, object]:
     """Return the fields of a JSON log line, or an empty dict if the line is not a complete JSON object."""
-    try:
-        parsed = json.loads(line) if line.lstrip().startswith("{") else {}
-    except (ValueError, RecursionError):
-        return {}
-    return parsed if isinstance(parsed, dict) else {}
+    parsed = parse_json_or_none(line) if line.lstrip().startswith("{") else None
+    return dict(parsed) if isinstance(parsed, dict) else {}
 
 
 def extract_error_reason(line: str) -> str:

@@ -13,6 +13,8 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.core.formats.json_view import parse_json_or_none
+
 if TYPE_CHECKING:
     from mcp_types import CallToolResult
 
@@ -86,10 +88,7 @@ def _is_duplicate_of_structured(text: str, structured: object) -> bool:
     """
     if structured is None:
         return False
-    try:
-        return bool(json.loads(text) == structured)
-    except (ValueError, RecursionError):
-        return False
+    return parse_json_or_none(text) == structured
 
 
 def _flatten_json_to_lines(path: str, value: JsonValue) -> Iterator[str]:

@@ -5,11 +5,10 @@ The client is read-only. Creating a silence is a change, and changes belong to t
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 
 from interlock.core.evidence.gaps import UnknownShape
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_or_none
 from interlock.core.http.service_reader import ServiceReader
 from interlock.tools.metrics.settings import ReadableService
 
@@ -53,10 +52,7 @@ class Alertmanager:
         self._reader.close()
 
     def _fetch_json_list(self, path: str) -> list[JsonView]:
-        try:
-            parsed_body = json.loads(self._reader.get(path))
-        except (ValueError, RecursionError):
-            parsed_body = None
+        parsed_body = parse_json_or_none(self._reader.get(path))
         if not isinstance(parsed_body, list):
             error = UnknownShape(f"{self.name} does not answer as Alertmanager does", hint="is that its URL?")
             self._reader.report_failure(error)

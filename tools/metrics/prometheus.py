@@ -5,7 +5,6 @@ The client only reads. It sends queries as POST forms to keep long queries out o
 
 from __future__ import annotations
 
-import json
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -16,7 +15,7 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed, Unreachable
 from interlock.core.evidence.gaps import UnknownShape, report_failed_read, track_read
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_view
 from interlock.core.http.response_shape import build_shape_error, require_response_field
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.tools.metrics.series import Answer, parse_query_series
@@ -177,7 +176,7 @@ class PrometheusApi:
             )
         except ServiceRefused as refusal:
             raise self._translate_service_error(refusal, path) from None
-        response = JsonView(_parse_json_object(body))
+        response = parse_json_view(body)
         if response.get_text("status") != "success":
             raise UnknownShape(
                 f"{self.name} does not answer as Prometheus does", hint="is its URL that of the API?"
@@ -216,7 +215,7 @@ class PrometheusApi:
         return not stores or any(store.get_value("lastError") for store in stores)
 
     def _translate_service_error(self, refusal: ServiceRefused, path: str) -> InterlockError:
-        error_body = JsonView(_parse_json_object(refusal.response_text.encode()))
+        error_body = parse_json_view(refusal.response_text.encode())
         error_type, error_text = error_body.get_text("errorType"), error_body.get_text("error")
         message = f"{self.name}: {error_text[:300]}"
         if refusal.status == 404 or _is_missing_vmalert(refusal, path):
@@ -267,11 +266,3 @@ def _truncate_warning_list(warnings: Sequence[str], max_count: int = 5) -> Seque
         if len(warnings) > max_count
         else warnings
     )
-
-
-def _parse_json_object(body: bytes) -> dict[str, JsonValue]:
-    try:
-        parsed_body = json.loads(body)
-    except (ValueError, RecursionError):
-        return {}
-    return parsed_body if isinstance(parsed_body, dict) else {}

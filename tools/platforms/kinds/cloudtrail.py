@@ -6,12 +6,11 @@ second.
 
 from __future__ import annotations
 
-import json
 from datetime import datetime
 
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_view
 from interlock.tools.platforms.aws import AwsPlatform
 from interlock.tools.platforms.platform import parse_time_field
 from interlock.tools.platforms.shapes import CloudEvent, Found
@@ -53,11 +52,8 @@ class CloudTrail(AwsPlatform):
 
 
 def _parse_event_error_code(event: JsonView) -> str:
-    try:
-        record = json.loads(event.get_text("CloudTrailEvent"))
-    except (ValueError, RecursionError):
-        return ""
-    return JsonView(record).get_text("errorCode") if isinstance(record, dict) else ""
+    record = parse_json_view(event.get_text("CloudTrailEvent"))
+    return record.get_text("errorCode")
 
 
 PLATFORM = CloudTrail

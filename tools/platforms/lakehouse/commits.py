@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import hashlib
 import io
-import json
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -17,7 +16,7 @@ from dataclasses import dataclass
 from pydantic import JsonValue
 
 from interlock.core.errors import NotServed
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_or_none
 from interlock.tools.platforms.platform import parse_time_field
 from interlock.tools.platforms.table_shapes import TableVersion
 
@@ -57,10 +56,7 @@ class DeltaCommit:
 
 def parse_log_object(content: bytes | str) -> JsonView:
     """Parse a JSON object of a Delta log. Raises NotServed for anything else."""
-    try:
-        document = json.loads(content)
-    except (ValueError, RecursionError):
-        document = None
+    document = parse_json_or_none(content)
     if not isinstance(document, dict):
         raise NotServed("the Delta log holds something that is no JSON object")
     return JsonView(document)

@@ -5,13 +5,12 @@ A request is a server span, a dependency is a client span, and an exception belo
 
 from __future__ import annotations
 
-import json
 from datetime import UTC, datetime, timedelta
 
 from pydantic import JsonValue
 
 from interlock.core.errors import Unreachable
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_or_none
 from interlock.tools.telemetry.kusto import LogAnalyticsWorkspace, format_kusto_time, quote_kusto_string
 from interlock.tools.traces.span import Span
 from interlock.tools.traces.spans import (
@@ -148,8 +147,6 @@ def _convert_to_time(microseconds: int) -> datetime:
 def _parse_properties(row: JsonView) -> dict[str, JsonValue]:
     """Return the custom properties. The API sends a dynamic column as JSON text."""
     properties = row.get_value("Properties")
-    try:
-        properties = json.loads(properties) if isinstance(properties, str) else properties
-    except (ValueError, RecursionError):
-        return {}
+    if isinstance(properties, str):
+        properties = parse_json_or_none(properties)
     return properties if isinstance(properties, dict) else {}

@@ -13,7 +13,7 @@ from functools import partial
 
 from interlock.core.clock import format_time
 from interlock.core.errors import Forbidden, InterlockError, Unreachable
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_view
 from interlock.tools.cloud.kinds.aws.clients import AwsClients
 from interlock.tools.cloud.kinds.aws.resources import NODE_GROUP, list_attached_groups
 from interlock.tools.cloud.model import CloudResource, Component, ResourceChange
@@ -144,11 +144,7 @@ def _look_up_events(clients: AwsClients, scope: Scope, attribute: str, value: st
 
 
 def _parse_record(event: JsonView) -> JsonView:
-    try:
-        record = json.loads(event.get_text("CloudTrailEvent"))
-    except (ValueError, RecursionError):
-        record = None
-    return JsonView(record if isinstance(record, dict) else {})
+    return parse_json_view(event.get_text("CloudTrailEvent"))
 
 
 def _is_change_of(event: JsonView, resource: CloudResource, component: Component | None) -> bool:

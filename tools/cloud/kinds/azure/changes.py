@@ -7,13 +7,12 @@ listed fields are shown. A property's values are shown only if they are short an
 
 from __future__ import annotations
 
-import json
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_view
 from interlock.tools.cloud.kinds.azure.resource_types import RESOURCE_TYPES, ResourceId
 from interlock.tools.cloud.model import CloudResource, ResourceChange, TerraformHint
 from interlock.tools.cloud.operations import classify_operation
@@ -227,7 +226,7 @@ def _get_client_type(record: JsonView) -> str:
 
 
 def _describe_failure(event: JsonView) -> str:
-    error = _parse_embedded_json(event.get_text("properties", "statusMessage")).get_child("error")
+    error = parse_json_view(event.get_text("properties", "statusMessage")).get_child("error")
     codes = [
         error.get_text("code"),
         *(detail.get_text("code") for detail in error.get_children("details")[:1]),
@@ -243,7 +242,7 @@ def _iter_request_details(events: Sequence[JsonView], operation: str) -> Iterato
     if operation.lower().startswith("microsoft.web/"):
         return  # an app setting can have any name
     body = next(filter(None, (event.get_text("properties", "requestbody") for event in events)), "")
-    properties = _parse_embedded_json(body).get_child("properties")
+    properties = parse_json_view(body).get_child("properties")
     is_server_parameter = operation.lower().endswith("servers/configurations/write")
     for name in ("value",) if is_server_parameter else _SHOWN_REQUEST_FIELDS:
         if 0 < len(value := properties.get_text(name)) <= _MAX_VALUE_LENGTH:
@@ -275,11 +274,3 @@ def _limit_details(details: Sequence[str]) -> tuple[str, ...]:
     if omitted := distinct_details[_MAX_DETAILS:]:
         return (*distinct_details[:_MAX_DETAILS], f"{len(omitted)} more properties changed")
     return tuple(distinct_details)
-
-
-def _parse_embedded_json(text: str) -> JsonView:
-    try:
-        document = json.loads(text)
-    except (ValueError, RecursionError):
-        return JsonView({})
-    return JsonView(document if isinstance(document, dict) else {})
