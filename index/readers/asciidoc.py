@@ -10,8 +10,8 @@ import re
 from collections.abc import Iterator, Sequence
 
 from interlock.core.text.linear_regex import compile_linear
-from interlock.index.chunks import Block, Outline, PageMetadata
-from interlock.index.splitting.spans import split_and_trim_blocks
+from interlock.index.chunks import Outline, PageMetadata
+from interlock.index.splitting.spans import Heading, iter_section_blocks, split_and_trim_blocks
 
 _HEADING_PATTERN = re.compile(r"(={1,6}|#{1,6})[ \t]+(\S.*)")
 _FENCE_PATTERN = re.compile(r"(-{4,}|\.{4,}|/{4,}|\+{4,}|`{3,}.*)[ \t]*$")
@@ -24,19 +24,12 @@ MAX_HEADER_LINES = 60
 def split_asciidoc_sections(lines: Sequence[str]) -> Outline:
     """Split an AsciiDoc page into sections, each with the trail of headings above it."""
     headings = list(_iter_headings(lines))
-    starts = [*(line_number for line_number, _, _ in headings), len(lines) + 1]
-    blocks = [Block(1, starts[0] - 1)]
-    trail: list[tuple[int, str]] = []
-    for (line_number, depth, text), next_start in zip(headings, starts[1:], strict=True):
-        trail = [*(ancestor for ancestor in trail if ancestor[0] < depth), (depth, text)]
-        blocks.append(
-            Block(line_number, next_start - 1, heading_path=tuple(heading_text for _, heading_text in trail))
-        )
-    title = next((text for _, depth, text in headings if depth == 1), "")
+    blocks = iter_section_blocks(headings, 1, len(lines))
+    title = next((heading.text for heading in headings if heading.depth == 1), "")
     return Outline(split_and_trim_blocks(lines, blocks), title, _parse_header_metadata(lines))
 
 
-def _iter_headings(lines: Sequence[str]) -> Iterator[tuple[int, int, str]]:
+def _iter_headings(lines: Sequence[str]) -> Iterator[Heading]:
     open_fence = ""
     for line_number, line in enumerate(lines, start=1):
         fence_match = _FENCE_PATTERN.fullmatch(line[:300])
@@ -44,7 +37,7 @@ def _iter_headings(lines: Sequence[str]) -> Iterator[tuple[int, int, str]]:
             delimiter = "```" if fence_match[1].startswith("```") else fence_match[1]
             open_fence = "" if open_fence == delimiter else open_fence or delimiter
         elif not open_fence and (heading := _HEADING_PATTERN.fullmatch(line[:300].rstrip())):
-            yield line_number, len(heading[1]), _INLINE_MARKUP_PATTERN.sub("", heading[2]).strip()
+            yield Heading(line_number, len(heading[1]), _INLINE_MARKUP_PATTERN.sub("", heading[2]).strip())
 
 
 def _parse_header_metadata(lines: Sequence[str]) -> PageMetadata:

@@ -9,12 +9,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 
 from interlock.index.chunks import Block, Outline
 from interlock.index.splitting import frontmatter
 from interlock.index.splitting.passage import MAX_TOKENS, estimate_token_count
-from interlock.index.splitting.spans import split_and_trim_blocks
+from interlock.index.splitting.spans import Heading, iter_section_blocks, split_and_trim_blocks
 
 _MIN_TOKEN_BUDGET = 100.0  # a piece may have this many tokens of its own, however long its headings are
 _FENCE_PATTERN = re.compile(r" {0,3}(`{3,}(?=[^`]*$)|~{3,})")
@@ -25,21 +24,12 @@ _PARAGRAPH_START_PATTERN = re.compile(r" {0,3}[^\s#>|\-*+`~]")
 _LINK_PATTERN = re.compile(r"!?\[([^\[\]]*)\]\([^()\s]*\)")
 
 
-@dataclass(frozen=True, slots=True)
-class Heading:
-    """A heading with the number of its first line and its depth. The top level has depth 1."""
-
-    line: int
-    depth: int
-    text: str
-
-
 def split_markdown_sections(lines: Sequence[str]) -> Outline:
     """Split a Markdown page into sections. The front matter becomes a separate block."""
     front_matter = frontmatter.parse_front_matter(lines)
     headings = list(_iter_headings(lines, front_matter.last_line))
     blocks = [Block(1, front_matter.last_line, role="front")] if front_matter.last_line else []
-    blocks += _iter_section_blocks(headings, front_matter.last_line + 1, len(lines))
+    blocks += iter_section_blocks(headings, front_matter.last_line + 1, len(lines))
     top_heading = next((heading.text for heading in headings if heading.depth == 1 and heading.text), "")
     return Outline(
         _split_blocks_to_token_limit(lines, blocks),
@@ -62,19 +52,6 @@ def _split_blocks_to_token_limit(lines: Sequence[str], blocks: Sequence[Block]) 
             ),
         )
     )
-
-
-def _iter_section_blocks(headings: Sequence[Heading], first_line: int, last_line: int) -> Iterator[Block]:
-    starts = [*(section_heading.line for section_heading in headings), last_line + 1]
-    yield Block(first_line, starts[0] - 1)
-    trail: list[Heading] = []
-    for heading, next_start in zip(headings, starts[1:], strict=True):
-        trail = [*(ancestor for ancestor in trail if ancestor.depth < heading.depth), heading]
-        yield Block(
-            heading.line,
-            next_start - 1,
-            heading_path=tuple(trail_heading.text for trail_heading in trail if trail_heading.text),
-        )
 
 
 def _iter_headings(lines: Sequence[str], after_line: int) -> Iterator[Heading]:

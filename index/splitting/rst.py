@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from interlock.index.chunks import Block, Outline
-from interlock.index.splitting.spans import split_and_trim_blocks
+from interlock.index.chunks import Outline
+from interlock.index.splitting.spans import Heading, iter_section_blocks, split_and_trim_blocks
 
 _UNDERLINE_PATTERN = re.compile(r"""([=\-~^"'`#*+:._])\1{2,}""")
 
@@ -18,20 +18,11 @@ _UNDERLINE_PATTERN = re.compile(r"""([=\-~^"'`#*+:._])\1{2,}""")
 def split_rst_sections(lines: Sequence[str]) -> Outline:
     """Split a reStructuredText page into sections, each with the trail of titles above it."""
     titles = list(iter_section_titles(lines))
-    starts = [*(line_number for line_number, _, _ in titles), len(lines) + 1]
     depth_by_style = {
         style: depth for depth, style in enumerate(dict.fromkeys(style for _, style, _ in titles))
     }
-    blocks = [Block(1, starts[0] - 1)]
-    trail: list[tuple[int, str]] = []
-    for (line_number, style, text), next_start in zip(titles, starts[1:], strict=True):
-        trail = [
-            *(ancestor for ancestor in trail if ancestor[0] < depth_by_style[style]),
-            (depth_by_style[style], text),
-        ]
-        blocks.append(
-            Block(line_number, next_start - 1, heading_path=tuple(title_text for _, title_text in trail))
-        )
+    headings = [Heading(line_number, depth_by_style[style], text) for line_number, style, text in titles]
+    blocks = iter_section_blocks(headings, 1, len(lines))
     return Outline(split_and_trim_blocks(lines, blocks), titles[0][2] if titles else "")
 
 

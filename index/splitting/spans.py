@@ -4,12 +4,35 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from interlock.index.chunks import Block
 from interlock.index.splitting.passage import estimate_token_count
 
 MAX_LINES = 80  # one or two screens; a longer piece is not useful as a citation
+
+
+@dataclass(frozen=True, slots=True)
+class Heading:
+    """A heading with the number of its first line and its depth. The top level has depth 1."""
+
+    line: int
+    depth: int
+    text: str
+
+
+def iter_section_blocks(headings: Sequence[Heading], first_line: int, last_line: int) -> Iterator[Block]:
+    """Yield the lines before the first heading, then each section with the trail of headings above it."""
+    starts = [*(section_heading.line for section_heading in headings), last_line + 1]
+    yield Block(first_line, starts[0] - 1)
+    trail: list[Heading] = []
+    for heading, next_start in zip(headings, starts[1:], strict=True):
+        trail = [*(ancestor for ancestor in trail if ancestor.depth < heading.depth), heading]
+        yield Block(
+            heading.line,
+            next_start - 1,
+            heading_path=tuple(trail_heading.text for trail_heading in trail if trail_heading.text),
+        )
 
 
 def trim_blank_lines(lines: Sequence[str], block: Block) -> Block | None:
