@@ -41,6 +41,10 @@ else:  # libyaml's loader is several times faster, but not every build has it
     _SafeLoader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
+class AliasLimitError(yaml.YAMLError):
+    """The aliases of a stream expand too far."""
+
+
 class BoundedLoader(_SafeLoader):
     """A safe YAML loader with limits on depth and on alias expansion.
 
@@ -66,7 +70,7 @@ class BoundedLoader(_SafeLoader):
         if root is not None and self._may_have_aliases:
             self._remaining_size -= _measure_expanded_node(root, 1, {})[0]
             if self._remaining_size < 0:
-                raise yaml.YAMLError("its aliases expand to too much text; write the values out")
+                raise AliasLimitError("its aliases expand to too much text; write the values out")
         return root
 
     def descend_resolver(self, current_node: yaml.Node | None, current_index: object) -> None:

@@ -47,8 +47,9 @@ class _Tree:
 
 
 def read_changed_trees(repository: DraftRepository, git: Repository, commits: CommitRange) -> ChangedTrees:
-    before = _read_commit(repository, git, commits.base)
-    after = _read_commit(repository, git, commits.head or git.commit)
+    contents: dict[str, bytes] = {}
+    before = _read_commit(repository, git, commits.base, contents)
+    after = _read_commit(repository, git, commits.head or git.commit, contents)
     if not commits.head and not repository.named.source.git:
         after = _read_work_tree(repository, git, after)
     changed_count = len({path for path, _ in before.files.items() ^ after.files.items()})
@@ -77,7 +78,10 @@ def _list_entries(git: Repository, commit: str) -> Mapping[str, _Entry]:
     return entries
 
 
-def _read_commit(repository: DraftRepository, git: Repository, commit: str) -> _Tree:
+def _read_commit(
+    repository: DraftRepository, git: Repository, commit: str, contents: dict[str, bytes]
+) -> _Tree:
+    """`contents` has the blobs that were read already, and gets the others."""
     entries = _list_entries(git, commit)
     prefix = join(repository.prefix, "")
     shared_entries = {
@@ -88,7 +92,8 @@ def _read_commit(repository: DraftRepository, git: Repository, commit: str) -> _
         and entry.size <= MAX_FILE_BYTES
     }
     _require_small_tree(len(shared_entries), sum(entry.size for entry in shared_entries.values()))
-    contents = read_blobs(git, [entry.blob for entry in shared_entries.values()], MAX_FILE_BYTES)
+    new_blobs = {entry.blob for entry in shared_entries.values()} - contents.keys()
+    contents |= read_blobs(git, sorted(new_blobs), MAX_FILE_BYTES)
     tree = _Tree({}, {}, {})
     for path, entry in entries.items():
         if path not in shared_entries or entry.blob not in contents:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 from collections.abc import Iterable, Iterator, Mapping
 from posixpath import basename, dirname
 
+import yaml
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
+from interlock.core.formats.documents import AliasLimitError, BoundedLoader
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files, skim_file
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.layers import read_yaml_layer
@@ -27,10 +30,25 @@ def choose_kustomize_command() -> tuple[str, str]:
 
 
 def run_kustomize(files: Files, folder: str) -> str:
+    for path, content in files.items():
+        if path.endswith((".yaml", ".yml")):
+            _require_small_aliases(path, content)
     program, verb = choose_kustomize_command()
     # Flux allows files outside a kustomization's folder. The sandbox holds only the inputs.
     argv = (find_program(program), verb, "--load-restrictor=LoadRestrictionsNone", f"./{folder}")
     return run_on_files(argv, files, only_reads=True)
+
+
+def _require_small_aliases(path: str, content: bytes) -> None:
+    """Kustomize would spend all its time and memory on nested aliases. It judges the syntax itself."""
+    if not re.search(rb"[\s\[,]\*\w", content):
+        return
+    try:
+        list(yaml.compose_all(content, BoundedLoader))
+    except AliasLimitError as error:
+        raise BadInput(f"{path} cannot be read: {error}") from None
+    except yaml.YAMLError:
+        return
 
 
 def find_kustomization_file(files: Files, folder: str) -> str:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
+from functools import lru_cache
 from posixpath import dirname, join
 
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files, skim_file
@@ -15,23 +16,37 @@ from interlock.tools.rendering.basis.model import Target
 
 HCL_SUFFIXES = (".tf", ".tofu", ".tfvars", ".hcl")
 DOCUMENT_SUFFIXES = (".md", ".markdown", ".rst", ".adoc")
-_COMMENT_PATTERN = re.compile(r"(?m)(?:^|\s)(?:#|//).*")
-_FILE_READ_PATTERN = re.compile(rb"file\w*\(|read_terragrunt_config|var_files|var-file")
-_PATH_LITERAL_PATTERN = re.compile(r'(file\(\s*)?"([^"\s]*[./][^"\s]*)(?=")')
+_COMMENT_PATTERN = re.compile(r"(?:#(?<!\S#)|//(?<!\S//)).*")
+_READ_PATTERN = re.compile(r'(file\w*|read_terragrunt_config|find_in_parent_folders)\(\s*"')
+_OPEN_READ_PATTERN = re.compile(
+    rb'fileset\(|(?:file\w*|read_terragrunt_config)\(\s*+(?!find_in_parent_folders\(|"(?:\$\{path\.\w+\}/)?[\w./-])'
+)
+"""A call that reads a file whose path starts with something computed."""
+_PATH_LITERAL_PATTERN = re.compile(r'"([^"\s./]*+[./][^"\s]*+)(?=")')
 _OWN_FOLDER_PATTERN = re.compile(r"^\$\{(?:path\.module|get_terragrunt_dir\(\))\}/")
 _ROOT_FOLDER_PATTERN = re.compile(r"^\$\{path\.(?:root|cwd)\}/")
 _COMPUTED_PATTERN = re.compile(r"\$\{[^{}]*\}|%[sdv]|\*+")
-_SPACED_INTERPOLATION_PATTERN = re.compile(r'\$\{[^{}\s"]*[\s"][^{}]*\}')
+_SPACED_INTERPOLATION_PATTERN = re.compile(r'\$\{[^{}\s"]*+[\s"][^{}]*+\}')
 
 
 @dataclass(frozen=True, slots=True)
 class _Literal:
-    """A text that may be a path. `folder` is where it starts, or None if the code does not say."""
+    """A text that may be a path. `folder` is where it starts, or None if the code does not say.
+
+    `reading_function` is '' unless it is the argument of such a function.
+    """
 
     pattern: str
     folder: str | None
-    is_text_read: bool
+    reading_function: str
     may_be_folder: bool
+
+    def iter_patterns(self, default_folders: Iterable[str]) -> Iterator[str]:
+        for folder in default_folders if self.folder is None else [self.folder]:
+            pattern = join_repository_path(folder, self.pattern.lstrip("/"))
+            yield pattern
+            if self.may_be_folder:
+                yield f"{pattern}/*"
 
 
 def can_terraform_read(files: Files, paths: Collection[str]) -> bool:
@@ -55,12 +70,9 @@ def select_terraform_inputs(files: Files, target: Target, paths: frozenset[str])
         path for path in paths - target.paths if not path.endswith((".tf", ".tofu", "terragrunt.hcl"))
     ]
     inputs = (paths & target.paths).union(list_named_documents(files, target, other_paths))
-    data_paths = [path for path in other_paths if not path.endswith(DOCUMENT_SUFFIXES)]
-    if not data_paths or not any(
-        skim_file(files, path, _reads_files) for path in _list_code_paths(files, target)
-    ):
-        return inputs
-    return inputs.union(_match_paths(files, data_paths, _iter_patterns(files, target, is_loose=True)))
+    if data_paths := [path for path in other_paths if not path.endswith(DOCUMENT_SUFFIXES)]:
+        return inputs.union(_match_paths(files, data_paths, _iter_read_patterns(files, target)))
+    return inputs
 
 
 def list_named_documents(
@@ -71,50 +83,53 @@ def list_named_documents(
     With `skips_text_reads`, the arguments of `file()` and `templatefile()` do not count.
     """
     documents = [path for path in paths if path.endswith(DOCUMENT_SUFFIXES)]
-    if not documents:
-        return []
-    return _match_paths(files, documents, _iter_patterns(files, target, skips_text_reads=skips_text_reads))
+    patterns = (
+        pattern
+        for code_path in (_list_code_paths(files, target) if documents else ())
+        for literal in skim_file(files, code_path, _list_literals)
+        if not (skips_text_reads and literal.reading_function == "file")
+        for pattern in literal.iter_patterns([target.folder or ""])
+    )
+    return _match_paths(files, documents, patterns)
 
 
 def _list_code_paths(files: Files, target: Target) -> list[str]:
     return [path for path in target.paths if path.endswith(HCL_SUFFIXES) and path in files]
 
 
-def _iter_patterns(
-    files: Files, target: Target, *, is_loose: bool = False, skips_text_reads: bool = False
-) -> Iterator[str]:
-    """With `is_loose`, a path without a known start can be joined to any folder of the root or the module."""
-    for code_path in _list_code_paths(files, target):
+def _iter_read_patterns(files: Files, target: Target) -> Iterator[str]:
+    """Yield the arguments of the reading functions. If the start of one is computed, any literal may be part of it."""
+    code_paths = _list_code_paths(files, target)
+    has_open_read = any(skim_file(files, path, _has_open_read) for path in code_paths)
+    for code_path in code_paths:
+        folders = [target.folder or "", dirname(code_path)]
         for literal in skim_file(files, code_path, _list_literals):
-            if literal.is_text_read and skips_text_reads:
+            if literal.reading_function or has_open_read:
+                yield from literal.iter_patterns(folders)
+            if not has_open_read or literal.folder is not None or ".." in literal.pattern:
                 continue
-            folders = [(target.folder or "") if literal.folder is None else literal.folder]
-            if literal.folder is None and is_loose:
-                folders = [*folders, dirname(code_path)]
-                folders += [join(folder, "*") for folder in folders if ".." not in literal.pattern]
-                if literal.pattern.startswith("*/") and re.search(r"/[\w-]", literal.pattern):
-                    yield from (literal.pattern, literal.pattern.removeprefix("*/"))
-            for folder in folders:
-                pattern = join_repository_path(folder, literal.pattern.lstrip("/"))
-                yield pattern
-                if literal.may_be_folder:
-                    yield f"{pattern}/*"
+            yield from literal.iter_patterns([join(folder, "*") for folder in folders])
+            if literal.pattern.startswith("*/") and re.search(r"/[\w-].*\.\w+$", literal.pattern):
+                yield from (literal.pattern, literal.pattern.removeprefix("*/"))  # it may start at the root
+
+
+def _has_open_read(_path: str, content: bytes) -> bool:
+    return bool(_OPEN_READ_PATTERN.search(content))
 
 
 def _match_paths(files: Files, paths: Collection[str], patterns: Iterable[str]) -> list[str]:
     named_paths: set[str] = set()
     for pattern in set(patterns):
-        if "*" not in pattern:
-            named_paths.update([pattern] if pattern in paths else [])
-        elif (matches := [path for path in paths if _matches_pattern(path, pattern)]) and not _matches_code(
-            files, pattern
-        ):
+        matches = [path for path in paths if _matches_pattern(path, pattern)]
+        if matches and not (pattern.endswith("*") and _matches_code(files, pattern)):
             named_paths.update(matches)
     return sorted(named_paths)
 
 
 def _matches_pattern(path: str, pattern: str) -> bool:
     """Find the fixed parts in their order. `fnmatch` would compile each of the many patterns."""
+    if "*" not in pattern:
+        return path == pattern
     first_part, *middle_parts, last_part = pattern.split("*")
     if not (path.startswith(first_part) and path.endswith(last_part)):
         return False
@@ -136,32 +151,32 @@ def _matches_code(files: Files, pattern: str) -> bool:
     )
 
 
-def _reads_files(_path: str, content: bytes) -> bool:
-    return bool(_FILE_READ_PATTERN.search(content))
-
-
 def _list_literals(path: str, content: bytes) -> frozenset[_Literal]:
     code = _COMMENT_PATTERN.sub("", content.decode(errors="replace"))
-    # An interpolation with quotes both holds literals and is a part of one.
-    matches = {
-        *_PATH_LITERAL_PATTERN.findall(code),
-        *_PATH_LITERAL_PATTERN.findall(_SPACED_INTERPOLATION_PATTERN.sub("*", code)),
-    }
     literals = set()
-    for read_call, text in matches:
-        own_text = _OWN_FOLDER_PATTERN.sub("", text)
-        pattern = _COMPUTED_PATTERN.sub("*", _ROOT_FOLDER_PATTERN.sub("", own_text))
-        if re.search(r"\w", pattern) and not re.search(r"[:{}\\]", pattern):
-            # A single word is more often a name than a folder.
-            folder = dirname(path) if own_text != text else None
-            literals.add(_Literal(pattern, folder, is_text_read=bool(read_call), may_be_folder="/" in text))
+    # An interpolation with quotes both holds literals and is a part of one.
+    for text in {code, _SPACED_INTERPOLATION_PATTERN.sub("*", code)}:
+        functions = {match.end(): match[1] for match in _READ_PATTERN.finditer(text)}
+        for match in _PATH_LITERAL_PATTERN.finditer(text):
+            if pattern := _convert_to_pattern(match[1]):
+                folder = dirname(path) if _OWN_FOLDER_PATTERN.match(match[1]) else None
+                function = functions.get(match.start(1), "")
+                # A single word is more often a name than a folder.
+                literals.add(_Literal(pattern, folder, function, may_be_folder="/" in match[1]))
     return frozenset(literals)
+
+
+@lru_cache(maxsize=4096)
+def _convert_to_pattern(text: str) -> str:
+    """Return '' for a text that is no path."""
+    pattern = _COMPUTED_PATTERN.sub("*", _ROOT_FOLDER_PATTERN.sub("", _OWN_FOLDER_PATTERN.sub("", text)))
+    return pattern if re.search("[A-Za-z0-9]", pattern) and not re.search(r"[:{}\\]", pattern) else ""
 
 
 def _list_path_endings(path: str, content: bytes) -> frozenset[str]:
     """Return the last step of each path that has letters. A file that a literal names has that step too."""
-    steps = (
-        [step for step in literal.pattern.split("/") if re.search(r"\w", step)]
-        for literal in _list_literals(path, content)
-    )
-    return frozenset(named_steps[-1] for named_steps in steps)
+    endings = set()
+    for literal in _list_literals(path, content):
+        steps = [step for step in literal.pattern.split("/") if step.strip("*._-")]
+        endings.add(steps[-1])
+    return frozenset(endings)
