@@ -9,7 +9,6 @@ Guarantees: the database is opened at the schema that this code knows. A write i
 
 from __future__ import annotations
 
-import json
 import sqlite3
 import threading
 import time
