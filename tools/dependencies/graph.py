@@ -9,6 +9,7 @@ from typing import Literal
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
 from interlock.core.clusters.prefetch import prefetch_lists
+from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.strict_model import StrictModel
 from interlock.tools.dependencies.addresses import (
@@ -149,9 +150,10 @@ class DependencyGraph:
     def add_ingress_edges(self, namespace: str) -> None:
         """Add an edge from each Ingress of a namespace to the Services that it routes to."""
         for ingress in self.inventory.list_objects("ingresses", namespace):
-            for route, name in _iter_ingress_routes(ingress):
-                service = ObjectRef("Service", namespace, name)
-                self.add_edge(Edge(source=build_ref(ingress), target=service, kind="routes", evidence=route))
+            for route in list_service_routes(ingress):
+                service = ObjectRef("Service", namespace, route.service)
+                rule = "default backend" if route.is_default else (route.host or "*") + route.path
+                self.add_edge(Edge(source=build_ref(ingress), target=service, kind="routes", evidence=rule))
 
     def iter_settings(self, workload: KubeObject) -> Iterator[Setting]:
         """Yield a workload's settings. In a namespace that was only searched, the ConfigMaps that matched count."""
@@ -284,12 +286,3 @@ def _build_call_edge(source: ObjectRef, target: ObjectRef, host: str, setting: S
         evidence=evidence,
         is_telemetry=is_telemetry_setting(setting.key),
     )
-
-
-def _iter_ingress_routes(ingress: KubeObject) -> Iterator[tuple[str, str]]:
-    if name := ingress.get_text("spec", "defaultBackend", "service", "name"):
-        yield "default backend", name
-    for rule in ingress.get_children("spec", "rules"):
-        for path in rule.get_children("http", "paths"):
-            if name := path.get_text("backend", "service", "name"):
-                yield f"{rule.get_text('host') or '*'}{path.get_text('path')}", name

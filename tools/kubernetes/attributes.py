@@ -17,6 +17,7 @@ from interlock.core.clock import format_short_age, format_time
 from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import TERMINAL_PHASES, compute_pod_status
 from interlock.core.clusters.pod_template import get_pod_template
+from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.clusters.rules.placement import format_node_status
 from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView
@@ -185,16 +186,10 @@ def _extract_service_attributes(service: KubeObject) -> Attributes:
 
 
 def _extract_ingress_attributes(ingress: KubeObject) -> Attributes:
-    rules = ingress.get_children("spec", "rules")
-    paths = [path for rule in rules for path in rule.get_children("http", "paths")]
-    service_names = [
-        http_path.get_text("backend", "service", "name") or http_path.get_text("backend", "serviceName")
-        for http_path in paths
-    ]
-    service_names.append(ingress.get_text("spec", "defaultBackend", "service", "name"))
+    routes = sorted(list_service_routes(ingress), key=lambda route: route.is_default)
     return {
-        "hosts": [rule.get_text("host") or "*" for rule in rules],
-        "backend": [f"{ingress.namespace}/{name}" for name in dict.fromkeys(service_names) if name],
+        "hosts": [rule.get_text("host") or "*" for rule in ingress.get_children("spec", "rules")],
+        "backend": [*dict.fromkeys(f"{ingress.namespace}/{route.service}" for route in routes)],
     }
 
 

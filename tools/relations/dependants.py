@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.relations import Dependant
+from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.inputs.graph import build_object_ref
@@ -127,24 +128,12 @@ def _is_service_in_route_namespace(backend: JsonView, route: KubeObject) -> bool
 
 
 def _group_ingress_hosts_by_service(ingress: KubeObject) -> dict[str, list[str]]:
-    """Return the hosts that an Ingress routes to each Service, by Service name.
-
-    A backend has `service.name` in networking.k8s.io/v1 and `serviceName` in v1beta1.
-    """
+    """Return the hosts that an Ingress routes to each Service, by Service name."""
     hosts: dict[str, list[str]] = {}
-    for backend in (ingress.get_child("spec", "defaultBackend"), ingress.get_child("spec", "backend")):
-        if backend:
-            hosts.setdefault(_get_backend_service_name(backend), []).append("what no rule names")
-    for rule in ingress.get_children("spec", "rules"):
-        for path in rule.get_children("http", "paths"):
-            hosts.setdefault(_get_backend_service_name(path.get_child("backend")), []).append(
-                rule.get_text("host") or "every host"
-            )
+    for route in list_service_routes(ingress):
+        host = "what no rule names" if route.is_default else route.host or "every host"
+        hosts.setdefault(route.service, []).append(host)
     return hosts
-
-
-def _get_backend_service_name(backend: JsonView) -> str:
-    return backend.get_text("service", "name") or backend.get_text("serviceName")
 
 
 def _find_selecting_services(

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from interlock.core.assessment.cluster import ClusterChange, Harm, name_object
 from interlock.core.assessment.connections import Connection, ConnectionIndex
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.rules.ingresses import list_rule_routes
 from interlock.core.text.wording import format_name_list
 
 _WIDEST_SPECIFIC_PREFIX = {4: 8, 6: 16}
@@ -304,12 +305,5 @@ def _iter_ingress_routes(ref: ObjectRef, before: KubeObject, after: KubeObject) 
 
 
 def _map_routes(ingress: KubeObject) -> dict[str, str]:
-    routes = {}
-    for rule in ingress.get_children("spec", "rules"):
-        for path in rule.get_children("http", "paths"):
-            service = path.get_child("backend", "service")
-            port = service.get_text("port", "number") or service.get_text("port", "name")
-            routes[(rule.get_text("host") or "*") + path.get_text("path")] = (
-                f"{service.get_text('name')}:{port}"
-            )
-    return routes
+    routes = list_rule_routes(ingress)
+    return {(route.host or "*") + route.path: f"{route.service}:{route.port}" for route in routes}

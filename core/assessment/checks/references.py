@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from interlock.core.assessment.cluster import ClusterChange, ClusterState, Harm, get_scale_target
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec, list_pod_spec_references
+from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.formats.placeholders import is_known
 
 _SECRET_NAME_PATHS = {
@@ -154,13 +155,9 @@ def _iter_pod_links(workload: KubeObject) -> Iterator[Link]:
 
 def _iter_ingress_links(ingress: KubeObject) -> Iterator[Link]:
     yield ObjectRef("IngressClass", "", ingress.get_text("spec", "ingressClassName")), ""
-    services = [ingress.get_child("spec", "defaultBackend", "service")]
-    for rule in ingress.get_children("spec", "rules"):
-        services += [path.get_child("backend", "service") for path in rule.get_children("http", "paths")]
-    for service in services:
-        port = service.get_text("port", "number") or service.get_text("port", "name")
-        if port != "use-annotation":  # an action of the AWS load balancer controller
-            yield ObjectRef("Service", ingress.namespace, service.get_text("name")), port
+    for route in list_service_routes(ingress):
+        if route.port != "use-annotation":  # an action of the AWS load balancer controller
+            yield ObjectRef("Service", ingress.namespace, route.service), route.port
     if not any(
         name.startswith(("cert-manager.io/", "kubernetes.io/tls-acme")) for name in ingress.annotations
     ):

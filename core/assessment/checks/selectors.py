@@ -15,6 +15,7 @@ from interlock.core.assessment.cluster import (
 )
 from interlock.core.clusters.objects import KubeObject, ObjectRef, get_owning_workload_name
 from interlock.core.clusters.pod_template import map_container_ports
+from interlock.core.clusters.rules.ingresses import list_rule_routes
 from interlock.core.clusters.selectors import format_label_selector, matches_label_selector
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
@@ -125,10 +126,9 @@ def _iter_route_conflicts(state: ClusterState, namespace: str) -> Iterator[Harm]
         if any(name.endswith("/canary") for name in ingress.annotations):
             continue
         ingress_class = ingress.get_text("spec", "ingressClassName")
-        for rule in ingress.get_children("spec", "rules"):
-            for path in rule.get_children("http", "paths") if rule.get_text("host") else ():
-                route = rule.get_text("host") + path.get_text("path")
-                owners_by_route.setdefault((ingress_class, route), set()).add(ref)
+        for rule in list_rule_routes(ingress):
+            if rule.host:
+                owners_by_route.setdefault((ingress_class, rule.host + rule.path), set()).add(ref)
     for (_, route), owners in owners_by_route.items():
         for ref in sorted(owners & state.changed_refs):
             if ref.namespace == namespace and len(owners) > 1:

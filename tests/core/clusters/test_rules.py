@@ -3,6 +3,7 @@
 import pytest
 
 from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.clusters.rules.kinds import pluralize_kind
 from interlock.core.clusters.rules.network_policies import (
     Access,
@@ -210,3 +211,10 @@ def test_a_kind_gets_the_plural_of_its_resource():
         "elasticsearches",
     ]
     assert [pluralize_kind(kind) for kind in kinds] == plurals
+
+
+def test_both_ingress_versions_give_the_same_routes() -> None:
+    current = JsonView({"spec": {"defaultBackend": {"service": {"name": "web", "port": {"number": 80}}}}})
+    beta = JsonView({"spec": {"backend": {"serviceName": "web", "servicePort": 80}}})
+    assert list_service_routes(beta) == list_service_routes(current)
+    assert [(route.service, route.port) for route in list_service_routes(beta)] == [("web", "80")]

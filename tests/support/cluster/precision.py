@@ -26,7 +26,7 @@ import yaml
 from evals.scenarios.kubelet import Kubelets
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject
-from interlock.tools.diagnose.checks.ingress_backend import iter_ingress_backend_services
+from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.tools.diagnose.collection.log_collection import collect_diagnosis_logs
 from interlock.tools.diagnose.engine import run_diagnosis_checks
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
@@ -72,11 +72,7 @@ def with_what_they_lead_to(folder: Path) -> list[Json]:
     """The manifests of a folder, and those of the folder above that are named like a backend which it lacks."""
     own = manifests(folder)
     ingresses = [KubeObject(item, "ingresses") for item in own if item["kind"] == "Ingress"]
-    named = {
-        service.get_text("name")
-        for ingress in ingresses
-        for service in iter_ingress_backend_services(ingress)
-    }
+    named = {route.service for ingress in ingresses for route in list_service_routes(ingress)}
     lacking = named - {item["metadata"]["name"] for item in own if item["kind"] == "Service"}
     return [*own, *(item for item in manifests(folder.parent) if item["metadata"]["name"] in lacking)]
 

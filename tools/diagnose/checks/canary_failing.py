@@ -17,6 +17,7 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.rules.ingresses import list_rule_routes
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
@@ -125,12 +126,9 @@ def _map_routes_to_workloads(
 ) -> dict[tuple[str, str], ObjectRef]:
     """Map each host and path of an Ingress to the workload behind it."""
     return {
-        (rule.get_text("host"), path.get_text("path")): workload
-        for rule in ingress.get_children("spec", "rules")
-        for path in rule.get_children("http", "paths")
-        for workload in context.list_service_workloads(
-            ObjectRef("Service", ingress.namespace, path.get_text("backend", "service", "name"))
-        )
+        (route.host, route.path): workload
+        for route in list_rule_routes(ingress)
+        for workload in context.list_service_workloads(ObjectRef("Service", ingress.namespace, route.service))
     }
 
 

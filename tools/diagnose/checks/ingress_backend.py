@@ -12,8 +12,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import KubeObject
-from interlock.core.formats.json_view import JsonView
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import (
     build_brief_from_facts,
@@ -30,10 +30,7 @@ def find_broken_ingress_backends(context: DiagnosisContext) -> Iterator[Finding]
     """Yield one finding for each distinct Ingress backend whose Service or port does not exist."""
     for ingress in context.list_optional_objects("ingresses"):
         services = context.get_objects_by_name("services", ingress.namespace)
-        backends = {
-            (backend.get_text("name"), _read_backend_port(backend)): None
-            for backend in iter_ingress_backend_services(ingress)
-        }
+        backends = dict.fromkeys((route.service, route.port) for route in list_service_routes(ingress))
         for service_name, port in backends if services is not None else ():
             finding = _build_broken_backend_finding(
                 context, ingress, (services or {}).get(service_name), service_name, port
@@ -42,21 +39,10 @@ def find_broken_ingress_backends(context: DiagnosisContext) -> Iterator[Finding]
                 yield finding
 
 
-def iter_ingress_backend_services(ingress: KubeObject) -> Iterator[JsonView]:
-    """Yield the Service references of the Ingress's default backend and of its rules."""
-    paths = [
-        path for rule in ingress.get_children("spec", "rules") for path in rule.get_children("http", "paths")
-    ]
-    for backend in (
-        ingress.get_child("spec", "defaultBackend"),
-        *(path.get_child("backend") for path in paths),
-    ):
-        if backend.get_text("service", "name"):
-            yield backend.get_child("service")
-
-
-def _read_backend_port(service: JsonView) -> str:
-    return service.get_text("port", "name") or service.get_text("port", "number")
+def find_ingress_workload(context: DiagnosisContext, ingress: KubeObject) -> ObjectRef | None:
+    """Return the workload behind the Ingress's Services, or one with a similar name."""
+    service_names = (route.service for route in list_service_routes(ingress))
+    return find_workload_by_similar_name(context, ingress.namespace, *service_names, ingress.name)
 
 
 def _build_broken_backend_finding(

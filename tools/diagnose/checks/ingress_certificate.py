@@ -15,12 +15,8 @@ from dataclasses import replace
 from datetime import timedelta
 
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.checks.ingress_backend import iter_ingress_backend_services
-from interlock.tools.diagnose.findings.object_findings import (
-    build_brief_from_facts,
-    build_object_finding,
-    find_workload_by_similar_name,
-)
+from interlock.tools.diagnose.checks.ingress_backend import find_ingress_workload
+from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
@@ -51,8 +47,7 @@ def find_missing_ingress_tls_secrets(context: DiagnosisContext) -> Iterator[Find
                 if uses_cert_manager
                 else f"create Secret {secret_name} or correct its name"
             )
-            service_names = (service.get_text("name") for service in iter_ingress_backend_services(ingress))
-            workload = find_workload_by_similar_name(context, ingress.namespace, *service_names, ingress.name)
+            workload = find_ingress_workload(context, ingress)
             problem = f"wants its certificate from Secret {secret_name}, which does not exist"
             finding = build_object_finding(
                 "ingress_certificate",

@@ -13,12 +13,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.checks.ingress_backend import iter_ingress_backend_services
-from interlock.tools.diagnose.findings.object_findings import (
-    build_brief_from_facts,
-    build_object_finding,
-    find_workload_by_similar_name,
-)
+from interlock.tools.diagnose.checks.ingress_backend import find_ingress_workload
+from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
@@ -43,8 +39,7 @@ def find_ingresses_with_missing_class(context: DiagnosisContext) -> Iterator[Fin
             if classes
             else f"install the controller of {class_name}"
         )
-        service_names = (service.get_text("name") for service in iter_ingress_backend_services(ingress))
-        workload = find_workload_by_similar_name(context, ingress.namespace, *service_names, ingress.name)
+        workload = find_ingress_workload(context, ingress)
         yield build_object_finding(
             "ingress_class", build_object_ref(ingress), problem, next_step, workload=workload
         )

@@ -16,9 +16,9 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks import dns_failure, missing_reference
-from interlock.tools.diagnose.checks.ingress_backend import iter_ingress_backend_services
 from interlock.tools.diagnose.findings.object_findings import (
     build_brief_from_facts,
     build_object_finding,
@@ -124,12 +124,8 @@ def _iter_missing_services_from_logs(context: DiagnosisContext) -> Iterator[Abse
 def _iter_missing_ingress_services(context: DiagnosisContext) -> Iterator[AbsentObject]:
     for ingress in context.list_optional_objects("ingresses"):
         services, ref = context.get_objects_by_name("services", ingress.namespace), build_object_ref(ingress)
-        for name in (
-            {service.get_text("name") for service in iter_ingress_backend_services(ingress)}
-            if services is not None
-            else ()
-        ):
-            if name not in (services or ()):
+        for name in {route.service for route in list_service_routes(ingress)}:
+            if services is not None and name not in services:
                 workload = find_workload_by_similar_name(context, ref.namespace, name, ref.name) or ref
                 yield AbsentObject(ref, workload, ObjectRef("Service", ref.namespace, name))
 

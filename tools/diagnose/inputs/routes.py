@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.text.linear_regex import compile_linear
 
 _CONTROLLER_PATTERN = compile_linear(r"ingress")
@@ -101,20 +102,8 @@ def parse_request_host(text: str) -> str:
 
 
 def _iter_ingress_routes(ingress: KubeObject) -> Iterator[Route]:
-    rule_backends = [
-        (rule.get_text("host"), http_path.get_text("path"), http_path.get_child("backend", "service"))
-        for rule in ingress.get_children("spec", "rules")
-        for http_path in rule.get_children("http", "paths")
-    ]
-    default_backend = ingress.get_child("spec", "defaultBackend", "service")
-    hosts = [rule.get_text("host") for rule in ingress.get_children("spec", "rules")] or [""]
-    for host, path, backend in (*rule_backends, *((host, "", default_backend) for host in hosts)):
-        if backend.get_text("name"):
-            service = ObjectRef("Service", ingress.namespace, backend.get_text("name"))
-            yield Route(
-                ingress,
-                host,
-                path,
-                service,
-                backend.get_text("port", "number") or backend.get_text("port", "name"),
-            )
+    rule_hosts = [rule.get_text("host") for rule in ingress.get_children("spec", "rules")] or [""]
+    for route in sorted(list_service_routes(ingress), key=lambda route: route.is_default):
+        service = ObjectRef("Service", ingress.namespace, route.service)
+        for host in rule_hosts if route.is_default else [route.host]:
+            yield Route(ingress, host, route.path, service, route.port)
