@@ -10,7 +10,11 @@ from functools import cached_property
 from interlock.core.assessment.live_objects import LiveObjects, Objects
 from interlock.core.assessment.model import ChangeRule, FindingLevel
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
-from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
+from interlock.core.clusters.pod_template import (
+    get_pod_spec,
+    get_pod_template,
+    list_spec_containers,
+)
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.formats.json_view import JsonView
 
@@ -219,8 +223,7 @@ def get_pod_labels(workload: JsonView) -> dict[str, str]:
 
 
 def list_containers(workload: JsonView) -> list[JsonView]:
-    spec = get_pod_spec(workload)
-    return [*spec.get_children("containers"), *spec.get_children("initContainers")]
+    return list_spec_containers(get_pod_spec(workload))
 
 
 def get_scale_target(autoscaler: KubeObject) -> ObjectRef:

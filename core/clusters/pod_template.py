@@ -34,6 +34,23 @@ def get_pod_spec(workload: JsonView) -> JsonView:
     return get_pod_template(workload).get_child("spec")
 
 
+def list_spec_containers(pod_spec: JsonView) -> list[JsonView]:
+    """Return the containers of a pod spec, followed by its init containers."""
+    return [*pod_spec.get_children("containers"), *pod_spec.get_children("initContainers")]
+
+
+def list_claim_names(pod_spec: JsonView) -> list[str]:
+    """Return the names of the PersistentVolumeClaims among a pod spec's volumes."""
+    volumes = pod_spec.get_children("volumes")
+    return [name for volume in volumes if (name := volume.get_text("persistentVolumeClaim", "claimName"))]
+
+
+def collect_secret_names(pod_spec: JsonView, *usages: Usage) -> set[str]:
+    """Return the names of the Secrets that a pod spec uses in one of these ways."""
+    references = list_pod_spec_references(pod_spec)
+    return {entry.name for entry in references if entry.kind == "Secret" and entry.usage in usages}
+
+
 def map_container_ports(containers: Iterable[JsonView]) -> dict[str, str]:
     """Return each declared port's number, by its name and by its number."""
     ports = (port for container in containers for port in container.get_children("ports"))

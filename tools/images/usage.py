@@ -6,9 +6,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.clusters.pod_template import (
+    get_pod_spec,
+    list_spec_containers,
+)
 from interlock.core.formats.image_names import ImageReference, parse_image_reference
-from interlock.core.formats.json_view import JsonView
 from interlock.tools.dependencies.graph import DependencyGraph
 from interlock.tools.dependencies.inventory import Inventory
 
@@ -62,7 +64,7 @@ def find_workload_images(
     workloads = graph.workloads.keys() & graph.find_subject_workloads(namespace, name)
     uses_by_image: dict[ImageReference, list[ImageUse]] = {}
     for workload in sorted(workloads):
-        for container in _list_containers(get_pod_spec(graph.workloads[workload])):
+        for container in list_spec_containers(get_pod_spec(graph.workloads[workload])):
             image = container.get_text("image")
             if reference := parse_image_reference(image):
                 uses_by_image[reference] = []
@@ -86,16 +88,12 @@ def find_node_platforms(inventory: Inventory, uses: Sequence[ImageUse]) -> set[s
     }
 
 
-def _list_containers(pod_spec: JsonView) -> list[JsonView]:
-    return pod_spec.get_children("containers") + pod_spec.get_children("initContainers")
-
-
 def _iter_pod_uses(pod: KubeObject) -> Iterator[ImageUse]:
     image_ids = {
         status.get_text("name"): status.get_text("imageID").rpartition("://")[2]
         for key in ("containerStatuses", "initContainerStatuses")
         for status in pod.get_children("status", key)
     }
-    for container in _list_containers(pod.get_child("spec")):
+    for container in list_spec_containers(pod.get_child("spec")):
         if reference := parse_image_reference(container.get_text("image")):
             yield ImageUse(pod, reference, image_ids.get(container.get_text("name"), ""))

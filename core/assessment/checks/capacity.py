@@ -17,7 +17,10 @@ from interlock.core.assessment.cluster import (
     name_object,
 )
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.clusters.pod_template import (
+    get_pod_spec,
+    list_claim_names,
+)
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.rules.placement import (
     REQUIRED_NODE_AFFINITY_PATH,
@@ -138,9 +141,8 @@ def _iter_autoscaler_faults(state: ClusterState, namespace: str) -> Iterator[Har
 
 def _iter_shared_claims(state: ClusterState, namespace: str) -> Iterator[Harm]:
     for ref, workload in state.list_workloads(namespace).items():
-        volumes = get_pod_spec(workload).get_children("volumes")
-        names = {volume.get_text("persistentVolumeClaim", "claimName") for volume in volumes}
-        if not any(names) or state.count_replicas(workload) <= 1:
+        names = list_claim_names(get_pod_spec(workload))
+        if not names or state.count_replicas(workload) <= 1:
             continue
         for claim_ref, claim in state.list_objects("PersistentVolumeClaim", namespace).items():
             modes = claim.get_string_list("spec", "accessModes")

@@ -8,7 +8,7 @@ from enum import IntEnum
 from typing import Literal
 
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.formats.json_view import JsonView
+from interlock.core.clusters.pod_template import list_spec_containers
 
 Mesh = Literal["Istio", "Linkerd"]
 Access = Literal["allowed", "denied", "conditional", "unknown"]
@@ -49,7 +49,9 @@ class MeshPod(KubeObject):
     def mesh(self) -> Mesh | None:
         if self.is_ambient:
             return "Istio"
-        container_names = {container.get_text("name") for container in self._list_containers()}
+        container_names = {
+            container.get_text("name") for container in list_spec_containers(self.get_child("spec"))
+        }
         return next((mesh for mesh, name in _PROXY_NAMES.items() if name in container_names), None)
 
     @property
@@ -60,7 +62,7 @@ class MeshPod(KubeObject):
     def is_gateway(self) -> bool:
         return any(
             container.get_string_list("args")[:2] == ["proxy", "router"]
-            for container in self._list_containers()
+            for container in list_spec_containers(self.get_child("spec"))
         )
 
     @property
@@ -70,7 +72,7 @@ class MeshPod(KubeObject):
     def get_proxy_variable(self, name: str) -> str:
         values = (
             variable.get_text("value")
-            for container in self._list_containers()
+            for container in list_spec_containers(self.get_child("spec"))
             if container.get_text("name") in _PROXY_NAMES.values()
             for variable in container.get_children("env")
             if variable.get_text("name") == name
@@ -89,16 +91,17 @@ class MeshPod(KubeObject):
     def resolve_port(self, name_or_number: str) -> int | None:
         if name_or_number.isdecimal():
             return int(name_or_number)
-        ports = (port for container in self._list_containers() for port in container.get_children("ports"))
+        ports = (
+            port
+            for container in list_spec_containers(self.get_child("spec"))
+            for port in container.get_children("ports")
+        )
         numbers = (port.get_int("containerPort") for port in ports if port.get_text("name") == name_or_number)
         return next(numbers, None)
 
     def is_port_skipped(self, direction: Literal["inbound", "outbound"], port: int) -> bool:
         text = ",".join(self.annotations.get(key, "") for key in _SKIPPED_PORT_ANNOTATIONS[direction])
         return any(int(low) <= port <= int(high or low) for low, high in _PORT_RANGE_PATTERN.findall(text))
-
-    def _list_containers(self) -> list[JsonView]:
-        return self.get_children("spec", "containers") + self.get_children("spec", "initContainers")
 
 
 @dataclass(frozen=True)

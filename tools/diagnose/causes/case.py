@@ -7,7 +7,10 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.clusters.pod_template import (
+    get_pod_spec,
+    list_claim_names,
+)
 from interlock.tools.changes.model import GIT_ACTOR, Change, ChangeKind
 from interlock.tools.changes.recorded_changes import list_recorded_changes, select_changes_in_effect
 from interlock.tools.changes.timeline import TimelineEntry, is_cosmetic_field
@@ -72,20 +75,11 @@ class Case:
     def has_shared_volume_claim(self, other_workload: ObjectRef) -> bool:
         """Return whether the pods of both workloads mount the same PersistentVolumeClaim."""
         other_object = self.context.workloads.get(other_workload)
-        pod_specs = [pod.raw.get_child("spec") for pod in self.context.list_workload_pods(self.workload)]
-        claim_names = {
-            pod_volume.get_text("persistentVolumeClaim", "claimName")
-            for spec in pod_specs
-            for pod_volume in spec.get_children("volumes")
-        }
-        volumes = (
-            get_pod_spec(other_object).get_children("volumes")
-            if other_object and other_workload.namespace == self.namespace
-            else []
-        )
-        return any(
-            volume.get_text("persistentVolumeClaim", "claimName") in claim_names - {""} for volume in volumes
-        )
+        if not other_object or other_workload.namespace != self.namespace:
+            return False
+        claim_names = set(list_claim_names(get_pod_spec(other_object)))
+        pods = self.context.list_workload_pods(self.workload)
+        return any(claim_names.intersection(list_claim_names(pod.spec)) for pod in pods)
 
     def list_suspect_peers(self, root: Finding) -> list[ObjectRef]:
         """List the called workloads whose changes may explain the error.

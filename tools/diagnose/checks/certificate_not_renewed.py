@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.pod_template import collect_secret_names
 from interlock.core.text.linear_regex import LineBlocks, Match, compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks import certificate_expired
@@ -111,22 +112,8 @@ def _list_workload_certificates(context: DiagnosisContext, workload: ObjectRef) 
     If no Certificate object names such a Secret, the names come from the annotations of the Secrets. Their
     data is not used.
     """
-    secret_names = set()
-    for pod in context.list_workload_pods(workload)[:1]:
-        for volume in pod.raw.get_children("spec", "volumes"):
-            secret_names.add(volume.get_text("secret", "secretName"))
-            secret_names |= {
-                source.get_text("secret", "name") for source in volume.get_children("projected", "sources")
-            }
-        for spec in (container.spec for container in pod.containers):
-            secret_names |= {
-                env_variable.get_text("valueFrom", "secretKeyRef", "name")
-                for env_variable in spec.get_children("env")
-            }
-            secret_names |= {
-                env_source.get_text("secretRef", "name") for env_source in spec.get_children("envFrom")
-            }
-    secret_names.discard("")
+    pods = context.list_workload_pods(workload)
+    secret_names = collect_secret_names(pods[0].spec, "environment", "volume") if pods else set()
     if not secret_names:
         return []
     certificates = context.list_optional_in_namespace("certificates.cert-manager.io", workload.namespace)

@@ -16,14 +16,13 @@ from datetime import datetime
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import list_config_references
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
-
-_ALL_KEYS = ""
 
 
 def find_unread_config_edits(context: DiagnosisContext) -> Iterator[Finding]:
@@ -69,15 +68,8 @@ def _map_config_keys_to_starts(
 
 
 def _list_env_config_map_keys(container: JsonView) -> set[tuple[str, str]]:
-    key_refs = (
-        variable.get_child("valueFrom", "configMapKeyRef") for variable in container.get_children("env")
-    )
-    sources = {(key_ref.get_text("name"), key_ref.get_text("key")) for key_ref in key_refs}
-    sources |= {
-        (env_source.get_text("configMapRef", "name"), _ALL_KEYS)
-        for env_source in container.get_children("envFrom")
-    }
-    return {source for source in sources if source[0]}
+    references = list_config_references(JsonView({"containers": [dict(container.raw)]}))
+    return {(reference.name, reference.key) for reference in references if reference.kind == "ConfigMap"}
 
 
 def _find_key_write_time(config_map: KubeObject, key: str) -> datetime | None:

@@ -10,6 +10,7 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 
 from __future__ import annotations
 
+from interlock.core.clusters.pod_template import collect_secret_names
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.findings.log_check import build_log_pattern_check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -37,22 +38,8 @@ def _refine_credential_header_finding(context: DiagnosisContext, finding: Findin
         for line, _ in context.search_workload_log(finding.workload, PATTERN)
     ):
         return finding
-    container_specs = [
-        container.spec
-        for pod in context.list_workload_pods(finding.workload)[:1]
-        for container in pod.containers
-    ]
-    secret_names = {
-        env_var.get_text("valueFrom", "secretKeyRef", "name")
-        for spec in container_specs
-        for env_var in spec.get_children("env")
-    }
-    secret_names |= {
-        env_source.get_text("secretRef", "name")
-        for spec in container_specs
-        for env_source in spec.get_children("envFrom")
-    }
-    secret_names.discard("")
+    pods = context.list_workload_pods(finding.workload)
+    secret_names = collect_secret_names(pods[0].spec, "environment") if pods else set()
     secret_clause = f" in Secret {min(secret_names)}" if len(secret_names) == 1 else ""
     return finding.with_facts(
         what="cannot send its requests: its credential is no valid header value, probably for a trailing newline",

@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.formats.json_view import JsonView
+from interlock.core.clusters.pod_template import list_claim_names
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.phrases import format_target_names_suffix
@@ -24,6 +24,7 @@ from interlock.tools.diagnose.findings.signal_findings import (
     group_matching_signals,
 )
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.diagnose.inputs.volumes import find_workload_mounting_claim
 from interlock.tools.diagnose.model import Brief, Category, Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -58,7 +59,7 @@ def find_pending_volumes(context: DiagnosisContext) -> Iterator[Finding]:
             phase = claim.get_text("status", "phase")
             headline = Statement(f"{ref} is in phase {phase}", (build_get_object_call(ref),))
             category: Category = "configuration_error" if phase == "Pending" else "infrastructure"
-            yield Finding("pending_volume", category, ref, _find_workload_using_pvc(context, ref) or ref, headline, since=claim.created_at,
+            yield Finding("pending_volume", category, ref, find_workload_mounting_claim(context, ref) or ref, headline, since=claim.created_at,
                           facts={"claim": ref.name, "class": claim.get_text("spec", "storageClassName")})  # fmt: skip
 
 
@@ -66,7 +67,7 @@ def _build_pod_volume_wait_finding(context: DiagnosisContext, group: SignalGroup
     pod = context.pod_by_ref.get(group.subject)
     is_waiting = pod is not None and pod.phase == "Pending" and not pod.ready
     infrastructure_match = _INFRASTRUCTURE_FAILURE_PATTERN.search(group.primary_signal.reason_and_text)
-    facts = {"claim": _join_pvc_names(pod.raw.get_children("spec", "volumes")) if pod else ""}
+    facts = {"claim": ",".join(list_claim_names(pod.spec)) if pod else ""}
     return build_signal_finding(
         context, "pending_volume", "infrastructure" if infrastructure_match else "configuration_error", group,
         f"{group.subject} waits for a volume: {group.primary_signal.reason}", facts=facts, state=None if is_waiting or pod is None else "recovered",
@@ -82,25 +83,8 @@ def _build_unbound_pvc_finding(context: DiagnosisContext, group: SignalGroup) ->
         context, "pending_volume", "configuration_error", group, f"{group.subject} is not bound: {group.primary_signal.reason}",
         state="recovered" if is_bound else "active", facts={"claim": group.subject.name},
     )  # fmt: skip
-    workload = _find_workload_using_pvc(context, group.subject)
+    workload = find_workload_mounting_claim(context, group.subject)
     return claim_finding if workload is None else claim_finding.with_workload(workload)
-
-
-def _join_pvc_names(volumes: list[JsonView]) -> str:
-    return ",".join(
-        volume.get_text("persistentVolumeClaim", "claimName")
-        for volume in volumes
-        if volume.get_value("persistentVolumeClaim")
-    )
-
-
-def _find_workload_using_pvc(context: DiagnosisContext, claim: ObjectRef) -> ObjectRef | None:
-    for pod in context.pods:
-        if pod.raw.namespace == claim.namespace and claim.name in _join_pvc_names(
-            pod.raw.get_children("spec", "volumes")
-        ).split(","):
-            return pod.workload
-    return None
 
 
 def describe_passed_pending_volume_check(context: DiagnosisContext) -> str:

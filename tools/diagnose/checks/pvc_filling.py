@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from interlock.core.clusters.pod_template import list_claim_names
 from interlock.core.text.linear_regex import Match, compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.checks import shared_memory
@@ -51,9 +52,7 @@ _DATABASE_FULL_PATTERN = compile_whole_word_pattern(
 
 def _has_persistent_volume_claim(context: DiagnosisContext, group: LogLineGroup) -> bool:
     """Return whether a pod of the workload has a PersistentVolumeClaim, so that the full disk may be its own."""
-    pods = context.list_workload_pods(group.workload)
-    volumes = [volume for pod in pods for volume in pod.raw.get_children("spec", "volumes")]
-    return any(volume.get_text("persistentVolumeClaim", "claimName") for volume in volumes)
+    return any(list_claim_names(pod.spec) for pod in context.list_workload_pods(group.workload))
 
 
 def _extract_full_disk_owner(context: DiagnosisContext, line: WorkloadLogLine, match: Match) -> str | None:

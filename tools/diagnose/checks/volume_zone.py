@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.pod_template import list_claim_names
 from interlock.core.clusters.rules.placement import NodeTerms, list_pod_node_terms, list_volume_node_terms
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
@@ -76,8 +77,8 @@ def _describe_zone_conflict(
 
 def _iter_pod_persistent_volumes(context: DiagnosisContext, pod: Pod) -> Iterator[KubeObject]:
     claims = context.get_objects_by_name("persistentvolumeclaims", pod.ref.namespace) or {}
-    for pod_volume in pod.raw.get_children("spec", "volumes"):
-        claim = claims.get(pod_volume.get_text("persistentVolumeClaim", "claimName"))
+    for claim_name in list_claim_names(pod.spec):
+        claim = claims.get(claim_name)
         volume_name = claim.get_text("spec", "volumeName") if claim else ""
         volume = (
             (context.get_objects_by_name("persistentvolumes", "") or {}).get(volume_name)

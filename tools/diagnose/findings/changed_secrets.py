@@ -10,8 +10,8 @@ from datetime import datetime
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import collect_secret_names
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding, Statement, build_get_object_call
 
 
@@ -47,22 +47,18 @@ def suggest_restart_for_changed_secret(finding: Finding) -> str:
 
 def list_used_secret_names(context: DiagnosisContext, workload: ObjectRef) -> list[str]:
     """Return the names of the Secrets that the workload's containers get as environment variables or files."""
-    pods = context.list_workload_pods(workload)[:1]
-    mounted_names = {
-        volume.get_text("secret", "secretName")
-        for pod in pods
-        for volume in pod.raw.get_children("spec", "volumes")
-    }
-    return sorted({name for pod in pods for name in _collect_env_secret_names(pod)} | mounted_names - {""})
+    pods = context.list_workload_pods(workload)
+    return sorted(collect_secret_names(pods[0].spec, "environment", "volume")) if pods else []
 
 
 def find_secret_changed_after_start(context: DiagnosisContext, workload: ObjectRef) -> ChangedSecret | None:
     """Return the Secret that changed most recently after the workload's oldest pod was created, or None.
 
-    Only Secrets that the pods read as environment variables count.
+    Only Secrets that the pods read as environment variables count, because mounted files are updated
+    automatically.
     """
     pods = [pod for pod in context.list_workload_pods(workload) if pod.raw.created_at]
-    secret_names = {name for pod in pods for name in _collect_env_secret_names(pod)}
+    secret_names = {name for pod in pods for name in collect_secret_names(pod.spec, "environment")}
     if not secret_names:
         return None
     oldest_pod_created_at = min(pod.raw.created_at for pod in pods if pod.raw.created_at)
@@ -94,18 +90,3 @@ def read_last_data_change_time(kube_object: KubeObject) -> datetime | None:
         and (at := managed_field.get_time("time"))
     ]
     return max(write_times, default=None)
-
-
-def _collect_env_secret_names(pod: Pod) -> set[str]:
-    """Return the names of the Secrets that the containers got as environment variables at startup.
-
-    Mounted Secrets are omitted because their files are updated automatically.
-    """
-    names: set[str] = set()
-    for container in pod.containers:
-        names |= {source.get_text("secretRef", "name") for source in container.spec.get_children("envFrom")}
-        names |= {
-            variable.get_text("valueFrom", "secretKeyRef", "name")
-            for variable in container.spec.get_children("env")
-        }
-    return names - {""}

@@ -6,7 +6,10 @@ A cluster does not record this relationship, so every link found here is only pr
 from __future__ import annotations
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.clusters.pod_template import (
+    get_pod_spec,
+    list_claim_names,
+)
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import compile_linear, contains_whole_name
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
@@ -137,15 +140,12 @@ def _collect_configured_data_resources(context: DiagnosisContext, ref: ObjectRef
         for container in spec.get_children("containers")
         for env_entry in container.get_children("env")
     ]
-    claims = (
-        volume.get_text("persistentVolumeClaim", "claimName") for volume in spec.get_children("volumes")
-    )
     identifiers = {
         value
         for variable in variables
         if _RESOURCE_IDENTIFIER_PATTERN.match(value := variable.get_text("value"))
     }
-    return (identifiers | set(claims)) - {""}
+    return identifiers.union(list_claim_names(spec)) - {""}
 
 
 def _find_stopped_workloads(context: DiagnosisContext, namespace: str) -> set[ObjectRef]:

@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.clusters.pod_template import get_pod_spec
+from interlock.core.clusters.pod_template import (
+    get_pod_spec,
+    list_claim_names,
+)
 from interlock.core.evidence.gaps import report_gap
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.dependencies import list_hosts_in_errors
@@ -57,11 +60,8 @@ def iter_workload_related_objects(context: DiagnosisContext, workload: ObjectRef
         ObjectRef(reference.kind, namespace, reference.name)
         for reference in list_workload_config_references(context, workload)
     )
-    claim_names = (
-        volume.get_text("persistentVolumeClaim", "claimName")
-        for volume in get_pod_spec(workload_object).get_children("volumes")
-    )
-    yield from (ObjectRef("PersistentVolumeClaim", namespace, name) for name in claim_names if name)
+    claim_names = list_claim_names(get_pod_spec(workload_object))
+    yield from (ObjectRef("PersistentVolumeClaim", namespace, name) for name in claim_names)
     yield from (
         ref
         for ref in context.services

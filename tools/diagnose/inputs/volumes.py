@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.pod_template import list_claim_names
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 
 
@@ -24,7 +25,6 @@ def _is_waiting_for_first_consumer(context: DiagnosisContext, claim: KubeObject)
 def find_workload_mounting_claim(context: DiagnosisContext, claim: ObjectRef) -> ObjectRef | None:
     """Return the workload whose pods mount a PersistentVolumeClaim, or None."""
     for pod in context.pods:
-        volumes = pod.raw.get_children("spec", "volumes") if pod.ref.namespace == claim.namespace else ()
-        if any(volume.get_text("persistentVolumeClaim", "claimName") == claim.name for volume in volumes):
+        if pod.ref.namespace == claim.namespace and claim.name in list_claim_names(pod.spec):
             return pod.workload
     return None
