@@ -25,8 +25,7 @@ from interlock.approvals.framework.rollouts import (
     get_rollout_timeout_timestamp,
     has_on_delete_strategy,
 )
-from interlock.core.assessment.cluster import get_scale_target
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, get_scale_target
 from interlock.core.clusters.revisions import REVISION_RESOURCES, find_current_revision
 from interlock.core.clusters.selectors import format_label_selector
 from interlock.core.errors import BadInput, NotFound

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.model import ObjectVersions
-from interlock.core.assessment.cluster import WORKLOAD_KINDS, get_scale_target
+from interlock.core.assessment.cluster import WORKLOAD_KINDS
 from interlock.core.assessment.live_objects import LiveObjects
 from interlock.core.assessment.related_fields import collect_terms, limit_related_lines, list_related_lines
 from interlock.core.clusters.object_diff import Object, diff_objects, escape_invisible_chars, normalize_object
-from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, get_scale_target
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
 from interlock.core.redaction import Redactor
 

@@ -9,7 +9,7 @@ from functools import cached_property
 
 from interlock.core.assessment.live_objects import LiveObjects, Objects
 from interlock.core.assessment.model import ChangeRule, FindingLevel
-from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, get_scale_target
 from interlock.core.clusters.pod_template import (
     get_pod_spec,
     get_pod_template,
@@ -224,12 +224,6 @@ def get_pod_labels(workload: JsonView) -> dict[str, str]:
 
 def list_containers(workload: JsonView) -> list[JsonView]:
     return list_spec_containers(get_pod_spec(workload))
-
-
-def get_scale_target(autoscaler: KubeObject) -> ObjectRef:
-    target = autoscaler.get_child("spec", "scaleTargetRef")
-    default_kind = "Deployment" if autoscaler.kind == "ScaledObject" else ""
-    return ObjectRef(target.get_text("kind") or default_kind, autoscaler.namespace, target.get_text("name"))
 
 
 def get_claim_size(claim: JsonView) -> Decimal:

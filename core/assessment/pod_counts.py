@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from interlock.core.assessment.cluster import ClusterChange, get_scale_target
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.assessment.cluster import ClusterChange
+from interlock.core.clusters.objects import KubeObject, ObjectRef, get_scale_target
 
 _AUTOSCALER_KINDS = ("HorizontalPodAutoscaler", "ScaledObject")
 _COUNT_FIELDS = ("instances", "numberOfInstances", "replicas")

@@ -78,6 +78,13 @@ def build_ref(kube_object: KubeObject) -> ObjectRef:
     return ObjectRef(kube_object.kind, kube_object.namespace, kube_object.name)
 
 
+def get_scale_target(autoscaler: KubeObject) -> ObjectRef:
+    """Return what a HorizontalPodAutoscaler or a ScaledObject of KEDA scales."""
+    target = autoscaler.get_child("spec", "scaleTargetRef")
+    default_kind = "Deployment" if autoscaler.kind == "ScaledObject" else ""
+    return ObjectRef(target.get_text("kind") or default_kind, autoscaler.namespace, target.get_text("name"))
+
+
 def get_owning_workload_name(kube_object: KubeObject) -> str:
     """Return the name of an object's controller, or '' if it has none.
 

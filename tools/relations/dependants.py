@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, get_scale_target
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.relations import Dependant
 from interlock.core.clusters.rules.ingresses import list_service_routes
@@ -64,8 +64,7 @@ def _find_workload_dependants(reads: ClusterReads, subject: KubeObject) -> Itera
         ):
             yield Dependant(str(budget), "limits its disruptions")
     for scaler in context.list_objects("horizontalpodautoscalers"):
-        target = scaler.get_child("spec", "scaleTargetRef")
-        if (target.get_text("kind"), target.get_text("name")) == (workload.kind, workload.name):
+        if get_scale_target(scaler) == workload:
             yield Dependant(str(scaler), "scales it")
     yield from _find_service_routes_and_callers(reads, context, services, frozenset({subject_ref, workload}))
     yield from _describe_unserved_kinds(context)
@@ -249,10 +248,7 @@ def _find_node_dependants(reads: ClusterReads, subject: KubeObject) -> Iterator[
 
 
 def _find_autoscaler_target(reads: ClusterReads, subject: KubeObject) -> Iterator[Dependant]:
-    target = subject.get_child("spec", "scaleTargetRef")
-    yield Dependant(
-        str(ObjectRef(target.get_text("kind"), subject.namespace, target.get_text("name"))), "is scaled by it"
-    )
+    yield Dependant(str(get_scale_target(subject)), "is scaled by it")
 
 
 def _list_argocd_managed_objects(reads: ClusterReads, subject: KubeObject) -> Iterator[Dependant]:

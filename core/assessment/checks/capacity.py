@@ -12,11 +12,10 @@ from interlock.core.assessment.cluster import (
     ClusterState,
     Harm,
     get_pod_labels,
-    get_scale_target,
     list_containers,
     name_object,
 )
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, get_scale_target
 from interlock.core.clusters.pod_template import (
     get_pod_spec,
     list_claim_names,

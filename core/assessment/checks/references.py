@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.assessment.cluster import ClusterChange, ClusterState, Harm, get_scale_target
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.assessment.cluster import ClusterChange, ClusterState, Harm
+from interlock.core.clusters.objects import KubeObject, ObjectRef, get_scale_target
 from interlock.core.clusters.pod_template import get_pod_spec, list_pod_spec_references
 from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.formats.placeholders import is_known

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from interlock.core.assessment.cluster import ClusterChange, Harm, get_scale_target, name_object
+from interlock.core.assessment.cluster import ClusterChange, Harm, name_object
 from interlock.core.assessment.pod_counts import PodCounts, list_pod_counts
-from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.objects import ObjectRef, get_scale_target
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.text.wording import format_count
 

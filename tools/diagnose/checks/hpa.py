@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import timedelta
 
-from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.objects import ObjectRef, get_scale_target
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.phrases import quote_excerpt
@@ -75,10 +75,7 @@ def _find_maxed_autoscalers_in_events(context: DiagnosisContext) -> Iterator[Fin
 def _resolve_scale_target(context: DiagnosisContext, autoscaler_ref: ObjectRef) -> ObjectRef:
     for autoscaler in context.list_objects("horizontalpodautoscalers"):
         if (autoscaler.namespace, autoscaler.name) == (autoscaler_ref.namespace, autoscaler_ref.name):
-            kind = autoscaler.get_text("spec", "scaleTargetRef", "kind")
-            return ObjectRef(
-                kind, autoscaler.namespace, autoscaler.get_text("spec", "scaleTargetRef", "name")
-            )
+            return get_scale_target(autoscaler)
     same_name_workloads = [
         workload
         for workload in sorted(context.workloads)
@@ -106,11 +103,7 @@ def _quote_scale_up_reason(context: DiagnosisContext, autoscaler_ref: ObjectRef)
 def _find_autoscaler_condition_problems(context: DiagnosisContext) -> Iterator[Finding]:
     for autoscaler in context.list_objects("horizontalpodautoscalers"):
         ref = ObjectRef("HorizontalPodAutoscaler", autoscaler.namespace, autoscaler.name)
-        target = ObjectRef(
-            autoscaler.get_text("spec", "scaleTargetRef", "kind"),
-            autoscaler.namespace,
-            autoscaler.get_text("spec", "scaleTargetRef", "name"),
-        )
+        target = get_scale_target(autoscaler)
         limited_condition, active_condition = (
             autoscaler.get_condition("ScalingLimited"),
             autoscaler.get_condition("ScalingActive"),

@@ -12,7 +12,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, get_scale_target
+from interlock.core.clusters.rules.pod_resources import get_container_amount
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
@@ -25,11 +26,7 @@ from interlock.tools.diagnose.problem import RemedyKind, Symptom
 def find_autoscalers_missing_resource_requests(context: DiagnosisContext) -> Iterator[Finding]:
     """Yield findings for autoscalers whose pods do not request the resource that they scale by."""
     for hpa in context.list_objects("horizontalpodautoscalers"):
-        target = ObjectRef(
-            hpa.get_text("spec", "scaleTargetRef", "kind"),
-            hpa.namespace,
-            hpa.get_text("spec", "scaleTargetRef", "name"),
-        )
+        target = get_scale_target(hpa)
         pods = [pod for pod in context.list_workload_pods(target) if not pod.has_succeeded]
         for resource in list_utilization_target_resources(hpa) if pods else ():
             container_name = _find_container_without_request(pods[0], resource)
@@ -68,8 +65,7 @@ def _find_container_without_request(pod: Pod, resource: str) -> str:
     A limit without a request also counts as a request.
     """
     for container in pod.raw.get_children("spec", "containers"):
-        resources = container.get_child("resources")
-        if not resources.get_text("requests", resource) and not resources.get_text("limits", resource):
+        if not get_container_amount(container, f"requests.{resource}"):
             return container.get_text("name")
     return ""
 

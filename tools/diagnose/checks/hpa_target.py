@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, get_scale_target
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import (
     build_brief_from_facts,
@@ -31,17 +31,15 @@ _PLURAL_BY_KIND = {"Deployment": "deployments", "StatefulSet": "statefulsets"}
 def find_autoscalers_with_missing_target(context: DiagnosisContext) -> Iterator[Finding]:
     """Yield a finding for each autoscaler whose target Deployment or StatefulSet does not exist."""
     for hpa in context.list_objects("horizontalpodautoscalers"):
-        kind, name = (
-            hpa.get_text("spec", "scaleTargetRef", "kind"),
-            hpa.get_text("spec", "scaleTargetRef", "name"),
-        )
+        target = get_scale_target(hpa)
+        kind, name = target.kind, target.name
         existing_workloads = (
             context.get_objects_by_name(_PLURAL_BY_KIND[kind], hpa.namespace)
             if kind in _PLURAL_BY_KIND
             else None
         )
         if existing_workloads is not None and name not in existing_workloads:
-            renamed_workload = _find_renamed_workload(context, ObjectRef(kind, hpa.namespace, name))
+            renamed_workload = _find_renamed_workload(context, target)
             likely_target = renamed_workload or find_workload_by_similar_name(
                 context, hpa.namespace, hpa.name, name
             )
@@ -54,7 +52,7 @@ def find_autoscalers_with_missing_target(context: DiagnosisContext) -> Iterator[
             problem += (
                 f", so {renamed_workload.name} gets no more pods under load" if renamed_workload else ""
             )
-            yield build_object_finding("hpa_target", build_object_ref(hpa), problem, next_step, workload=likely_target or ObjectRef(kind, hpa.namespace, name),
+            yield build_object_finding("hpa_target", build_object_ref(hpa), problem, next_step, workload=likely_target or target,
                         severity="warning")  # fmt: skip
 
 
@@ -69,7 +67,7 @@ def _find_renamed_workload(context: DiagnosisContext, missing_target: ObjectRef)
         for hpa in context.list_objects("horizontalpodautoscalers")
         if hpa.namespace == missing_target.namespace
     ]
-    autoscaled_names = {hpa.get_text("spec", "scaleTargetRef", "name") for hpa in autoscalers}
+    autoscaled_names = {get_scale_target(hpa).name for hpa in autoscalers}
     candidates = [
         ref
         for ref, workload in context.workloads.items()

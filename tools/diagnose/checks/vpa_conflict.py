@@ -13,8 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import ObjectRef
-from interlock.core.formats.json_view import JsonView
+from interlock.core.clusters.objects import ObjectRef, get_scale_target
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks.hpa_requests import list_utilization_target_resources
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
@@ -33,32 +32,26 @@ def find_vpa_hpa_conflicts(context: DiagnosisContext) -> Iterator[Finding]:
     VerticalPodAutoscalers are not read unless such a HorizontalPodAutoscaler exists.
     """
     for hpa in context.list_objects("horizontalpodautoscalers"):
-        target, scaled_resources = (
-            _read_target_kind_and_name(hpa.get_child("spec", "scaleTargetRef")),
-            list_utilization_target_resources(hpa),
-        )
+        target = get_scale_target(hpa)
+        scaled_resources = list_utilization_target_resources(hpa)
         for vpa in (
             context.list_optional_in_namespace(_VPA_RESOURCE, hpa.namespace) if scaled_resources else ()
         ):
             applies_updates = vpa.get_text("spec", "updatePolicy", "updateMode") != "Off"
-            if applies_updates and _read_target_kind_and_name(vpa.get_child("spec", "targetRef")) == target:
+            kind, name = (vpa.get_text("spec", "targetRef", key) for key in ("kind", "name"))
+            if applies_updates and target == ObjectRef(kind, hpa.namespace, name):
                 problem = f"changes the {scaled_resources[0]} requests by which HorizontalPodAutoscaler {hpa.name} scales the same pods"
                 next_step = (
                     f"set updateMode Off in VerticalPodAutoscaler {vpa.name}, or scale by another metric"
                 )
-                workload = ObjectRef(target[0], hpa.namespace, target[1])
                 yield build_object_finding(
                     "vpa_conflict",
                     build_object_ref(vpa),
                     problem,
                     next_step,
-                    workload=workload,
+                    workload=target,
                     severity="warning",
                 )
-
-
-def _read_target_kind_and_name(ref: JsonView) -> tuple[str, str]:
-    return ref.get_text("kind"), ref.get_text("name")
 
 
 CHECK = Check(

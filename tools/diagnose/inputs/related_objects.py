@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.objects import ObjectRef, get_scale_target
 from interlock.core.clusters.pod_template import (
     get_pod_spec,
     list_claim_names,
@@ -68,8 +68,7 @@ def iter_workload_related_objects(context: DiagnosisContext, workload: ObjectRef
         if ref.namespace == namespace and workload in context.list_service_workloads(ref)
     )
     for autoscaler in context.list_optional_in_namespace("horizontalpodautoscalers", namespace):
-        target = autoscaler.get_child("spec", "scaleTargetRef")
-        if (target.get_text("kind"), target.get_text("name")) == (workload.kind, workload.name):
+        if get_scale_target(autoscaler) == workload:
             yield build_object_ref(autoscaler)
     node_names = sorted(
         {pod.node for pod in context.list_workload_pods(workload) if pod.node and not pod.ready}
