@@ -10,37 +10,9 @@ Elsewhere: Popeye container.go (106, 107).
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.diagnose.check import Check
-from interlock.tools.diagnose.findings.object_findings import (
-    build_brief_from_facts,
-    build_object_finding,
-    iter_target_containers,
-)
-from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.model import Finding
-from interlock.tools.diagnose.problem import RemedyKind, Symptom
-
-
-def find_containers_without_resource_requests(context: DiagnosisContext) -> Iterator[Finding]:
-    """Yield a note for each container of the requested workloads that sets no resource request or limit.
-
-    The notes are informational and are not reported as problems.
-    """
-    for ref, container in iter_target_containers(context):
-        if _has_no_requests_or_limits(container):
-            container_name = container.get_text("name")
-            yield build_object_finding(
-                "requests_missing",
-                ref,
-                f"has a container {container_name} that requests neither cpu nor memory",
-                "set requests that match its use",
-                key=container_name,
-                severity="info",
-                part="context",
-            )
+from interlock.tools.diagnose.findings.object_findings import build_container_note_check
+from interlock.tools.diagnose.problem import RemedyKind
 
 
 def _has_no_requests_or_limits(container: JsonView) -> bool:
@@ -49,9 +21,10 @@ def _has_no_requests_or_limits(container: JsonView) -> bool:
     )
 
 
-CHECK = Check(
-    find_containers_without_resource_requests,
-    build_brief_from_facts,
-    symptom=Symptom.MISCONFIGURED,
+CHECK = build_container_note_check(
+    "requests_missing",
+    _has_no_requests_or_limits,
+    problem="that requests neither cpu nor memory",
+    next_step="set requests that match its use",
     remedy=RemedyKind.SET_RESOURCES,
 )

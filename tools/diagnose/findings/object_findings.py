@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from datetime import datetime
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
+from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import (
     Brief,
@@ -18,6 +19,7 @@ from interlock.tools.diagnose.model import (
     Statement,
     build_get_object_call,
 )
+from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
 
 def build_object_finding(
@@ -80,9 +82,24 @@ def find_workload_by_similar_name(context: DiagnosisContext, namespace: str, *na
     return min(prefix_matches, default=None)
 
 
-def iter_target_containers(context: DiagnosisContext) -> Iterator[tuple[ObjectRef, JsonView]]:
-    """Yield each workload that the question names together with each container of its pod template."""
-    for ref in sorted(context.target_workloads) if context.targets else ():
-        workload = context.workloads.get(ref)
-        for container in workload.get_children("spec", "template", "spec", "containers") if workload else ():
-            yield ref, container
+def build_container_note_check(
+    check_id: str, is_affected: Callable[[JsonView], bool], problem: str, next_step: str, remedy: RemedyKind
+) -> Check:
+    """Build a check that notes each affected container in the pod templates of the requested workloads.
+
+    `problem` follows the container's name. The notes are informational and are not reported as problems.
+    """
+
+    def find_affected_containers(context: DiagnosisContext) -> Iterator[Finding]:
+        for ref in sorted(context.target_workloads & context.workloads.keys()):
+            containers = context.workloads[ref].get_children("spec", "template", "spec", "containers")
+            for container in filter(is_affected, containers):
+                name = container.get_text("name")
+                text = f"has a container {name} {problem}"
+                yield build_object_finding(
+                    check_id, ref, text, next_step, key=name, severity="info", part="context"
+                )
+
+    return Check(
+        find_affected_containers, build_brief_from_facts, symptom=Symptom.MISCONFIGURED, remedy=remedy
+    )
