@@ -88,15 +88,21 @@ class Listing:
 
 
 class Selectors(TypedDict, total=False):
+    """The filters of a list, in the server's syntax."""
+
     label_selector: str
     field_selector: str
 
 
 class ListOptions(Selectors, total=False):
+    """Selectors, and the largest number of objects to return."""
+
     limit: int | None
 
 
 class TableOptions(Selectors, total=False):
+    """Selectors, and the number of rows that need metadata."""
+
     min_metadata_rows: int | None
 
 
