@@ -9,8 +9,8 @@ from pydantic import Field, JsonValue
 
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.model import QueryLocator
-from interlock.tools.kubernetes.tables import build_table_data, render_table
-from interlock.tools.tool import Args, Context, Result, Tool
+from interlock.tools.kubernetes.tables import TableTool, build_table_data
+from interlock.tools.tool import Args, Context, Result
 
 COLUMNS = ("resource", "kind", "version", "namespaced", "short names")
 
@@ -21,7 +21,7 @@ class KindsArgs(Args):
     cluster: str = Field("", description="empty: the default cluster")
 
 
-class KubernetesKinds(Tool[KindsArgs]):
+class KubernetesKinds(TableTool[KindsArgs]):
     """Tool that lists the kinds that a cluster serves."""
 
     name = "kubernetes_kinds"
@@ -60,10 +60,6 @@ class KubernetesKinds(Tool[KindsArgs]):
             summary=f"{len(rows)} kinds",
             says_none_found=not rows,
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render a header and one line per kind."""
-        return render_table(data)
 
 
 TOOL = KubernetesKinds()

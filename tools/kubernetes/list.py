@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from pydantic import Field, JsonValue
+from pydantic import Field
 
 from interlock.core.clusters.namespace_fallback import is_partial_listing
 from interlock.core.clusters.reader import ClusterReads, Listing
@@ -12,9 +12,9 @@ from interlock.core.evidence.model import QueryLocator
 from interlock.tools.kubernetes.columns import build_table_columns_and_rows
 from interlock.tools.kubernetes.names import find_missing_namespace_error
 from interlock.tools.kubernetes.objects import build_object_locator
-from interlock.tools.kubernetes.tables import build_table_data, render_table
+from interlock.tools.kubernetes.tables import TableTool, build_table_data
 from interlock.tools.kubernetes.wide_columns import build_wide_column_cells
-from interlock.tools.tool import Args, Context, Result, Tool
+from interlock.tools.tool import Args, Context, Result
 
 MAX_LOCATORS = 50
 """Maximum number of rows that get their own locator (a reference to the source of the evidence).
@@ -40,7 +40,7 @@ class ListArgs(Args):
     cluster: str = Field("", description="empty: the default cluster")
 
 
-class KubernetesList(Tool[ListArgs]):
+class KubernetesList(TableTool[ListArgs]):
     """Tool that lists Kubernetes objects of one kind."""
 
     name = "kubernetes_list"
@@ -91,10 +91,6 @@ class KubernetesList(Tool[ListArgs]):
             summary=f"{len(rows)} {listing.type.plural}",
             says_none_found=not rows,
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render a header and one line per object."""
-        return render_table(data)
 
 
 def _list_requested_objects(cluster: ClusterReads, args: ListArgs) -> Listing:

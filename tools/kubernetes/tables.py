@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pydantic import JsonValue
 
 from interlock.core.formats.json_view import JsonView
+from interlock.tools.tool import ArgsT, Tool
 
 EMPTY_CELL = "-"
 Row = Mapping[str, JsonValue]
@@ -23,6 +24,14 @@ def build_table_data(
     `query_description` describes the request and is shown if there are no rows.
     """
     return {"about": query_description, "columns": list(columns), "rows": [dict(row) for row in rows]}
+
+
+class TableTool(Tool[ArgsT]):
+    """A tool whose data comes from `build_table_data`."""
+
+    def render_text(self, data: JsonValue) -> str:
+        """Render a header and one line for each row."""
+        return render_table(data)
 
 
 def render_table(data: JsonValue) -> str:

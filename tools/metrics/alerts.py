@@ -11,12 +11,12 @@ from interlock.core.clock import reformat_time_as_utc
 from interlock.core.errors import InterlockError, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.kubernetes.tables import Row, build_table_data, render_table
+from interlock.tools.kubernetes.tables import Row, TableTool, build_table_data
 from interlock.tools.metrics.access import format_metric_source_label, read_namespace_label
 from interlock.tools.metrics.active_alerts import ActiveAlert, Alertmanagers
 from interlock.tools.metrics.query import SourceArgs, resolve_metric_source
 from interlock.tools.metrics.units import format_metric_value
-from interlock.tools.tool import Context, Result, Tool
+from interlock.tools.tool import Context, Result
 
 COLUMNS = ("alert", "state", "severity", "namespace", "since", "summary", "silenced")
 MAX_ALERTS = 300
@@ -29,7 +29,7 @@ class AlertsArgs(SourceArgs):
     contains: str = Field("", description="only alerts whose labels or annotations contain this text")
 
 
-class AlertsList(Tool[AlertsArgs]):
+class AlertsList(TableTool[AlertsArgs]):
     """The tool that lists active alerts."""
 
     name = "alerts_list"
@@ -86,10 +86,6 @@ class AlertsList(Tool[AlertsArgs]):
             summary=f"{len(matching_rows)} alerts",
             says_none_found=not matching_rows,
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render a header and one line for each alert."""
-        return render_table(data)
 
 
 def _matches_alert_filters(row: Row, args: AlertsArgs) -> bool:

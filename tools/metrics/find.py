@@ -8,9 +8,9 @@ from pydantic import Field, JsonValue
 
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.kubernetes.tables import Row, build_table_data, render_table
+from interlock.tools.kubernetes.tables import Row, TableTool, build_table_data
 from interlock.tools.metrics.query import SourceArgs, resolve_metric_source
-from interlock.tools.tool import Context, Result, Tool
+from interlock.tools.tool import Context, Result
 
 COLUMNS = ("metric", "type", "unit", "help")
 MAX_METRICS = 100
@@ -22,7 +22,7 @@ class FindArgs(SourceArgs):
     words: str = Field("", description="words that all stand in the name or the help, such as gpu memory")
 
 
-class MetricsFind(Tool[FindArgs]):
+class MetricsFind(TableTool[FindArgs]):
     """The tool that finds metrics by words."""
 
     name = "metrics_find"
@@ -57,10 +57,6 @@ class MetricsFind(Tool[FindArgs]):
             summary=f"{len(matching_rows)} metrics",
             says_none_found=not matching_rows,
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render a header and one line for each metric."""
-        return render_table(data)
 
 
 def _build_metric_row(name: str, metadata_entries: JsonValue) -> Row:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from pydantic import Field, JsonValue
 
 from interlock.core.evidence.model import QueryLocator
-from interlock.tools.kubernetes.tables import build_table_data, render_table
+from interlock.tools.kubernetes.tables import TableTool, build_table_data
 from interlock.tools.metrics.active_alerts import Alertmanagers
 from interlock.tools.metrics.monitor_listing import collect_monitors
 from interlock.tools.metrics.monitors import Monitor, MonitorBackend
-from interlock.tools.tool import Args, Context, Result, Tool
+from interlock.tools.tool import Args, Context, Result
 
 COLUMNS = ("state", "name", "query")
 MAX_MONITORS = 500
@@ -22,7 +22,7 @@ class MonitorsArgs(Args):
     contains: str = Field("", description="only those whose name, query, message or tags contain this text")
 
 
-class MonitorsList(Tool[MonitorsArgs]):
+class MonitorsList(TableTool[MonitorsArgs]):
     """The tool that lists monitors."""
 
     name = "monitors_list"
@@ -63,10 +63,6 @@ class MonitorsList(Tool[MonitorsArgs]):
             summary=f"{len(monitors)} monitors",
             says_none_found=not monitors,
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render a header and one line for each monitor."""
-        return render_table(data)
 
 
 def _matches_monitor_filters(monitor: Monitor, args: MonitorsArgs) -> bool:

@@ -4,13 +4,13 @@ down.
 
 from __future__ import annotations
 
-from pydantic import Field, JsonValue
+from pydantic import Field
 
 from interlock.core.clock import reformat_time_as_utc
 from interlock.core.evidence.model import QueryLocator
-from interlock.tools.kubernetes.tables import build_table_data, render_table
+from interlock.tools.kubernetes.tables import TableTool, build_table_data
 from interlock.tools.metrics.query import SourceArgs, resolve_metric_source
-from interlock.tools.tool import Context, Result, Tool
+from interlock.tools.tool import Context, Result
 
 COLUMNS = ("health", "job", "namespace", "instance", "last scrape", "error")
 MAX_TARGETS = 300
@@ -22,7 +22,7 @@ class TargetsArgs(SourceArgs):
     everything: bool = Field(False, description="also those that are scraped without a fault")
 
 
-class MetricsTargets(Tool[TargetsArgs]):
+class MetricsTargets(TableTool[TargetsArgs]):
     """The tool that lists scrape targets."""
 
     name = "metrics_targets"
@@ -57,10 +57,6 @@ class MetricsTargets(Tool[TargetsArgs]):
             summary=f"{len(rows)} targets",
             says_none_found=not rows,
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render a header and one line for each target."""
-        return render_table(data)
 
 
 TOOL = MetricsTargets()
