@@ -9,7 +9,6 @@ segment.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, date, datetime
@@ -230,11 +229,7 @@ class Platform:
 
     def post_json_query(self, path: str, body: Mapping[str, JsonValue]) -> JsonView:
         """Send a read query as a JSON POST request and return the JSON object of the response."""
-        return JsonView(
-            self.reader.parse_json_object(
-                self.reader.fetch_body("POST", path, content=json.dumps(body).encode())
-            )
-        )
+        return JsonView(self.reader.post_json(path, body))
 
     def describe_truncation(self, listing: Listing, item_noun: str) -> tuple[str, ...]:
         """Return a note that the listing is truncated, or an empty tuple if it is complete."""
