@@ -152,12 +152,9 @@ class JobQueue:
 
         def renew_lease_periodically() -> None:
             while not block_ended.wait(lease_duration.total_seconds() / 4):
-                with suppress(StoreFailed), self._store.write() as connection:
-                    connection.execute(
-                        update(job)
-                        .where(job.c.name == leased_job.name, job.c.owner == self._worker_id)
-                        .values(leased_until=format_stored_time(self._clock.now() + lease_duration))
-                    )
+                lease_end = format_stored_time(self._clock.now() + lease_duration)
+                with suppress(StoreFailed):
+                    self._update_owned_job(leased_job, leased_until=lease_end)
 
         thread = threading.Thread(
             target=renew_lease_periodically, name=f"lease of {leased_job.name}", daemon=True
@@ -205,28 +202,19 @@ class JobQueue:
 
         Use this when the worker shuts down.
         """
-        with self._store.write() as connection:
-            connection.execute(
-                update(job)
-                .where(job.c.name == leased_job.name, job.c.owner == self._worker_id)
-                .values(leased_until=None, owner=None)
-            )
+        self._update_owned_job(leased_job, leased_until=None, owner=None)
 
     def reschedule_failed_job(self, leased_job: Job, error_message: str) -> None:
         """Release a failed job and schedule a retry. The delay doubles with each failure, up to 15 minutes."""
         delay_seconds = min(_FIRST_RETRY_SECONDS * 2**leased_job.attempts, _MAX_RETRY_SECONDS)
-        with self._store.write() as connection:
-            connection.execute(
-                update(job)
-                .where(job.c.name == leased_job.name, job.c.owner == self._worker_id)
-                .values(
-                    due_at=format_stored_time(self._clock.now() + timedelta(seconds=delay_seconds)),
-                    leased_until=None,
-                    owner=None,
-                    attempts=leased_job.attempts + 1,
-                    error=error_message,
-                )
-            )
+        self._update_owned_job(
+            leased_job,
+            due_at=format_stored_time(self._clock.now() + timedelta(seconds=delay_seconds)),
+            leased_until=None,
+            owner=None,
+            attempts=leased_job.attempts + 1,
+            error=error_message,
+        )
 
     def run_leased_job(
         self, leased_job: Job, handler: Callable[[], None], lease_duration: timedelta, stop: Stop
@@ -264,6 +252,11 @@ class JobQueue:
         else:
             self.complete_job(leased_job)
         return leased_job.name
+
+    def _update_owned_job(self, leased_job: Job, **values: object) -> None:
+        is_owned = (job.c.name == leased_job.name) & (job.c.owner == self._worker_id)
+        with self._store.write() as connection:
+            connection.execute(update(job).where(is_owned).values(**values))
 
 
 class JobLoop:
