@@ -67,6 +67,11 @@ class ResourceType:
         return f"{self.plural}.{self.group}" if self.group else self.plural
 
     @property
+    def group_version(self) -> str:
+        """The group and version in the format of `apiVersion`."""
+        return f"{self.group}/{self.version}" if self.group else self.version
+
+    @property
     def api_path(self) -> str:
         """The URL path of the type's API group and version."""
         return f"/apis/{self.group}/{self.version}" if self.group else f"/api/{self.version}"
@@ -195,7 +200,7 @@ class Discovery:
                 }
             else:
                 cache.versions = {
-                    api_group.get_text("name"): _list_versions_preferred_first(api_group)
+                    api_group.get_text("name"): list_versions_preferred_first(api_group)
                     for api_group in document.get_children("groups")
                 }
         return cache.versions
@@ -260,7 +265,7 @@ class Discovery:
             cache.problems_by_group[group] = error.message
             return []
         return [
-            _parse_resource_type(group, version, api_resource)
+            parse_resource_type(group, version, api_resource)
             for api_resource in document.get_children("resources")
             if "/" not in api_resource.get_text("name")
         ]
@@ -289,7 +294,7 @@ def _rank_type_version(resource_type: ResourceType) -> int:
     )
 
 
-def _list_versions_preferred_first(group: JsonView) -> list[str]:
+def list_versions_preferred_first(group: JsonView) -> list[str]:
     preferred_version = group.get_text("preferredVersion", "version")
     all_versions = [version_info.get_text("version") for version_info in group.get_children("versions")]
     return (
@@ -299,7 +304,7 @@ def _list_versions_preferred_first(group: JsonView) -> list[str]:
     )
 
 
-def _parse_resource_type(group: str, version: str, api_resource: JsonView) -> ResourceType:
+def parse_resource_type(group: str, version: str, api_resource: JsonView) -> ResourceType:
     return ResourceType(
         group=group,
         version=version,

@@ -409,12 +409,12 @@ def _build_collection_path(resource_type: ResourceType, namespace: str | None) -
 
 
 def _build_sanitized_object(resource_type: ResourceType, raw: Mapping[str, JsonValue]) -> KubeObject:
-    version = (
-        f"{resource_type.group}/{resource_type.version}" if resource_type.group else resource_type.version
-    )
     # List items lack apiVersion and kind, a single object has both, and a metadata-only object has those of
     # the metadata format.
-    type_fields: dict[str, JsonValue] = {"apiVersion": version, "kind": resource_type.kind}
+    type_fields: dict[str, JsonValue] = {
+        "apiVersion": resource_type.group_version,
+        "kind": resource_type.kind,
+    }
     return KubeObject(
         sanitize_object(type_fields | dict(raw) | type_fields, resource_type), resource_type.full_name
     )

@@ -30,7 +30,7 @@ from interlock.replay.files.loose_files import (
     load_objects_by_kind_and_namespace,
 )
 from interlock.replay.files.objects import ObjectList, load_objects, parse_object_file
-from interlock.replay.files.paths import reject_symlink
+from interlock.replay.files.paths import list_folder_rejecting_symlinks
 from interlock.replay.files.recorder_metadata import (
     METADATA_FILE_NAME,
     RecordingMetadata,
@@ -315,26 +315,15 @@ def _is_outside_namespace_folder(key: ResourceKey, namespace: str, path: Path) -
 
 
 def _iter_object_files(folder: Path) -> Iterator[tuple[str, Path]]:
-    for entry in _list_folder_rejecting_symlinks(folder):
+    for entry in list_folder_rejecting_symlinks(folder):
         if entry.is_dir():
             yield from (
                 (entry.name, Path(child.path))
-                for child in _list_folder_rejecting_symlinks(Path(entry.path))
+                for child in list_folder_rejecting_symlinks(Path(entry.path))
                 if _is_object_file(child)
             )
         elif _is_object_file(entry):
             yield CLUSTER_SCOPE, Path(entry.path)
-
-
-def _list_folder_rejecting_symlinks(folder: Path) -> list[os.DirEntry[str]]:
-    try:
-        entries = list(os.scandir(folder))
-    except OSError as error:
-        raise BadInput(f"cannot read {folder}: {error.strerror}") from error
-    for entry in entries:
-        if entry.is_symlink():
-            reject_symlink(Path(entry.path))
-    return entries
 
 
 def _is_object_file(entry: os.DirEntry[str]) -> bool:

@@ -18,7 +18,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from interlock.core.errors import BadInput
-from interlock.replay.files.paths import reject_symlink, resolve_path_inside
+from interlock.replay.files.paths import list_folder_rejecting_symlinks, reject_symlink, resolve_path_inside
 from interlock.replay.kinds import BUILT_IN_KINDS
 
 CLUSTER_SCOPED_FOLDER = "cluster-scoped-resources"
@@ -153,11 +153,4 @@ def list_folder_entries(folder: Path) -> list[os.DirEntry[str]]:
     """
     if not folder.is_dir():
         return []
-    try:
-        entries = sorted(os.scandir(folder), key=lambda entry: entry.name)
-    except OSError as error:
-        raise BadInput(f"cannot read {folder}: {error.strerror}") from error
-    for entry in entries:
-        if entry.is_symlink():
-            reject_symlink(Path(entry.path))
-    return entries
+    return sorted(list_folder_rejecting_symlinks(folder), key=lambda entry: entry.name)

@@ -53,3 +53,15 @@ def read_regular_file(path: Path) -> bytes:
         if not stat.S_ISREG(os.fstat(descriptor).st_mode):
             raise OSError(errno.EINVAL, "it is no regular file")
         return file.read()
+
+
+def list_folder_rejecting_symlinks(folder: Path) -> list[os.DirEntry[str]]:
+    """Return the entries of a folder. Raises BadInput if it cannot be read or holds a symbolic link."""
+    try:
+        entries = list(os.scandir(folder))
+    except OSError as error:
+        raise BadInput(f"cannot read {folder}: {error.strerror}") from error
+    for entry in entries:
+        if entry.is_symlink():
+            reject_symlink(Path(entry.path))
+    return entries

@@ -12,7 +12,13 @@ from dataclasses import dataclass, field, replace
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.discovery import AGGREGATED_DISCOVERY_ACCEPT, RICHER_VERSIONS
+from interlock.core.clusters.discovery import (
+    AGGREGATED_DISCOVERY_ACCEPT,
+    RICHER_VERSIONS,
+    ResourceType,
+    list_versions_preferred_first,
+    parse_resource_type,
+)
 from interlock.core.clusters.transport import Transport
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
@@ -21,53 +27,26 @@ Document = dict[str, JsonValue]
 MissingDataReporter = Callable[[str, str, str], None]
 
 
-@dataclass(frozen=True)
-class ListableKind:
+@dataclass(frozen=True, kw_only=True)
+class ListableKind(ResourceType):
     """A kind that can be listed, with its discovery entry."""
 
-    group: str
-    version: str
     discovery_entry: JsonView
     columns: JsonValue = None
     is_extra_version: bool = False
     """True for a version that has more detail than the preferred version. Both versions are recorded."""
 
     @property
-    def plural(self) -> str:
-        """The resource name that API paths use."""
-        return self.discovery_entry.get_text("name")
-
-    @property
-    def namespaced(self) -> bool:
-        """Whether objects of this kind belong to a namespace."""
-        return bool(self.discovery_entry.get_bool("namespaced"))
-
-    @property
-    def full_name(self) -> str:
-        """The plural name with its API group, or the plural name alone for the core group."""
-        return f"{self.plural}.{self.group}" if self.group else self.plural
-
-    @property
     def file_name(self) -> str:
         """The name of this kind's file in the recording, without the extension."""
         return f"{self.full_name}@{self.version}" if self.is_extra_version else self.full_name
-
-    @property
-    def group_version(self) -> str:
-        """The group and version in the format of `apiVersion`."""
-        return f"{self.group}/{self.version}" if self.group else self.version
-
-    @property
-    def api_path(self) -> str:
-        """The API path of this kind's group and version."""
-        return f"/apis/{self.group}/{self.version}" if self.group else f"/api/{self.version}"
 
     def build_manifest_entry(self, namespaces: list[str] | None) -> Document:
         """Build this kind's entry in `recorded.json`. `namespaces` is None if all namespaces were listed."""
         manifest_entry: Document = {
             "group": self.group,
             "version": self.version,
-            "kind": self.discovery_entry.get_text("kind"),
+            "kind": self.kind,
             "plural": self.plural,
             "singular": self.discovery_entry.get_text("singularName"),
             "namespaced": self.namespaced,
@@ -112,7 +91,7 @@ def fetch_server_discovery(transport: Transport, report_missing: MissingDataRepo
     discovery.groups.extend(dict(group.raw) for group in group_list.get_children("groups"))
     _discover_group_version_kinds(transport, discovery, "", "v1", report_missing)
     for group in group_list.get_children("groups"):
-        for version in _list_versions_preferred_first(group):
+        for version in list_versions_preferred_first(group):
             _discover_group_version_kinds(
                 transport, discovery, group.get_text("name"), version, report_missing
             )
@@ -169,14 +148,6 @@ def attach_crd_printer_columns(kind: ListableKind, definitions: list[JsonView]) 
     return kind
 
 
-def _list_versions_preferred_first(group: JsonView) -> list[str]:
-    preferred = group.get_text("preferredVersion", "version")
-    return sorted(
-        (version_entry.get_text("version") for version_entry in group.get_children("versions")),
-        key=lambda version: version != preferred,
-    )
-
-
 def _discover_group_version_kinds(
     transport: Transport,
     discovery: ServerDiscovery,
@@ -196,4 +167,5 @@ def _discover_group_version_kinds(
             "verbs"
         ) and "/" not in discovery_entry.get_text("name")
         if is_listable and (group, discovery_entry.get_text("name")) not in known_kinds:
-            discovery.kinds.append(ListableKind(group, version, discovery_entry))
+            resource_type = parse_resource_type(group, version, discovery_entry)
+            discovery.kinds.append(ListableKind(**vars(resource_type), discovery_entry=discovery_entry))

@@ -33,9 +33,7 @@ def record_openapi_definitions(
     Return the file name and the number of definitions, or None if the document could not be read. Failures
     and omitted definitions are passed to `report_missing`.
     """
-    group_version_kinds = [
-        (kind.group, kind.version, kind.discovery_entry.get_text("kind")) for kind in kinds
-    ]
+    group_version_kinds = [(kind.group, kind.version, kind.kind) for kind in kinds]
     try:
         document = transport.get("/openapi/v2", accept=OPENAPI_MEDIA_TYPE).body
         definitions = filter_openapi_definitions(document, group_version_kinds, redactor.clean_text)

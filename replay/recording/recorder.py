@@ -399,9 +399,5 @@ class _ClusterRecorder:
 
 def _add_kind_and_api_version(kind: ListableKind, item: JsonView) -> KubeObject:
     """Return a list item with `kind` and `apiVersion`, as a GET of that single object returns it."""
-    raw: Document = {
-        "kind": kind.discovery_entry.get_text("kind"),
-        "apiVersion": kind.group_version,
-        **item.raw,
-    }
+    raw: Document = {"kind": kind.kind, "apiVersion": kind.group_version, **item.raw}
     return KubeObject(raw, kind.full_name)
