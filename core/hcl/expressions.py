@@ -8,7 +8,7 @@ becomes an `Unknown` that keeps the expression's text.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import TYPE_CHECKING, Protocol
@@ -17,6 +17,7 @@ from unicodedata import normalize
 from interlock.core.hcl.parser import read_node_text
 
 if TYPE_CHECKING:
+    from pydantic import JsonValue
     from tree_sitter import Node
 
 _MAX_DEPTH = 20
@@ -263,6 +264,16 @@ def _is_value_too_large(value: Value) -> bool:
         elif isinstance(part, Sequence):
             pending += part
     return part_count > _MAX_VALUE_PARTS or text_length > _MAX_TEXT_LENGTH
+
+
+def convert_to_json(value: Value, replace_unknown: Callable[[Unknown], JsonValue]) -> JsonValue:
+    if isinstance(value, Unknown):
+        return replace_unknown(value)
+    if isinstance(value, Mapping):
+        return {key: convert_to_json(child, replace_unknown) for key, child in value.items()}
+    if isinstance(value, Sequence) and not isinstance(value, str):
+        return [convert_to_json(child, replace_unknown) for child in value]
+    return value
 
 
 def get_nested_value(value: Value, path: Sequence[str]) -> Value:

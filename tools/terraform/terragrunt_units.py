@@ -10,7 +10,7 @@ from pydantic import Field, JsonValue
 from interlock.core.errors import NotFound
 from interlock.core.evidence.model import FileLocator, QueryLocator
 from interlock.core.formats.json_view import JsonView
-from interlock.core.hcl.expressions import Unknown, Value
+from interlock.core.hcl.expressions import Value, convert_to_json
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.terraform.terraform_plan import WORKSPACE_ARG_DESCRIPTION, require_workspaces
 from interlock.tools.terraform.terragrunt.units import Setting, Unit, list_stack_files, read_terragrunt_units
@@ -135,13 +135,7 @@ def _serialize_setting(setting: Setting | None) -> dict[str, JsonValue] | None:
 
 def _convert_hcl_value_to_json(value: Value) -> JsonValue:
     """Convert an HCL value to JSON. An unknown value becomes the text of its expression."""
-    if isinstance(value, Unknown):
-        return f"${{{value}}}"
-    if isinstance(value, Mapping):
-        return {key: _convert_hcl_value_to_json(child) for key, child in value.items()}
-    if isinstance(value, Sequence) and not isinstance(value, str):
-        return [_convert_hcl_value_to_json(child) for child in value]
-    return value
+    return convert_to_json(value, lambda unknown: f"${{{unknown}}}")
 
 
 def _format_unit_summary_line(unit: JsonView) -> str:

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
 from interlock.core.hcl.expressions import (
-    Unknown,
-    Value,
+    convert_to_json,
     evaluate_literal,
     iter_object_entries,
     list_element_nodes,
@@ -31,18 +30,8 @@ _REFERENCE_PATTERN = re.compile(rb"[\w-]+(?:\.[A-Za-z_][\w-]*)+")
 _LOOP_PATTERN = re.compile(r"\bfor\s+([\w-]+)(?:\s*,\s*([\w-]+))?\s+in\b")
 
 
-def convert_to_json(value: Value) -> JsonValue:
-    if isinstance(value, Unknown):
-        return COMPUTED
-    if isinstance(value, Mapping):
-        return {key: convert_to_json(child) for key, child in value.items()}
-    if isinstance(value, Sequence) and not isinstance(value, str):
-        return [convert_to_json(child) for child in value]
-    return value
-
-
 def read_literal(node: Node) -> JsonValue:
-    return convert_to_json(evaluate_literal(node))
+    return convert_to_json(evaluate_literal(node), lambda _: COMPUTED)
 
 
 def rewrite_expression(

@@ -19,6 +19,7 @@ from interlock.core.formats.file_tree import Files
 from interlock.core.hcl.expressions import (
     Unknown,
     Value,
+    convert_to_json,
     evaluate_call_arguments,
     evaluate_expression,
     list_argument_nodes,
@@ -34,7 +35,6 @@ from interlock.tools.rendering.terraform.console import (
 )
 from interlock.tools.rendering.terraform.syntax import (
     IMPURE_FUNCTION_PATTERN,
-    convert_to_json,
     read_literal,
     rewrite_expression,
 )
@@ -145,7 +145,8 @@ def _replace_call(layer: Layer, name: str, call: Node) -> str | None:
 def _format_static_value(value: Value, function: str = "") -> str:
     if isinstance(value, str) and re.fullmatch(r"get_\w+_dir|get_repo_root|find_in_\w+|abspath", function):
         value = build_placeholder("checkout") + value
-    return f"({format_hcl_value(convert_to_json(value)).replace(json.dumps(COMPUTED), UNKNOWN_REFERENCE)})"
+    text = format_hcl_value(convert_to_json(value, lambda _: COMPUTED))
+    return f"({text.replace(json.dumps(COMPUTED), UNKNOWN_REFERENCE)})"
 
 
 def _assume_environment_variable(scope: ConfigScope, name: str, _default: Value = None) -> Value:

@@ -126,10 +126,7 @@ def _list_json_blocks(parent: JsonView, key: str) -> list[JsonView]:
 def _iter_unit_backends(unit: Unit) -> Iterator[DeclaredBackend]:
     for layer in unit.layers:
         for block in layer.config.find_nested_blocks("remote_state"):
-            values = {
-                name: evaluate_expression(block_attribute.expression, layer.scope)
-                for name, block_attribute in block.attributes.items()
-            }
+            values = layer.evaluate_attributes(block)
             yield _parse_remote_state_block(values, layer.format_location(block.line))
         if attribute := layer.config.attributes.get("remote_state"):
             yield _parse_remote_state_block(

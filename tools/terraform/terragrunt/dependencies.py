@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from interlock.core.hcl.blocks import Block, apply_hcl_edits
-from interlock.core.hcl.expressions import Value, evaluate_expression
+from interlock.core.hcl.expressions import Value
 from interlock.core.hcl.parser import read_node_text
 from interlock.tools.terraform.terragrunt.units import Layer, Unit
 
@@ -74,10 +74,7 @@ def _build_dependency_from_blocks(name: str, blocks: list[tuple[Layer, Block]]) 
     values: dict[str, Value] = {}
     locations: dict[str, str] = {}
     for layer, block in reversed(blocks):
-        values |= {
-            key: evaluate_expression(attribute.expression, layer.scope)
-            for key, attribute in block.attributes.items()
-        }
+        values |= layer.evaluate_attributes(block)
         locations |= {
             key: layer.format_location(attribute.line) for key, attribute in block.attributes.items()
         }

@@ -13,15 +13,14 @@ import re
 from collections.abc import Iterator, Mapping
 
 from interlock.core.hcl.blocks import Block
-from interlock.core.hcl.expressions import evaluate_expression
 from interlock.tools.terraform.terragrunt.units import (
+    HOOK_BLOCKS,
     Layer,
     Unit,
     read_terragrunt_unit,
     read_terragrunt_units,
 )
 
-_HOOK_BLOCKS = ("before_hook", "after_hook", "error_hook")
 _SAFE_OPTION_PATTERN = re.compile(
     r"-(?:var|var-file|lock-timeout|parallelism)=.*|-compact-warnings|-no-color|-input=false"
 )
@@ -74,7 +73,7 @@ def _iter_layer_execution_points(layer: Layer) -> Iterator[str]:
     for terraform in config.find_nested_blocks("terraform"):
         yield from (
             f"a hook at {layer.format_location(block.line)}"
-            for hook_type in _HOOK_BLOCKS
+            for hook_type in HOOK_BLOCKS
             for block in terraform.find_nested_blocks(hook_type)
         )
         for block in terraform.find_nested_blocks("extra_arguments"):
@@ -87,10 +86,7 @@ def _has_only_safe_arguments(layer: Layer, block: Block) -> bool:
 
     `-plugin-dir` is an example of an option that loads one.
     """
-    values = {
-        name: evaluate_expression(attribute.expression, layer.scope)
-        for name, attribute in block.attributes.items()
-    }
+    values = layer.evaluate_attributes(block)
     variables, options = values.get("env_vars", {}), values.get("arguments", [])
     return (
         isinstance(variables, Mapping)

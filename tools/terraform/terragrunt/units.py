@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 _MAX_UNITS = 5_000
+HOOK_BLOCKS = ("before_hook", "after_hook", "error_hook")
 
 
 @dataclass(frozen=True)
@@ -72,11 +73,11 @@ class Unit:
     @cached_property
     def inputs(self) -> tuple[Setting, ...]:
         settings = (setting for layer in self.layers for setting in _iter_layer_inputs(layer))
-        return tuple(_deduplicate_settings_by_name(settings))
+        return _select_effective_settings(settings)
 
     @cached_property
     def generated_files(self) -> tuple[Setting, ...]:
-        return tuple(_deduplicate_settings_by_name(_iter_generated_files(self.layers)))
+        return _select_effective_settings(_iter_generated_files(self.layers))
 
     @cached_property
     def programs(self) -> tuple[Setting, ...]:
@@ -108,6 +109,12 @@ class Layer:
     def format_location(self, line: int) -> str:
         """Format a line of this file as `file:line`."""
         return f"{self.file}:{line}"
+
+    def evaluate_attributes(self, block: Block) -> dict[str, Value]:
+        return {
+            name: evaluate_expression(attribute.expression, self.scope)
+            for name, attribute in block.attributes.items()
+        }
 
     def evaluate_setting(self, name: str, attribute: Attribute) -> Setting:
         """Evaluate an attribute and return its value and location as a `Setting`."""
@@ -263,11 +270,8 @@ def _iter_generated_files(layers: Sequence[Layer]) -> Iterator[Setting]:
                     layer.format_location(block.line),
                 )
         for block in layer.config.find_nested_blocks("remote_state"):
-            value = (
-                evaluate_expression(block.attributes["generate"].expression, layer.scope)
-                if "generate" in block.attributes
-                else {}
-            )
+            generate = block.attributes.get("generate")
+            value = evaluate_expression(generate.expression, layer.scope) if generate else {}
             if isinstance(value, Mapping) and "path" in value:
                 yield Setting(str(value["path"]), "remote_state", layer.format_location(block.line))
 
@@ -276,7 +280,7 @@ def _iter_hook_commands(layers: Sequence[Layer]) -> Iterator[Setting]:
     """Yield the unit's hooks, which are programs that run before or after a command, or on an error."""
     for layer in layers:
         for terraform in layer.config.find_nested_blocks("terraform"):
-            for hook_type in ("before_hook", "after_hook", "error_hook"):
+            for hook_type in HOOK_BLOCKS:
                 for hook in terraform.find_nested_blocks(hook_type):
                     if execute := hook.attributes.get("execute"):
                         yield Setting(
@@ -286,10 +290,9 @@ def _iter_hook_commands(layers: Sequence[Layer]) -> Iterator[Setting]:
                         )
 
 
-def _deduplicate_settings_by_name(settings: Iterator[Setting]) -> Iterator[Setting]:
-    """Yield only the first setting of each name, which is the one that takes effect."""
-    yielded_names: set[str] = set()
+def _select_effective_settings(settings: Iterator[Setting]) -> tuple[Setting, ...]:
+    """Return only the first setting of each name, which is the one that takes effect."""
+    settings_by_name: dict[str, Setting] = {}
     for setting in settings:
-        if setting.name not in yielded_names:
-            yielded_names.add(setting.name)
-            yield setting
+        settings_by_name.setdefault(setting.name, setting)
+    return tuple(settings_by_name.values())
