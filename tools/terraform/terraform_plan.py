@@ -100,14 +100,9 @@ class TerraformPlan(Tool[TerraformPlanArgs]):
         if workspace.missing_state_reason:
             # Without state, nothing that the plan says about a single object is reliable.
             summary = f"{_NO_STATE_MESSAGE}, so it cannot show what would change or be destroyed: {workspace.missing_state_reason}."
-            return build_review_result(
-                workspace.name,
-                plan_review.model_copy(update={"summary": summary}),
-                "",
-                workspace.root,
-                provenance,
-            )
-        return build_review_result(workspace.name, plan_review, args.about, workspace.root, provenance)
+            plan_review = plan_review.model_copy(update={"summary": summary})
+        query = "" if workspace.missing_state_reason else args.about
+        return build_review_result(workspace.name, plan_review, query, workspace.root, provenance)
 
     def render_text(self, data: JsonValue) -> str:
         """Render the review as text, starting with the verdict."""

@@ -181,22 +181,16 @@ class Workspaces:
         return replace(workspace, job=replace(workspace.job, network=plan_network))
 
     def open_workspace(
-        self,
-        name: str,
-        *,
-        with_modules: bool = True,
-        with_state: bool = True,
-        permit: Permit = lambda _: None,
+        self, name: str, *, with_state: bool = True, permit: Permit = lambda _: None
     ) -> Workspace:
         """Load a workspace's files, modules and state into memory.
 
-        `with_modules` is passed to `load_local_files`. Without `with_state`, the workspace's own state is not
-        read. `permit` is called before the state of another workspace is read. Raises BadInput or NotServed
-        in the same cases as `load_local_files`. Raises Forbidden or Unreachable if a backend or a module
-        source cannot be read.
+        Without `with_state`, the workspace's own state is not read. `permit` is called before the state of
+        another workspace is read. Raises BadInput or NotServed in the same cases as `load_local_files`. Raises
+        Forbidden or Unreachable if a backend or a module source cannot be read.
         """
         return self._load_state_outputs_and_modules(
-            self.load_local_files(name, with_modules=with_modules), permit, with_state=with_state
+            self.load_local_files(name), permit, with_state=with_state
         )
 
     def load_local_files(self, name: str, *, with_modules: bool = True) -> Workspace:

@@ -6,7 +6,7 @@ The review reports what the rules find in the files, and why there is no plan.
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from datetime import UTC, datetime
 from os.path import relpath
@@ -35,7 +35,6 @@ NO_PLAN_NOTICE = (
 
 def review_code_without_plan(
     folder: Path,
-    allowed_providers: Collection[str] = (),
     rules_folder: Path | None = None,
     acceptance_path: Path | None = None,
     base: ReviewBase | None = None,
@@ -44,8 +43,7 @@ def review_code_without_plan(
 ) -> Review:
     """Review the code in `folder` and its modules without making a plan.
 
-    `allowed_providers` are the providers that a plan may use here. Raises BadInput if the folder contains no
-    Terraform code.
+    Raises BadInput if the folder contains no Terraform code.
     """
     files, tree = read_terraform_code(folder)
     digest = hashlib.sha256(
@@ -68,7 +66,7 @@ def review_code_without_plan(
     limits = [
         NO_PLAN_NOTICE,
         *team_files.notes,
-        *_describe_plan_blockers(folder, find_missing_requirements(tree, allowed_providers)),
+        *_describe_plan_blockers(folder, find_missing_requirements(tree, allowed_providers=())),
         *unread_code_notes,
     ]
     if unevaluated_count := len(draft_review.limits):

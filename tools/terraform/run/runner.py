@@ -18,7 +18,7 @@ import shutil
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from posixpath import normpath
+from posixpath import join, normpath
 from typing import Literal
 
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied, Unreachable
@@ -46,9 +46,9 @@ from interlock.tools.terraform.run.network import (
 )
 from interlock.tools.terraform.run.providers import load_verified_providers
 from interlock.tools.terraform.settings import TerraformSettings
+from interlock.tools.terraform.terragrunt.configs import UNIT_FILE
 from interlock.tools.terraform.terragrunt.needs import (
     find_unit_source_folder,
-    is_terragrunt_unit,
     list_unmet_unit_requirements,
 )
 
@@ -121,7 +121,7 @@ class TerraformRun:
     @property
     def uses_terragrunt(self) -> bool:
         """Whether the folder is a Terragrunt unit."""
-        return is_terragrunt_unit(self.inputs.files, self.folder)
+        return join(self.folder, UNIT_FILE) in self.inputs.files
 
     @property
     def code(self) -> str:
@@ -391,13 +391,12 @@ def _require_plan_prerequisites(job: TerraformRun, allowed_providers: Collection
     The error covers all kinds of reasons at once, whereas Terraform reports one kind at a time.
     """
     files, folder = job.inputs.files, job.folder
-    uses_terragrunt = is_terragrunt_unit(files, folder)
     tree = build_module_tree(files, folder, job.inputs.links, job.variables)
     if job.network:  # With a network, `init` downloads the remote modules.
         tree = replace(tree, missing_modules=tuple(call for call in tree.missing_modules if call.is_local))
     unmet_requirements = (
         list_unmet_unit_requirements(files, folder, allowed_providers, job.inputs.links)
-        if uses_terragrunt
+        if job.uses_terragrunt
         else find_missing_requirements(tree, allowed_providers)
     )
     if not unmet_requirements:

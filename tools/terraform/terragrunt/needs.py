@@ -12,11 +12,6 @@ from interlock.tools.terraform.terragrunt.dependencies import list_unit_dependen
 from interlock.tools.terraform.terragrunt.units import Unit, read_terragrunt_units
 
 
-def is_terragrunt_unit(files: Mapping[str, bytes], folder: str) -> bool:
-    """Return whether the folder is a Terragrunt unit."""
-    return join(folder, UNIT_FILE) in files
-
-
 def list_unmet_unit_requirements(
     files: Mapping[str, bytes], folder: str, allowed_providers: Collection[str], links: Mapping[str, str]
 ) -> list[MissingRequirement]:
