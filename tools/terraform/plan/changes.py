@@ -94,6 +94,10 @@ class PlannedChange:
         ]
 
     @property
+    def replacement_cause_path(self) -> tuple[str | int, ...]:
+        return self.replace_paths[0] if self.replace_paths else ()
+
+    @property
     def destroys_object(self) -> bool:
         """Whether the existing object is destroyed."""
         return self.action == "delete" or (self.action == "replace" and not self.forgets_old_object)

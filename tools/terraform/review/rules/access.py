@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_view
 from interlock.tools.terraform.plan.changes import PlannedChange
 from interlock.tools.terraform.plan.leaves import Leaf, extract_kubernetes_manifests, parse_json_or_yaml
 from interlock.tools.terraform.plan.values import Path
@@ -231,11 +231,7 @@ def _iter_policy_texts(value: JsonValue, path: Path) -> Iterator[tuple[Path, str
 
 
 def _find_broad_grants_in_policy(policy_json: str, path: Path, type_name: str) -> Iterator[BroadGrant]:
-    try:
-        document = json.loads(policy_json)
-    except (ValueError, RecursionError):
-        return
-    policy = JsonView(document if isinstance(document, dict) else {})
+    policy = parse_json_view(policy_json)
     for binding in policy.get_children("bindings"):
         yield from _find_broad_grants_in_binding(binding, path)
     for statement in policy.get_children("Statement") or [policy.get_child("Statement")]:

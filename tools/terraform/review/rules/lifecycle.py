@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from interlock.tools.terraform.plan.changes import PlannedChange
+from interlock.tools.terraform.review.model import Level
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
 from interlock.tools.terraform.review.rules.stateful import (
     classify_data_lost_on_destroy,
@@ -32,26 +33,20 @@ _RESTART_ATTRIBUTES = {
 def _find_destroyed_stateless_resource(change: PlannedChange) -> Iterator[Remark]:
     if not change.destroys_object or change.mode == "data" or classify_data_lost_on_destroy(change):
         return
-    is_state_only = change.type.startswith(_STATE_ONLY_TYPES)
+    level: Level = "note" if change.type.startswith(_STATE_ONLY_TYPES) else "review"
     if change.deposed:
         yield Remark("note", "a deposed object, left over from an interrupted replacement, is destroyed")
     elif change.action == "replace" and change.type.endswith(_REVISIONED_TYPE_SUFFIXES):
-        yield Remark("note", "gets a new revision", _get_replacement_cause_path(change))
+        yield Remark("note", "gets a new revision", change.replacement_cause_path)
     elif is_retained_on_destroy(change):
         yield Remark("review", "is no longer managed by Terraform; its provider keeps the object")
     elif change.action == "delete":
-        yield Remark("note" if is_state_only else "review", "is destroyed")
+        yield Remark(level, "is destroyed")
     elif change.create_first:
-        yield Remark(
-            "note" if is_state_only else "review",
-            "is replaced, the new one created first",
-            _get_replacement_cause_path(change),
-        )
+        yield Remark(level, "is replaced, the new one created first", change.replacement_cause_path)
     else:
         yield Remark(
-            "note" if is_state_only else "review",
-            "is replaced: it is away until the new one is created",
-            _get_replacement_cause_path(change),
+            level, "is replaced: it is away until the new one is created", change.replacement_cause_path
         )
 
 
@@ -68,10 +63,6 @@ def _find_updates_causing_restart(change: PlannedChange) -> Iterator[Remark]:
             and name in change.after
         ):
             yield Remark("review", f"a change of {name} restarts it", (name,))
-
-
-def _get_replacement_cause_path(change: PlannedChange) -> tuple[str | int, ...]:
-    return change.replace_paths[0] if change.replace_paths else ()
 
 
 RULES = (

@@ -72,7 +72,7 @@ def _find_data_loss(change: PlannedChange) -> Iterator[Remark]:
     yield Remark(
         "stop",
         f"loses what it holds: {subject} {verb} {outcome}{_describe_final_snapshot(change)}",
-        _get_replacement_cause_path(change),
+        change.replacement_cause_path,
     )
 
 
@@ -102,10 +102,6 @@ def _describe_final_snapshot(change: PlannedChange) -> str:
     if change.before.get("skip_final_snapshot") is False:
         return ", except for the final snapshot"
     return ""
-
-
-def _get_replacement_cause_path(change: PlannedChange) -> tuple[str | int, ...]:
-    return change.replace_paths[0] if change.replace_paths else ()
 
 
 RULES = (
