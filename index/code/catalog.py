@@ -97,12 +97,8 @@ def _list_module_and_chart_folders(codebase: Codebase) -> set[str]:
     return {
         parsed_file.folder
         for parsed_file in codebase.files.values()
-        if parsed_file.language == "hcl" and parsed_file.folder
-    } | {
-        parsed_file.folder
-        for parsed_file in codebase.files.values()
-        if any(block.kind == "chart" for block in parsed_file.blocks) and parsed_file.folder
-    }
+        if parsed_file.language == "hcl" or any(block.kind == "chart" for block in parsed_file.blocks)
+    } - {""}
 
 
 def _matches_remote_module(remote_address: str, normalized_name: str) -> bool:
@@ -123,13 +119,10 @@ def summarize_module(codebase: Codebase, folder: str) -> ModuleSummary:
             parsed_file.path,
         ),
     )
-    first_block = main_file.blocks[0] if main_file.blocks else None
     return ModuleSummary(
         folder,
         _find_module_description(folder_files),
-        LineRange(
-            main_file.path, first_block.start if first_block else 1, first_block.end if first_block else 1
-        ),
+        main_file.first_block_range,
         _list_block_names(code_files, "variable"),
         _list_block_names(code_files, "output"),
         _format_resource_type_counts(code_files),
@@ -144,7 +137,7 @@ def _find_module_description(folder_files: Iterable[ParsedFile]) -> tuple[str, L
             is_readme = block.kind == "page" and parsed_file.path.lower().endswith("/readme.md")
             if text and (is_readme or block.kind == "chart"):
                 line = block.get_attribute_line("description")
-                return text, LineRange(parsed_file.path, line, line)
+                return text, parsed_file.locate_line(line)
     return None
 
 

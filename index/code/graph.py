@@ -91,7 +91,7 @@ class _DefinitionIndex:
         if parsed_file.language in _TERRAFORM_LANGUAGES:
             self.files_by_folder.setdefault(parsed_file.folder, []).append(parsed_file)
         for block in parsed_file.blocks:
-            location = LineRange(parsed_file.path, block.start, block.end)
+            location = parsed_file.locate_block(block)
             if block.kind in ("variable", "output", "resource", "data"):
                 name = f"data.{block.name}" if block.kind == "data" else block.name
                 self.locations.setdefault(
@@ -101,7 +101,7 @@ class _DefinitionIndex:
                 for attribute in block.attributes:
                     self.locations.setdefault(
                         (parsed_file.folder, "local", attribute.path),
-                        LineRange(parsed_file.path, attribute.line, attribute.line),
+                        parsed_file.locate_line(attribute.line),
                     )
             elif block.kind == "object":
                 kind, _, name = block.name.partition(" ")
@@ -122,8 +122,7 @@ class _DefinitionIndex:
         main_file = min(
             folder_files, key=lambda parsed_file: (basename(parsed_file.path) != "main.tf", parsed_file.path)
         )
-        block = main_file.blocks[0] if main_file.blocks else None
-        return LineRange(main_file.path, block.start if block else 1, block.end if block else 1)
+        return main_file.first_block_range
 
 
 def _iter_file_edges(definitions: _DefinitionIndex, parsed_file: ParsedFile) -> Iterator[Edge]:
@@ -132,11 +131,6 @@ def _iter_file_edges(definitions: _DefinitionIndex, parsed_file: ParsedFile) -> 
     for block in parsed_file.blocks:
         if block.kind in _WORKLOAD_BLOCK_KINDS:
             yield from _iter_image_and_object_edges(definitions, parsed_file, block)
-        elif block.kind == "alert" and (url := block.get_attribute_text("annotations.runbook_url")):
-            line = block.get_attribute_line("annotations.runbook_url")
-            yield Edge(
-                "runbook", url, "", f"alert {block.name}", "names it", LineRange(parsed_file.path, line, line)
-            )
         elif block.kind == "kustomization":
             yield from _iter_kustomization_resource_edges(definitions, parsed_file, block)
     yield from _iter_helm_value_edges(definitions, parsed_file)
@@ -153,7 +147,7 @@ def _iter_terraform_edges(definitions: _DefinitionIndex, parsed_file: ParsedFile
             yield from _iter_variable_assignment_edges(
                 definitions, parsed_file, block.attributes, parsed_file.folder, basename(parsed_file.path)
             )
-    block_locator = _BlockLocator(parsed_file)
+    sorted_blocks = sorted(parsed_file.blocks, key=lambda block: block.start)
     for ref in parsed_file.refs:
         scope, name = parsed_file.folder, ref.name
         if ref.kind == "output":
@@ -161,30 +155,16 @@ def _iter_terraform_edges(definitions: _DefinitionIndex, parsed_file: ParsedFile
             scope = definitions.called_module_folders.get((parsed_file.folder, module), "")
             if not scope:
                 name = ref.name
-        location = LineRange(parsed_file.path, ref.line, ref.line)
+        location = parsed_file.locate_line(ref.line)
         definition = definitions.locations.get((scope, ref.kind, name))
         if ref.kind != "resource" or definition:
-            referrer = block_locator.get_block_title_at_line(ref.line)
+            enclosing_blocks = [block for block in sorted_blocks if block.start <= ref.line <= block.end]
+            referrer = (
+                format_block_title(enclosing_blocks[-1]) if enclosing_blocks else basename(parsed_file.path)
+            )
             yield Edge(
                 ref.kind, name, scope or parsed_file.folder, referrer, "reads it", location, definition
             )
-
-
-class _BlockLocator:
-    """Finds the block that contains a given line of a file."""
-
-    def __init__(self, parsed_file: ParsedFile) -> None:
-        self._parsed_file = parsed_file
-        self._parts = sorted(parsed_file.blocks, key=lambda block: block.start)
-
-    def get_block_title_at_line(self, line: int) -> str:
-        """Return the title of the innermost block that contains the line, or the file's name if no block
-        does.
-        """
-        enclosing_blocks = [block for block in self._parts if block.start <= line <= block.end]
-        return (
-            format_block_title(enclosing_blocks[-1]) if enclosing_blocks else basename(self._parsed_file.path)
-        )
 
 
 def format_block_title(block: CodeBlock) -> str:
@@ -195,29 +175,14 @@ def format_block_title(block: CodeBlock) -> str:
 def _iter_module_call_edges(
     definitions: _DefinitionIndex, parsed_file: ParsedFile, block: CodeBlock, source: modules.ModuleSource
 ) -> Iterator[Edge]:
-    location = LineRange(parsed_file.path, block.start, block.end)
+    title = format_block_title(block)
+    target = source.folder or modules.format_remote_module_name(source)
+    definition = definitions.find_module_location(source.folder) if source.folder else None
+    usage = f"source = {source.source_text}"
+    yield Edge("module", target, source.folder, title, usage, parsed_file.locate_block(block), definition)
     if source.folder:
-        definition = definitions.find_module_location(source.folder)
-        yield Edge(
-            "module",
-            source.folder,
-            source.folder,
-            format_block_title(block),
-            f"source = {source.source_text}",
-            location,
-            definition,
-        )
         yield from _iter_variable_assignment_edges(
-            definitions, parsed_file, block.attributes, source.folder, format_block_title(block)
-        )
-    else:
-        yield Edge(
-            "module",
-            modules.format_remote_module_name(source),
-            "",
-            format_block_title(block),
-            f"source = {source.source_text}",
-            location,
+            definitions, parsed_file, block.attributes, source.folder, title
         )
 
 
@@ -231,7 +196,7 @@ def _iter_variable_assignment_edges(
     for attribute in attributes:
         definition = definitions.locations.get((folder, "variable", attribute.path))
         if definition:
-            location = LineRange(parsed_file.path, attribute.line, attribute.line)
+            location = parsed_file.locate_line(attribute.line)
             yield Edge(
                 "variable",
                 attribute.path,
@@ -248,38 +213,24 @@ def _iter_terragrunt_include_edges(definitions: _DefinitionIndex, parsed_file: P
     for block in parsed_file.blocks:
         for attribute in block.attributes:
             is_include_path = block.kind == "include" and attribute.path == "path"
-            if is_include_path or "find_in_parent_folders(" in attribute.text:
-                path = modules.resolve_terragrunt_include(parsed_file, attribute.text, definitions.files)
-                if path:
-                    location = (
-                        LineRange(parsed_file.path, block.start, block.end)
-                        if is_include_path
-                        else LineRange(parsed_file.path, attribute.line, attribute.line)
-                    )
-                    first_block = (
-                        definitions.files[path].blocks[0] if definitions.files[path].blocks else None
-                    )
-                    definition = (
-                        LineRange(path, first_block.start, first_block.end)
-                        if first_block
-                        else LineRange(path, 1, 1)
-                    )
-                    yield Edge(
-                        "file",
-                        path,
-                        path,
-                        format_block_title(block),
-                        f"{attribute.path} = {attribute.text}",
-                        location,
-                        definition,
-                    )
+            if not is_include_path and "find_in_parent_folders(" not in attribute.text:
+                continue
+            if path := modules.resolve_terragrunt_include(parsed_file, attribute.text, definitions.files):
+                location = (
+                    parsed_file.locate_block(block)
+                    if is_include_path
+                    else parsed_file.locate_line(attribute.line)
+                )
+                usage = f"{attribute.path} = {attribute.text}"
+                definition = definitions.files[path].first_block_range
+                yield Edge("file", path, path, format_block_title(block), usage, location, definition)
 
 
 def _iter_image_and_object_edges(
     definitions: _DefinitionIndex, parsed_file: ParsedFile, block: CodeBlock
 ) -> Iterator[Edge]:
     for attribute in block.attributes:
-        location = LineRange(parsed_file.path, attribute.line, attribute.line)
+        location = parsed_file.locate_line(attribute.line)
         if attribute.key == "image" and attribute.text:
             yield Edge(
                 "image",
@@ -294,7 +245,7 @@ def _iter_image_and_object_edges(
             yield Edge(
                 kind,
                 attribute.text,
-                _get_object_namespace(block),
+                block.get_attribute_text("metadata.namespace"),
                 format_block_title(block),
                 f"{attribute.path} = {attribute.text}",
                 location,
@@ -314,10 +265,6 @@ def _infer_referenced_object_kind(block: CodeBlock, attribute: CodeAttribute) ->
     return ""
 
 
-def _get_object_namespace(block: CodeBlock) -> str:
-    return block.get_attribute_text("metadata.namespace")
-
-
 def _iter_kustomization_resource_edges(
     definitions: _DefinitionIndex, parsed_file: ParsedFile, block: CodeBlock
 ) -> Iterator[Edge]:
@@ -333,7 +280,7 @@ def _iter_kustomization_resource_edges(
                 path,
             )
             definition = LineRange(target_path, 1, 1) if target_path in definitions.files else None
-            location = LineRange(parsed_file.path, attribute.line, attribute.line)
+            location = parsed_file.locate_line(attribute.line)
             yield Edge(
                 "file",
                 target_path,
@@ -350,7 +297,7 @@ def _iter_helm_value_edges(definitions: _DefinitionIndex, parsed_file: ParsedFil
     chart = parsed_file.path.rpartition("/templates/")[0]
     for ref in parsed_file.refs if chart else ():
         if ref.kind == "value":
-            location = LineRange(parsed_file.path, ref.line, ref.line)
+            location = parsed_file.locate_line(ref.line)
             yield Edge(
                 "value",
                 ref.name,

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from interlock.index.code.model import CodeAttribute, CodeBlock, ParsedFile, Ref
+from interlock.index.code.model import CodeAttribute, CodeBlock, ParsedFile, Ref, select_nested_attributes
 from interlock.index.code.yaml_attributes import iter_yaml_attributes
 
 _DOCUMENT_SEPARATOR_PATTERN = re.compile(r"---(?:\s|$)")
@@ -63,16 +63,11 @@ def iter_yaml_document_ranges(lines: Sequence[str]) -> Iterator[tuple[int, int]]
             yield first_line, last_line
 
 
-def format_object_name(attributes: Sequence[CodeAttribute], prefix: str = "") -> str:
-    """Return `Kind namespace/name` for the object whose attribute paths begin with `prefix`, or '' if it has
-    no kind.
-    """
+def format_object_name(attributes: Sequence[CodeAttribute]) -> str:
+    """Return `Kind namespace/name` for an object, or '' if it has no kind."""
     text_by_path = {attribute.path: attribute.text for attribute in attributes}
-    kind = text_by_path.get(prefix + "kind", "")
-    name_parts = [
-        text_by_path.get(prefix + "metadata.namespace", ""),
-        text_by_path.get(prefix + "metadata.name", ""),
-    ]
+    kind = text_by_path.get("kind", "")
+    name_parts = [text_by_path.get("metadata.namespace", ""), text_by_path.get("metadata.name", "")]
     return f"{kind} {'/'.join(part for part in name_parts if part)}".strip() if kind else ""
 
 
@@ -151,26 +146,10 @@ def _iter_object_and_alert_blocks(
 def iter_prometheus_alert_blocks(attributes: Sequence[CodeAttribute]) -> Iterator[CodeBlock]:
     """Yield a block for each alert in Prometheus rules, with that alert's attributes."""
     for position, attribute in enumerate(attributes):
-        match = _ALERT_PATH_PATTERN.match(attribute.path)
-        if match:
-            rule_attributes = [
-                rule_attribute
-                for rule_attribute in attributes[position:]
-                if rule_attribute.path.startswith(match[1] + ".")
-            ]
-            relative_attributes = tuple(
-                CodeAttribute(
-                    rule_attribute.path[len(match[1]) + 1 :], rule_attribute.text, rule_attribute.line
-                )
-                for rule_attribute in rule_attributes
-            )
-            yield CodeBlock(
-                "alert",
-                attribute.text,
-                attribute.line,
-                max(rule_attribute.line for rule_attribute in rule_attributes),
-                relative_attributes,
-            )
+        if match := _ALERT_PATH_PATTERN.match(attribute.path):
+            rule_attributes = select_nested_attributes(attributes[position:], match[1])
+            end = max(rule_attribute.line for rule_attribute in rule_attributes)
+            yield CodeBlock("alert", attribute.text, attribute.line, end, rule_attributes)
 
 
 def _iter_helm_value_references(lines: Sequence[str]) -> Iterator[Ref]:

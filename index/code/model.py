@@ -5,7 +5,8 @@ Line numbers are 1-based and inclusive. All types are plain data, so they can be
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
 from posixpath import dirname
 
 MAX_VALUE_CHARS = 240
@@ -81,6 +82,17 @@ class ParsedFile:
         """The directory of the file, which in Terraform is the module."""
         return dirname(self.path)
 
+    @property
+    def first_block_range(self) -> LineRange:
+        """The lines of the first block, or line 1 if there is none."""
+        return self.locate_block(self.blocks[0]) if self.blocks else self.locate_line(1)
+
+    def locate_block(self, block: CodeBlock) -> LineRange:
+        return LineRange(self.path, block.start, block.end)
+
+    def locate_line(self, line: int) -> LineRange:
+        return LineRange(self.path, line, line)
+
 
 @dataclass(frozen=True, slots=True)
 class LineRange:
@@ -92,6 +104,15 @@ class LineRange:
 
     def __str__(self) -> str:
         return f"{self.path}:{self.start}" + (f"-{self.end}" if self.end != self.start else "")
+
+
+def select_nested_attributes(attributes: Iterable[CodeAttribute], parent: str) -> tuple[CodeAttribute, ...]:
+    """Return the attributes below the path `parent`, with paths that start there."""
+    return tuple(
+        replace(attribute, path=attribute.path.removeprefix(f"{parent}."))
+        for attribute in attributes
+        if attribute.path.startswith(f"{parent}.")
+    )
 
 
 def flatten_and_truncate(text: str) -> str:

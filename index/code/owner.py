@@ -15,7 +15,7 @@ from interlock.core.clusters.gitops import ARGO_TRACKING_KEYS, FLUX_NAME_LABELS
 from interlock.index.code import owner_helm, owner_terraform
 from interlock.index.code.codebase import Codebase
 from interlock.index.code.live_object import LiveObject, OwnerCandidate
-from interlock.index.code.model import CodeBlock, LineRange, ParsedFile
+from interlock.index.code.model import CodeBlock, ParsedFile
 from interlock.index.code.name_matching import find_low_priority_folder
 
 MIN_CANDIDATE_SCORE = 55
@@ -87,7 +87,7 @@ def _iter_manifest_owner_candidates(
     namespace = block.get_attribute_text("metadata.namespace")
     if namespace and live_object.namespace and "{" not in namespace and namespace != live_object.namespace:
         return
-    location = LineRange(parsed_file.path, block.start, block.end)
+    location = parsed_file.locate_block(block)
     namespace_bonus = 8 if namespace and namespace == live_object.namespace else 4
     if name == live_object.name:
         reason = f"metadata.name is {name}" + (
@@ -126,7 +126,7 @@ def _iter_gitops_owner_candidates(
     annotation.
     """
     name, kind = block.get_attribute_text("metadata.name"), block.get_attribute_text("kind")
-    location = LineRange(parsed_file.path, block.start, block.end)
+    location = parsed_file.locate_block(block)
     for label in FLUX_NAME_LABELS if kind in ("Kustomization", "HelmRelease") else ():
         expected_kind = "HelmRelease" if label.startswith("helm") else "Kustomization"
         if kind == expected_kind and live_object.labels.get(label) == name:

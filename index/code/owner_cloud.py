@@ -8,7 +8,7 @@ from interlock.index.code.codebase import Codebase
 from interlock.index.code.graph import format_block_title
 from interlock.index.code.literals import ModuleInstances
 from interlock.index.code.live_object import OwnerCandidate
-from interlock.index.code.model import CodeBlock, LineRange
+from interlock.index.code.model import CodeBlock
 from interlock.index.code.owner_terraform import can_template_match_name
 
 _NAME_ATTRIBUTES = ("identifier", "name", "node_group_name", "cluster_identifier", "replication_group_id", "cluster_id", "bucket", "function_name")  # fmt: skip
@@ -58,7 +58,7 @@ def iter_cloud_owner_candidates(
             continue
         shared_parents = sorted(declared_parents & parent_names)
         yield OwnerCandidate(
-            LineRange(file.path, block.start, block.end),
+            file.locate_block(block),
             format_block_title(block),
             score + _PARENT_BONUS * len(shared_parents),
             (reason, *(f"it belongs to {parent}" for parent in shared_parents)),

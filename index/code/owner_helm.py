@@ -43,7 +43,7 @@ def _build_chart_owner_candidate(
     is_same_version = block.get_attribute_text("version") == version
     reasons = [f"label helm.sh/chart names the chart {name}" + (f" {version}" if is_same_version else "")]
     template_location = _find_only_template_of_kind(codebase, dirname(parsed_file.path), live_object.kind)
-    location = template_location or LineRange(parsed_file.path, block.start, block.end)
+    location = template_location or parsed_file.locate_block(block)
     if template_location:
         reasons.append(f"this is the chart's only template of a {live_object.kind}")
     return OwnerCandidate(location, f"chart {block.name}", 88 if is_same_version else 80, tuple(reasons))
@@ -54,7 +54,7 @@ def _find_only_template_of_kind(codebase: Codebase, chart_folder: str, kind: str
     one.
     """
     locations = [
-        LineRange(parsed_file.path, block.start, block.end)
+        parsed_file.locate_block(block)
         for path, parsed_file in codebase.files.items()
         if path.startswith(f"{chart_folder}/templates/")
         for block in parsed_file.blocks
@@ -78,7 +78,7 @@ def _iter_terraform_release_candidates(
     reasons, score = _score_terraform_release_match(instances, parsed_file, block, live_object)
     if score:
         yield OwnerCandidate(
-            LineRange(parsed_file.path, block.start, block.end),
+            parsed_file.locate_block(block),
             format_block_title(block),
             score,
             tuple(reasons),
@@ -125,7 +125,7 @@ def _iter_flux_release_candidates(
     } - {""}
     if live_object.release in release_names:
         reason = f"HelmRelease of the release {live_object.release}"
-        yield OwnerCandidate(LineRange(parsed_file.path, block.start, block.end), block.name, 90, (reason,))
+        yield OwnerCandidate(parsed_file.locate_block(block), block.name, 90, (reason,))
 
 
 def _iter_helmfile_release_candidates(
@@ -139,7 +139,7 @@ def _iter_helmfile_release_candidates(
         ):
             reason = f"helmfile release {live_object.release}"
             yield OwnerCandidate(
-                LineRange(parsed_file.path, attribute.line, attribute.line),
+                parsed_file.locate_line(attribute.line),
                 f"release {attribute.text}",
                 90,
                 (reason,),

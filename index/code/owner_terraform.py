@@ -9,7 +9,7 @@ from interlock.index.code.codebase import Codebase
 from interlock.index.code.graph import format_block_title
 from interlock.index.code.literals import ModuleInstances
 from interlock.index.code.live_object import LiveObject, OwnerCandidate
-from interlock.index.code.model import CodeBlock, LineRange, ParsedFile
+from interlock.index.code.model import CodeBlock, ParsedFile
 
 _VERSION_SUFFIX_PATTERN = re.compile(r"_v\d+(?:(?:alpha|beta)\d+)?$")
 _INTERPOLATION_PATTERN = re.compile(r"\$\{[^{}]*\}")
@@ -45,7 +45,7 @@ def _match_resource_to_live_object(
     )
     if namespace and live_object.namespace and namespace != live_object.namespace:
         return
-    location = LineRange(parsed_file.path, block.start, block.end)
+    location = parsed_file.locate_block(block)
     namespace_bonus = 6 if namespace and namespace == live_object.namespace else 2
     if name == live_object.name:
         reason = (

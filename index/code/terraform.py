@@ -11,8 +11,16 @@ from collections.abc import Iterator, Sequence
 from posixpath import basename
 from typing import TYPE_CHECKING
 
+from interlock.core.hcl.expressions import iter_object_entries
 from interlock.core.hcl.parser import find_body_node, parse_hcl, read_block_type_and_labels, read_node_text
-from interlock.index.code.model import CodeAttribute, CodeBlock, ParsedFile, Ref, flatten_and_truncate
+from interlock.index.code.model import (
+    CodeAttribute,
+    CodeBlock,
+    ParsedFile,
+    Ref,
+    flatten_and_truncate,
+    select_nested_attributes,
+)
 from interlock.index.splitting import hcl_scanner
 
 if TYPE_CHECKING:
@@ -20,19 +28,12 @@ if TYPE_CHECKING:
 
 MAX_ATTRIBUTE_DEPTH = 6
 MAX_EXPRESSION_DEPTH = 40
-_REFERENCE_KIND_BY_PREFIX = {
-    "variable": "variable",
-    "local": "local",
-    "module": "output",
-    "dependency": "output",
-}
 _REFERENCE_PATTERN = re.compile(
     r"(?<![\w.\"-])(?:(?P<var>var|local)\.(?P<name>[A-Za-z_][\w-]*)"
     r"|(?P<of>module|dependency)\.(?P<module>[A-Za-z_][\w-]*)(?:\[[^\]\n]*\])?(?:\.outputs)?\.(?P<output>[A-Za-z_][\w-]*)"
     r"|(?P<data>data\.)?(?P<type>[a-z][a-z0-9]*_[a-z0-9_]+)\.(?P<resource>[A-Za-z_][\w-]*))"
 )
 _COMMENT_LINE_PATTERN = re.compile(r"^\s*(?:#|//)")
-_UNLABELLED_BLOCK_KINDS = ("locals", "inputs")
 
 
 def parse_hcl_file(path: str, text: str) -> ParsedFile:
@@ -80,11 +81,15 @@ def _iter_top_level_blocks(path: str, body: Node) -> Iterator[CodeBlock]:
     top_level_attributes: list[CodeAttribute] = []
     for node in body.named_children:
         if node.type == "block":
-            yield from _parse_hcl_block_node(node)
+            kind, labels = read_block_type_and_labels(node)
+            block_attributes = tuple(_iter_block_attributes(node, "", 0))
+            yield CodeBlock(kind, ".".join(labels) or kind, *_get_node_line_range(node), block_attributes)
         elif node.type == "attribute":
             name, attributes = _parse_attribute_node(node, "", 0)
             if name == "inputs":
-                yield _build_terragrunt_inputs_block(node, attributes)
+                yield CodeBlock(
+                    name, name, *_get_node_line_range(node), select_nested_attributes(attributes, name)
+                )
             else:
                 top_level_attributes += attributes
     if top_level_attributes:
@@ -95,26 +100,6 @@ def _iter_top_level_blocks(path: str, body: Node) -> Iterator[CodeBlock]:
             max(attribute.line for attribute in top_level_attributes),
             tuple(top_level_attributes),
         )
-
-
-def _build_terragrunt_inputs_block(node: Node, attributes: list[CodeAttribute]) -> CodeBlock:
-    start, end = _get_node_line_range(node)
-    return CodeBlock(
-        "inputs", "inputs", start, end, tuple(_strip_attribute_path_prefix(attributes, "inputs"))
-    )
-
-
-def _strip_attribute_path_prefix(attributes: Sequence[CodeAttribute], prefix: str) -> Iterator[CodeAttribute]:
-    for attribute in attributes:
-        if attribute.path != prefix:
-            yield CodeAttribute(attribute.path.removeprefix(prefix + "."), attribute.text, attribute.line)
-
-
-def _parse_hcl_block_node(node: Node) -> Iterator[CodeBlock]:
-    kind, labels = read_block_type_and_labels(node)
-    attributes = tuple(_iter_block_attributes(node, "", 0))
-    start, end = _get_node_line_range(node)
-    yield CodeBlock(kind, ".".join(labels) or kind, start, end, attributes)
 
 
 def _iter_block_attributes(block: Node, prefix: str, depth: int) -> Iterator[CodeAttribute]:
@@ -139,11 +124,11 @@ def _flatten_expression_into_attributes(
     expression_text = read_node_text(expression)
     attributes = [CodeAttribute(path, _unquote_string_literal(expression_text), line)]
     if "{" in expression_text and "=" in expression_text and depth < MAX_ATTRIBUTE_DEPTH:
-        attributes += [
-            attribute
-            for object_node in _iter_object_literals(expression)
-            for attribute in _iter_object_literal_attributes(object_node, path, depth + 1)
-        ]
+        for object_node in _iter_object_literals(expression):
+            for key, member, member_line in iter_object_entries(object_node):
+                attributes += _flatten_expression_into_attributes(
+                    f"{path}.{key}", member, member_line, depth + 1
+                )
     return attributes
 
 
@@ -163,17 +148,6 @@ def _iter_object_literals(node: Node, depth: int = 0) -> Iterator[Node]:
             "get_attr",
         ):
             yield from _iter_object_literals(child, depth + 1)
-
-
-def _iter_object_literal_attributes(node: Node, path: str, depth: int) -> Iterator[CodeAttribute]:
-    for element in node.named_children:
-        key = element.child_by_field_name("key") if element.type == "object_elem" else None
-        value_node = element.child_by_field_name("val") if key is not None else None
-        if key is not None and value_node is not None:
-            name = read_node_text(key).strip('"')
-            yield from _flatten_expression_into_attributes(
-                f"{path}.{name}", value_node, element.start_point[0] + 1, depth
-            )
 
 
 def _unquote_string_literal(expression_text: str) -> str:

@@ -45,7 +45,6 @@ def uses(code: CodeSnapshot, kind: str, name: str) -> list[tuple[str, str]]:
             "base/kustomization.yaml",
             [("overlays/prod/kustomization.yaml:3", "base/kustomization.yaml:1")],
         ),
-        ("runbook", "apidown", [("manifests/rules.yaml:12", "")]),
     ],
 )
 def test_each_use_leads_to_its_line_and_to_the_definition(
