@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from posixpath import basename
 
 from interlock.index.code.codebase import Codebase
-from interlock.index.code.model import CodeBlock, LineRange
+from interlock.index.code.model import CodeBlock, LineRange, ParsedFile
 
 _ANNOTATION_PREFIX = "metadata.annotations."
 _DESCRIPTOR_FILE_NAMES = ("catalog-info.yaml", "catalog-info.yml")
@@ -49,12 +49,7 @@ def list_backstage_entries(codebase: Codebase) -> list[CatalogEntry]:
 
     An entry without contacts gets the contacts of the team that owns it.
     """
-    entries = [
-        _parse_catalog_entry(path, block)
-        for path, file in codebase.files.items()
-        for block in file.blocks
-        if block.attributes and block.get_attribute_text("apiVersion").startswith("backstage.io/")
-    ]
+    entries = [entry for file in codebase.files.values() for entry in _iter_file_entries(file)]
     contacts_by_team = {team.name.casefold(): team.contacts for team in entries if team.kind == "Group"}
     return [
         replace(
@@ -73,12 +68,7 @@ def list_unreadable_descriptors(codebase: Codebase) -> list[str]:
     """
     reasons = []
     for path, file in codebase.files.items():
-        backstage_blocks = [
-            block
-            for block in file.blocks
-            if block.get_attribute_text("apiVersion").startswith("backstage.io/")
-        ]
-        entries = [_parse_catalog_entry(path, block) for block in backstage_blocks]
+        entries = list(_iter_file_entries(file))
         is_empty = not entries and basename(path) in _DESCRIPTOR_FILE_NAMES
         if not file.is_well_formed and (
             is_empty or any(not (catalog_entry.name and catalog_entry.owner) for catalog_entry in entries)
@@ -89,6 +79,12 @@ def list_unreadable_descriptors(codebase: Codebase) -> list[str]:
                 f"{path} is unreadable: an entry needs apiVersion backstage.io/... and metadata.name"
             )
     return reasons
+
+
+def _iter_file_entries(file: ParsedFile) -> Iterator[CatalogEntry]:
+    for block in file.blocks:
+        if block.get_attribute_text("apiVersion").startswith("backstage.io/"):
+            yield _parse_catalog_entry(file.path, block)
 
 
 def _parse_catalog_entry(path: str, block: CodeBlock) -> CatalogEntry:

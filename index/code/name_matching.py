@@ -151,14 +151,8 @@ def find_low_priority_folder(path: str, query_tokens: Iterable[str] = ()) -> str
     )
 
 
-def _collect_location_terms(path: str, names: Iterable[str]) -> tuple[frozenset[str], frozenset[str]]:
-    return _collect_location_terms_cached(path, tuple(names))
-
-
 @lru_cache(maxsize=50_000)
-def _collect_location_terms_cached(
-    path: str, names: tuple[str, ...]
-) -> tuple[frozenset[str], frozenset[str]]:
+def _collect_location_terms(path: str, names: tuple[str, ...]) -> tuple[frozenset[str], frozenset[str]]:
     path_components = [splitext(component)[0] for component in path.split("/")]
     components = [*path_components, *(piece for name in names for piece in re.split(r"[\s/]+", name))]
     full_names = {singularize_word(normalize_name(component)) for component in components}

@@ -5,12 +5,9 @@ The reference graph is built only when a question needs it.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from functools import cached_property
-from pathlib import Path
 
-from interlock.index.chunks import RedactText
-from interlock.index.code.codebase import Codebase, CodeFolder, CodeReader
+from interlock.index.code.codebase import Codebase, CodeReader
 from interlock.index.code.graph import ReferenceGraph, build_reference_graph
 
 
@@ -26,23 +23,14 @@ class CodeSnapshot:
         return build_reference_graph(self.codebase)
 
 
-class CodeTracker:
+class CodeTracker(CodeReader):
     """Tracks folders of code as they change."""
 
-    def __init__(
-        self,
-        code_folders: Iterable[CodeFolder],
-        *,
-        redact: RedactText,
-        rules_id: str,
-        cache_dir: Path | None = None,
-    ) -> None:
-        self._reader = CodeReader(code_folders, redact=redact, rules_id=rules_id, cache_dir=cache_dir)
-        self._snapshot: CodeSnapshot | None = None
+    _snapshot: CodeSnapshot | None = None
 
     def read_current_snapshot(self) -> CodeSnapshot:
         """Return a snapshot of the current code. If nothing changed, return the previous snapshot."""
-        codebase = self._reader.read_current_codebase()
+        codebase = self.read_current_codebase()
         if self._snapshot is None or self._snapshot.codebase is not codebase:
             self._snapshot = CodeSnapshot(codebase)
         return self._snapshot
