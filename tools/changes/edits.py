@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime, timedelta
 
 from interlock.core.clock import format_time
@@ -130,6 +130,13 @@ def _is_content_edit(kind: str, managed_entry: JsonView) -> bool:
     return not managed_entry.get_text("subresource") and (
         has_content or (not written_groups and kind != "CronJob")
     )
+
+
+def join_field_descriptions(descriptions: Sequence[str]) -> str:
+    """Join the first `MAX_LISTED_FIELDS` descriptions, and count the others."""
+    omitted_count = len(descriptions) - MAX_LISTED_FIELDS
+    omitted_suffix = f" and {omitted_count} more fields" if omitted_count > 0 else ""
+    return ", ".join(descriptions[:MAX_LISTED_FIELDS]) + omitted_suffix
 
 
 def _format_changed_keys(names: list[str]) -> str:

@@ -28,11 +28,11 @@ from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.changes.edits import (
-    MAX_LISTED_FIELDS,
     build_change,
     build_replica_field_changes,
     find_last_edit,
     find_last_manual_scaling,
+    join_field_descriptions,
     name_workload_writer,
 )
 from interlock.tools.changes.fields import build_template_field_changes
@@ -321,15 +321,7 @@ def _find_rollback_time(
             ),
             None,
         )
-        conditions = deployment.get_children("status", "conditions") if deployment else []
-        return next(
-            (
-                condition.get_time("lastUpdateTime")
-                for condition in conditions
-                if condition.get_text("type") == "Progressing"
-            ),
-            None,
-        )
+        return deployment.get_condition("Progressing").get_time("lastUpdateTime") if deployment else None
     # StatefulSet pods are labelled with the revision's name, DaemonSet pods with its hash.
     hashes = (revision.holder.name, revision.holder.labels.get(_REVISION_HASH_LABEL, ""))
     pod_creation_times = (
@@ -347,12 +339,7 @@ def _find_rollback_time(
 def _format_template_differences(differences: Sequence[TextChange]) -> str:
     spec_first = sorted(differences, key=lambda change: change.path.startswith("metadata."))
     descriptions = [str(change) for change in spec_first]
-    omitted_suffix = (
-        f" and {len(descriptions) - MAX_LISTED_FIELDS} more fields"
-        if len(descriptions) > MAX_LISTED_FIELDS
-        else ""
-    )
-    return f": {', '.join(descriptions[:MAX_LISTED_FIELDS])}{omitted_suffix}" if descriptions else ""
+    return f": {join_field_descriptions(descriptions)}" if descriptions else ""
 
 
 def _find_scalings(reader: ChangeReader) -> Iterator[Change]:

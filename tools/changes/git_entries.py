@@ -19,7 +19,7 @@ from interlock.core.evidence.gaps import report_gap
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.changes import commits as git
 from interlock.tools.changes.commits import CommitEdits
-from interlock.tools.changes.edits import MAX_LISTED_FIELDS, build_change
+from interlock.tools.changes.edits import build_change, join_field_descriptions
 from interlock.tools.changes.manifests import ObjectEdit
 from interlock.tools.changes.model import GIT_ACTOR, Change, ChangeKind, FieldChange, Provenance
 from interlock.tools.changes.provenance import Commits, SyncedCommits
@@ -383,9 +383,4 @@ def _format_field_changes(fields: Sequence[FieldChange]) -> str:
         else field.path
         for field in fields
     ]
-    omitted_suffix = (
-        f" and {len(descriptions) - MAX_LISTED_FIELDS} more fields"
-        if len(descriptions) > MAX_LISTED_FIELDS
-        else ""
-    )
-    return ", ".join(descriptions[:MAX_LISTED_FIELDS]) + omitted_suffix
+    return join_field_descriptions(descriptions)

@@ -16,7 +16,7 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import Forbidden
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.text.wording import format_name_list
-from interlock.tools.changes.edits import MAX_LISTED_FIELDS, build_change
+from interlock.tools.changes.edits import build_change, join_field_descriptions
 from interlock.tools.changes.fields import shorten_old_and_new_values
 from interlock.tools.changes.model import Change, FieldChange
 from interlock.tools.changes.timeline import is_cosmetic_field
@@ -141,12 +141,8 @@ def _select_edited_fields(diff: VersionDiff, *, has_rollout: bool) -> tuple[Fiel
 
 
 def _format_fields(fields: Sequence[FieldChange]) -> str:
-    descriptions = [
-        f"{field.name}: {' -> '.join(shorten_old_and_new_values(field))}"
-        for field in fields[:MAX_LISTED_FIELDS]
-    ]
-    omitted_count = len(fields) - MAX_LISTED_FIELDS
-    return ", ".join(descriptions) + (f" and {omitted_count} more fields" if omitted_count > 0 else "")
+    descriptions = [f"{field.name}: {' -> '.join(shorten_old_and_new_values(field))}" for field in fields]
+    return join_field_descriptions(descriptions)
 
 
 def _add_manager_to_rollout(rollout: Change, manager: str) -> Change:

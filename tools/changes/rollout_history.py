@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import cache
 
 from pydantic import Field, JsonValue
 
@@ -105,13 +106,7 @@ def _find_last_progress_time(workload: KubeObject) -> str | None:
     That is when its pods were last replaced. It dates a rollback, because the restored revision was created
     earlier.
     """
-    conditions = workload.get_children("status", "conditions")
-    times = (
-        condition.get_time("lastUpdateTime")
-        for condition in conditions
-        if condition.get_text("type") == "Progressing"
-    )
-    at = next(times, None)
+    at = workload.get_condition("Progressing").get_time("lastUpdateTime")
     return format_time(at) if at else None
 
 
@@ -229,7 +224,7 @@ class RevisionSettings:
             self._list_config_map_names(revision) for revision in revision_history.revisions
         ]
         self._shared_config_map_names = set.intersection(*names_per_revision) if names_per_revision else set()
-        self._data_by_config_map: dict[str, dict[str, str] | None] = {}
+        self._read_config_map_data = cache(self._fetch_config_map_data)
 
     def read_config_maps(self, revision: Revision) -> dict[str, dict[str, str]]:
         """Return the data of the revision's ConfigMaps that not all revisions use.
@@ -241,7 +236,7 @@ class RevisionSettings:
         return {
             _HASH_SUFFIX_PATTERN.sub("", name): values
             for name in unshared_names
-            if (values := self._fetch_config_map_data(name)) is not None
+            if (values := self._read_config_map_data(name)) is not None
         }
 
     @staticmethod
@@ -249,14 +244,10 @@ class RevisionSettings:
         return {name for name in iter_referenced_config_maps(JsonView(revision.template)) if name}
 
     def _fetch_config_map_data(self, name: str) -> dict[str, str] | None:
-        if name not in self._data_by_config_map:
-            try:
-                self._data_by_config_map[name] = self._cluster.get(
-                    "configmaps", name, self._namespace
-                ).get_string_map("data")
-            except InterlockError:
-                self._data_by_config_map[name] = None
-        return self._data_by_config_map[name]
+        try:
+            return self._cluster.get("configmaps", name, self._namespace).get_string_map("data")
+        except InterlockError:
+            return None
 
 
 def format_config_map_changes(old_settings: JsonView, new_settings: JsonView) -> Iterator[str]:
