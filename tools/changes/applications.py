@@ -17,6 +17,7 @@ from interlock.core.clusters.gitops import (
     KUSTOMIZATIONS,
     get_argo_tracking_name,
     get_flux_owner,
+    get_flux_source_ref,
     matches_argo_tracking_name,
 )
 from interlock.core.clusters.gitops_site import GitOpsSite
@@ -116,9 +117,7 @@ class ApplicationReader:
     def _parse_flux_kustomization(
         self, kustomization: KubeObject, holder: ClusterReads, live_objects: Sequence[KubeObject]
     ) -> Application:
-        source = kustomization.get_child("spec", "sourceRef")
-        kind, name = source.get_text("kind"), source.get_text("name")
-        namespace = source.get_text("namespace") or kustomization.namespace
+        kind, name, namespace = get_flux_source_ref(kustomization)
         repositories = (
             self._list_objects_or_empty(holder, GIT_REPOSITORIES, namespace)
             if kind == "GitRepository"

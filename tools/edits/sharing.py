@@ -156,22 +156,14 @@ def _iter_deliveries_in_files(files: Files) -> Iterator[Delivery]:
         ):
             with suppress(BadInput):
                 for manifest in parse_manifests(path, decode_text(content, path))[0]:
-                    kube_object = KubeObject(manifest.document)
                     kind = (manifest.api_group, manifest.kind)
-                    deliveries = (
-                        parse_argocd_deliveries(kube_object)
-                        if kind == (_ARGO_API_GROUP, "Application")
-                        else []
-                    )
-                    deliveries += (
-                        [parse_flux_delivery(kube_object)]
-                        if kind == (_FLUX_API_GROUP, "Kustomization")
-                        else []
-                    )
-                    yield from (
-                        replace(delivery, declared_by=f"{delivery.declared_by} in {path}")
-                        for delivery in deliveries
-                    )
+                    deliveries = []
+                    if kind == (_ARGO_API_GROUP, "Application"):
+                        deliveries = parse_argocd_deliveries(KubeObject(manifest.document))
+                    elif kind == (_FLUX_API_GROUP, "Kustomization"):
+                        deliveries = [parse_flux_delivery(KubeObject(manifest.document))]
+                    for delivery in deliveries:
+                        yield replace(delivery, declared_by=f"{delivery.declared_by} in {path}")
 
 
 def _iter_overlays_including_file(source: DeliverySource, path: str) -> Iterator[Delivery]:

@@ -26,6 +26,7 @@ from interlock.core.clusters.gitops import (
     KUSTOMIZATIONS,
     get_argo_tracking_name,
     get_flux_owner,
+    get_flux_source_ref,
 )
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.object_diff import FieldChange
@@ -224,7 +225,7 @@ def _build_flux_edit_job(
         parse_flux_delivery(other_kustomization, delivery.repository_url, delivery.revision)
         for other_kustomization in cluster.list_objects(KUSTOMIZATIONS).objects
         if other_kustomization.uid != kustomization.uid
-        and _get_flux_source_ref(other_kustomization) == _get_flux_source_ref(kustomization)
+        and get_flux_source_ref(other_kustomization) == get_flux_source_ref(kustomization)
     ]
     return _build_delivery_edit_job(delivery, other_deliveries, subject, changes, forges)
 
@@ -334,17 +335,8 @@ def _list_deliveries_or_empty(app: KubeObject) -> list[Delivery]:
         return []
 
 
-def _get_flux_source_ref(kustomization: KubeObject) -> tuple[str, str, str]:
-    reference = kustomization.get_child("spec", "sourceRef")
-    return (
-        reference.get_text("kind"),
-        reference.get_text("name"),
-        reference.get_text("namespace") or kustomization.namespace,
-    )
-
-
 def _fetch_flux_delivery(cluster: ClusterReads, kustomization: KubeObject) -> Delivery:
-    kind, name, namespace = _get_flux_source_ref(kustomization)
+    kind, name, namespace = get_flux_source_ref(kustomization)
     if kind != "GitRepository":
         raise EditRefused(f"{kustomization} is delivered from the {kind} {name}, not from Git")
     source = cluster.get(GIT_REPOSITORIES, name, namespace)
