@@ -15,9 +15,10 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import date
 from pathlib import Path
+from posixpath import join
 
 from interlock.core.errors import InterlockError, find_similar_names
-from interlock.core.process import Sandbox, run
+from interlock.core.process import run
 from interlock.tools.knowledge.runbook_lint.commands import PLACEHOLDER
 from interlock.tools.knowledge.runbook_lint.manuals import (
     CommandHelp,
@@ -101,21 +102,15 @@ def read_last_commit_date(file: Path) -> date | None:
     Return None if the file is outside a repository or was never committed, or if git is missing or cannot
     read the repository.
     """
-    root = next((folder for folder in file.parents if (folder / ".git").is_dir()), None)
-    git = shutil.which("git")
-    if root is None or git is None:
-        return None
-    git_config = {"GIT_CONFIG_COUNT": "1", "GIT_CONFIG_KEY_0": "safe.directory", "GIT_CONFIG_VALUE_0": "*"}
-    argv = [git, "log", "-1", "--format=%cs", "--no-show-signature", "--", str(file.relative_to(root))]
+    from interlock.index.git import repository_of
+
     try:
-        process = run(
-            argv,
-            environment={**ISOLATED_ENVIRONMENT, **git_config},
-            cwd=root,
-            seconds=TIMEOUT_SECONDS,
-            sandbox=Sandbox(read_only=(root,)),
-        )
-        return date.fromisoformat(process.out.decode("ascii", "replace").strip())
+        repository = repository_of(file.parent)
+        if repository is None or not (repository.root / ".git").exists():
+            return None
+        path = join(repository.inside(file.parent), file.name)
+        output = repository.read("log", "-1", "--format=%cs", repository.commit, "--", path)
+        return date.fromisoformat(output.decode("ascii", "replace").strip())
     except (InterlockError, ValueError):
         return None
 
