@@ -14,11 +14,11 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
-from uuid import uuid4
+
+from interlock.index.code.cache_file import read_cache_json, write_cache_json
 
 ProgramRunner = Callable[[Sequence[str]], str]
 """A function that runs a program with the given arguments and returns its output, or '' if it failed."""
@@ -215,12 +215,8 @@ def load_program_manual(
     version = next(iter(run_program([program, *DIALECTS[program].version]).strip().splitlines()), "")
     if not version:
         return None
-    return Manual(
-        program,
-        run_program,
-        version,
-        _load_cached_help_output(_build_manual_cache_path(program, binary_fingerprint, version, cache_dir)),
-    )
+    file = _build_manual_cache_path(program, binary_fingerprint, version, cache_dir)
+    return Manual(program, run_program, version, json.loads(read_cache_json(file)) if file else None)
 
 
 def save_manual_cache(manual: Manual, binary_fingerprint: str, cache_dir: Path | None) -> None:
@@ -228,14 +224,8 @@ def save_manual_cache(manual: Manual, binary_fingerprint: str, cache_dir: Path |
 
     Do nothing if `cache_dir` is None.
     """
-    file = _build_manual_cache_path(manual.program, binary_fingerprint, manual.version, cache_dir)
-    if file is None:
-        return
-    with suppress(OSError):  # a cache that cannot be written must not cost the answer
-        file.parent.mkdir(parents=True, exist_ok=True)
-        temp_file = file.with_suffix(f".{uuid4().hex}.new")
-        temp_file.write_text(json.dumps(manual.cached_outputs), encoding="utf-8")
-        temp_file.replace(file)
+    if file := _build_manual_cache_path(manual.program, binary_fingerprint, manual.version, cache_dir):
+        write_cache_json(file, manual.cached_outputs)
 
 
 def _build_manual_cache_path(
@@ -247,16 +237,4 @@ def _build_manual_cache_path(
         cache_dir
         / "care"
         / f"{program}-{sha256(f'{binary_fingerprint} {version}'.encode()).hexdigest()[:16]}.json"
-    )
-
-
-def _load_cached_help_output(file: Path | None) -> dict[str, str]:
-    try:
-        cached_outputs = json.loads(file.read_text(encoding="utf-8")) if file else {}
-    except (OSError, ValueError, RecursionError):
-        return {}
-    return (
-        {str(arguments): str(output) for arguments, output in cached_outputs.items()}
-        if isinstance(cached_outputs, dict)
-        else {}
     )
