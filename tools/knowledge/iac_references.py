@@ -24,6 +24,7 @@ from interlock.tools.tool import Args, Context, Result, Tool
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from interlock.index.code.catalog import ModuleSummary
     from interlock.index.code.graph import Edge
     from interlock.index.code.snapshots import CodeSnapshot
 
@@ -223,21 +224,14 @@ def _describe_matching_modules(code: CodeSnapshot, args: IacReferencesArgs) -> l
     best_folders = select_folders_tied_with_first(code.graph, folders, args.where)
     statements: list[CodeStatement] = []
     for folder in best_folders:
-        module = (
-            summarize_module(code.codebase, folder)
-            if any(file_facts.folder == folder for file_facts in code.codebase.files.values())
-            else None
-        )
-        if module is None:
+        if not any(file_facts.folder == folder for file_facts in code.codebase.files.values()):
             continue
+        module = summarize_module(code.codebase, folder)
         if module.description:
             text, location = module.description
             statements.append(CodeStatement(f"{location} says of {folder}: {text}", "does", location))
         statements += [
-            CodeStatement(line, "does", module.entry_location)
-            for line in _describe_module_contents(
-                folder, module.variables, module.outputs, module.resources, module.module_calls
-            )
+            CodeStatement(line, "does", module.entry_location) for line in _describe_module_contents(module)
         ]
     other_folders = [folder for folder in folders if folder not in best_folders]
     if statements and other_folders:
@@ -249,20 +243,18 @@ def _describe_matching_modules(code: CodeSnapshot, args: IacReferencesArgs) -> l
     return statements
 
 
-def _describe_module_contents(
-    folder: str,
-    variables: Sequence[str],
-    outputs: Sequence[str],
-    resources: Sequence[str],
-    calls: Sequence[str],
-) -> list[str]:
+def _describe_module_contents(module: ModuleSummary) -> list[str]:
     names_by_verb = (
-        ("declares", resources),
-        ("calls the modules", calls),
-        ("takes", variables),
-        ("puts out", outputs),
+        ("declares", module.resources),
+        ("calls the modules", module.module_calls),
+        ("takes", module.variables),
+        ("puts out", module.outputs),
     )
-    return [f"{folder} {verb} {_format_truncated_name_list(names)}" for verb, names in names_by_verb if names]
+    return [
+        f"{module.folder} {verb} {_format_truncated_name_list(names)}"
+        for verb, names in names_by_verb
+        if names
+    ]
 
 
 def _format_truncated_name_list(names: Sequence[str]) -> str:
@@ -276,12 +268,11 @@ def _format_truncated_name_list(names: Sequence[str]) -> str:
 
 def _find_alert_runbooks(code: CodeSnapshot, name: str) -> list[CodeStatement]:
     from interlock.index.code.catalog import find_alert_definitions
-    from interlock.index.code.model import LineRange
 
     statements: list[CodeStatement] = []
     for facts, part in find_alert_definitions(code.codebase, name):
         url = part.get_attribute_text("annotations.runbook_url")
-        location = LineRange(facts.path, part.start, part.end)
+        location = facts.locate_block(part)
         runbook_text = f"names the runbook {url}" if url else "names no runbook"
         statements.append(CodeStatement(f"{location} alert {part.name} {runbook_text}", "runbook", location))
     return statements + _find_pages_named_after_alert(code, name) if statements else []
@@ -289,16 +280,11 @@ def _find_alert_runbooks(code: CodeSnapshot, name: str) -> list[CodeStatement]:
 
 def _find_pages_named_after_alert(code: CodeSnapshot, name: str) -> list[CodeStatement]:
     """Return a statement for each page whose title or file name matches the alert's name."""
-    from interlock.index.code.model import LineRange
     from interlock.index.code.name_matching import split_name_into_words
 
     alert_words = split_name_into_words(name)
     return [
-        CodeStatement(
-            f"{facts.path}:{part.start} is a page about {name}",
-            "page",
-            LineRange(facts.path, part.start, part.end),
-        )
+        CodeStatement(f"{facts.path}:{part.start} is a page about {name}", "page", facts.locate_block(part))
         for facts in code.codebase.files.values()
         for part in facts.blocks
         if part.kind == "page"

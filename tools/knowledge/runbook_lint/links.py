@@ -30,7 +30,7 @@ def find_dead_links(
     `pages` maps the full path of every page to that page. `files` holds the full paths of all files.
     """
     for line, target in iter_markdown_links(page.lines):
-        if _URL_SCHEME_PATTERN.match(target) or target.startswith(("//", *_SITE_LINK_PREFIXES)):
+        if _is_uncheckable_link(target):
             continue
         path, _, anchor = unquote(target).partition("#")
         full_path = os.path.normpath(page.folder / Path(page.path).parent / path) if path else ""
@@ -60,11 +60,13 @@ def count_uncheckable_links(pages: Sequence[RunbookPage]) -> int:
     """Count the links that cannot be checked without the network or the site on which the pages are
     published.
     """
-    targets = [target for page in pages for _, target in iter_markdown_links(page.lines)]
     return sum(
-        bool(_URL_SCHEME_PATTERN.match(link_target)) or link_target.startswith(("//", *_SITE_LINK_PREFIXES))
-        for link_target in targets
+        _is_uncheckable_link(target) for page in pages for _, target in iter_markdown_links(page.lines)
     )
+
+
+def _is_uncheckable_link(target: str) -> bool:
+    return bool(_URL_SCHEME_PATTERN.match(target)) or target.startswith(_SITE_LINK_PREFIXES)
 
 
 def iter_markdown_links(lines: Sequence[str]) -> Iterator[tuple[int, str]]:

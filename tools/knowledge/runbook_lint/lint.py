@@ -21,7 +21,6 @@ from interlock.tools.knowledge.runbook_lint.links import count_uncheckable_links
 from interlock.tools.knowledge.runbook_lint.manuals import Manual
 from interlock.tools.knowledge.runbook_lint.model import (
     AlertRule,
-    Command,
     FolderContents,
     LintFinding,
     LintReport,
@@ -124,14 +123,10 @@ def _check_page_commands(
             continue
         verdict = check_command_against_help(command.argv, manual)
         if verdict.problem:
-            findings.append(_build_command_finding(page, command, verdict.problem, verdict.hint))
+            findings.append(LintFinding(page.path, command.line, "command", verdict.problem, verdict.hint))
         elif verdict.unchecked_reason:
             unchecked_notes.append(verdict.unchecked_reason)
     return findings, unchecked_notes, len(page_commands)
-
-
-def _build_command_finding(page: RunbookPage, command: Command, problem: str, hint: str) -> LintFinding:
-    return LintFinding(page.path, command.line, "command", problem, hint)
 
 
 def _describe_skipped_checks(
