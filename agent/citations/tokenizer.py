@@ -150,7 +150,7 @@ def _apply_negations(tokens: list[Token]) -> list[Token]:
         if _is_negating_token(token) and not _is_exit_code(tokens, position):
             _negate_tokens_in_scope(signed_tokens, tokens, position)
         elif token.kind == "word" and token.text.lower() == "false":
-            _flip_token_signs(signed_tokens, _list_preceding_content_positions(tokens, position)[:3])
+            _flip_token_signs(signed_tokens, _list_content_positions(tokens, position, step=-1)[:3])
     return signed_tokens
 
 
@@ -174,18 +174,18 @@ def _is_exit_code(tokens: list[Token], position: int) -> bool:
 
 
 def _negate_tokens_in_scope(signed_tokens: list[Token], tokens: list[Token], position: int) -> None:
-    following_positions = _list_following_content_positions(tokens, position)
+    following_positions = _list_content_positions(tokens, position, step=1)
     is_ruled_out = tokens[position].text.lower() == "ruledout"
     if _flip_token_signs(signed_tokens, following_positions, include_kinds=is_ruled_out):
         return
     preceding_predicate_positions = [
         token_position
-        for token_position in _list_preceding_content_positions(tokens, position)
+        for token_position in _list_content_positions(tokens, position, step=-1)
         if tokens[token_position].is_predicate
     ]
     if not _flip_token_signs(
         signed_tokens,
-        _list_preceding_content_positions(tokens, position)
+        _list_content_positions(tokens, position, step=-1)
         if is_ruled_out
         else preceding_predicate_positions[:1],
         include_kinds=is_ruled_out,
@@ -213,19 +213,10 @@ def _flip_token_signs(
     return has_negated
 
 
-def _list_following_content_positions(tokens: list[Token], position: int) -> list[int]:
+def _list_content_positions(tokens: list[Token], position: int, *, step: int) -> list[int]:
+    end = len(tokens) if step > 0 else -1
     positions: list[int] = []
-    for token_position in range(position + 1, len(tokens)):
-        if tokens[token_position].kind in ("break", "arrow") or len(positions) == _MAX_NEGATION_SCOPE:
-            break
-        if not lexicon.is_filler_word(tokens[token_position].text):
-            positions.append(token_position)
-    return positions
-
-
-def _list_preceding_content_positions(tokens: list[Token], position: int) -> list[int]:
-    positions: list[int] = []
-    for token_position in range(position - 1, -1, -1):
+    for token_position in range(position + step, end, step):
         if tokens[token_position].kind in ("break", "arrow") or len(positions) == _MAX_NEGATION_SCOPE:
             break
         if not lexicon.is_filler_word(tokens[token_position].text):
