@@ -28,6 +28,7 @@ from interlock.core.clusters.history_records import (
     compress_body,
 )
 from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.rules.events import get_last_event_time
 from interlock.core.clusters.watch import ResourceWatcher, WatchedObject
 from interlock.core.errors import InterlockError
 from interlock.core.history.log_collector import MAX_LOG_BYTES
@@ -257,13 +258,7 @@ class HistoryRecorder:
                 )
 
     def _get_last_seen_time(self, event: KubeObject) -> datetime:
-        return (
-            event.get_time("series", "lastObservedTime")
-            or event.get_time("lastTimestamp")
-            or event.get_time("eventTime")
-            or event.created_at
-            or self._clock.now()
-        )
+        return get_last_event_time(event) or self._clock.now()
 
     def _write_logs(self, logs: Sequence[RetainedLog]) -> None:
         newest_logs = {log.id: log for log in sorted(logs, key=lambda log: log.at)}

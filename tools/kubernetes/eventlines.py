@@ -6,7 +6,6 @@ empty and use `eventTime` with a `series`. One list can contain both formats.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -17,19 +16,12 @@ from interlock.core.clock import format_time
 from interlock.core.clusters.history_records import EVENTS
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
+from interlock.core.clusters.rules.events import get_first_event_time, get_last_event_time
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.history.reader import select_unlisted_events
 from interlock.tools.kubernetes.tables import collapse_whitespace
 
-_LAST_SEEN_PATHS = (
-    ("series", "lastObservedTime"),
-    ("lastTimestamp",),
-    ("deprecatedLastTimestamp",),
-    ("eventTime",),
-)
-_FIRST_SEEN_PATHS = (("firstTimestamp",), ("deprecatedFirstTimestamp",), ("eventTime",))
-_CREATION_TIME_PATH = ("metadata", "creationTimestamp")
 _EARLIEST_TIME = datetime.min.replace(tzinfo=UTC)
 MAX_EVENTS = 10_000
 """Maximum number of events to read. It is high because sorting by time needs all events."""
@@ -83,8 +75,8 @@ def parse_kube_event(raw_event: KubeObject) -> KubeEvent:
         reason=raw_event.get_text("reason"),
         message=collapse_whitespace(raw_event.get_text("message") or raw_event.get_text("note")),
         count=max(1, *(count or 0 for count in counts)),
-        first=_find_first_available_timestamp(raw_event, _FIRST_SEEN_PATHS),
-        last=_find_first_available_timestamp(raw_event, _LAST_SEEN_PATHS),
+        first=get_first_event_time(raw_event),
+        last=get_last_event_time(raw_event),
         kind=involved_object.get_text("kind"),
         namespace=involved_object.get_text("namespace") or raw_event.namespace,
         name=involved_object.get_text("name"),
@@ -155,12 +147,3 @@ def format_event_line(event: JsonView, *, show_namespace: bool) -> str:
         f" (first seen {first_seen})" if first_seen and first_seen != event.get_text("last") else ""
     )
     return f"{prefix}: {collapse_whitespace(event.get_text('message'))}{first_seen_suffix}{namespace_suffix}"
-
-
-def _find_first_available_timestamp(
-    raw_event: KubeObject, paths: Iterable[tuple[str, ...]]
-) -> datetime | None:
-    return next(
-        (timestamp for path in (*paths, _CREATION_TIME_PATH) if (timestamp := raw_event.get_time(*path))),
-        None,
-    )

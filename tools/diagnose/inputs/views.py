@@ -5,7 +5,6 @@ A field that a recording lacks gives an empty value, never an error.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
@@ -14,6 +13,7 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import map_container_ports
+from interlock.core.clusters.rules.events import get_first_event_time, get_last_event_time
 from interlock.core.formats.json_view import JsonView
 
 
@@ -185,20 +185,12 @@ class Event:
     @cached_property
     def last_seen(self) -> datetime | None:
         """The time of the last occurrence."""
-        return next(
-            self._iter_timestamps(("series", "lastObservedTime"), ("lastTimestamp",), ("eventTime",)), None
-        )
+        return get_last_event_time(self.raw)
 
     @property
     def first_seen(self) -> datetime | None:
         """The time of the first occurrence."""
-        return next(self._iter_timestamps(("firstTimestamp",), ("eventTime",)), None) or self.last_seen
-
-    def _iter_timestamps(self, *paths: tuple[str, ...]) -> Iterator[datetime]:
-        for path in (*paths, ("metadata", "creationTimestamp")):
-            timestamp = self.raw.get_time(*path)
-            if timestamp:
-                yield timestamp
+        return get_first_event_time(self.raw) or self.last_seen
 
 
 def is_pod_healthy(pod: KubeObject) -> bool:
