@@ -22,9 +22,13 @@ from interlock.core.clusters.rules.placement import format_node_status
 from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.columns import (
+    build_config_map_cells,
+    build_service_cells,
+    get_job_status,
     list_container_images,
     list_node_pressure_conditions,
     list_node_roles,
+    list_node_taints,
 )
 from interlock.tools.kubernetes.features import list_missing_container_settings
 from interlock.tools.kubernetes.objects import list_secret_key_names
@@ -142,21 +146,14 @@ def _extract_node_attributes(node: KubeObject) -> Attributes:
         "roles": list(list_node_roles(node)),
         "pressure": list(list_node_pressure_conditions(node)),
         "gpus": _count_gpus(node.get_child("status", "allocatable")) or None,
-        "taint": [
-            f"{taint.get_text('key')}:{taint.get_text('effect')}"
-            for taint in node.get_children("spec", "taints")
-        ],
+        "taint": list_node_taints(node),
     }
 
 
 def _extract_job_attributes(job: KubeObject) -> Attributes:
-    status = next(
-        (condition for condition in ("Failed", "Complete", "Suspended") if job.has_condition(condition)),
-        "Running",
-    )
     completion_time = job.get_time("status", "completionTime")
     return {
-        "status": status,
+        "status": get_job_status(job),
         "owner": get_owning_workload_name(job) or None,
         "completed at": format_time(completion_time) if completion_time else None,
         **_extract_pod_template_attributes(job.get_child("spec", "template")),
@@ -173,16 +170,8 @@ def _extract_cron_job_attributes(cron_job: KubeObject) -> Attributes:
 
 
 def _extract_service_attributes(service: KubeObject) -> Attributes:
-    ports = [
-        f"{port.get_text('port')}/{port.get_text('protocol') or 'TCP'}"
-        for port in service.get_children("spec", "ports")
-    ]
-    selector = service.get_string_map("spec", "selector")
-    return {
-        "type": service.get_text("spec", "type") or None,
-        "ports": list(ports),
-        "selector": [f"{key}={value}" for key, value in sorted(selector.items())],
-    }
+    cells = build_service_cells(service)
+    return {"type": cells["type"] or None, "ports": cells["ports"], "selector": cells["selector"]}
 
 
 def _extract_ingress_attributes(ingress: KubeObject) -> Attributes:
@@ -249,10 +238,6 @@ def _extract_secret_attributes(secret: KubeObject) -> Attributes:
     return {"type": secret.get_text("type") or None, "keys": list(list_secret_key_names(secret))}
 
 
-def _extract_config_map_attributes(config_map: KubeObject) -> Attributes:
-    return {"keys": [*sorted({*config_map.get_child("data").raw, *config_map.get_child("binaryData").raw})]}
-
-
 def _extract_storage_class_attributes(storage_class: KubeObject) -> Attributes:
     return {
         "default": storage_class.annotations.get(_DEFAULT_CLASS_ANNOTATION) == "true",
@@ -279,6 +264,6 @@ _ATTRIBUTE_EXTRACTORS: Mapping[str, Callable[[KubeObject], Attributes]] = {
     "horizontalpodautoscalers.autoscaling": _extract_autoscaler_attributes,
     "resourcequotas": _extract_quota_attributes,
     "secrets": _extract_secret_attributes,
-    "configmaps": _extract_config_map_attributes,
+    "configmaps": build_config_map_cells,
     "storageclasses.storage.k8s.io": _extract_storage_class_attributes,
 }

@@ -65,6 +65,15 @@ def list_node_pressure_conditions(node: JsonView) -> list[str]:
     ]
 
 
+def get_job_status(job: KubeObject) -> str:
+    return next((name for name in ("Failed", "Complete", "Suspended") if job.has_condition(name)), "Running")
+
+
+def list_node_taints(node: KubeObject) -> list[JsonValue]:
+    taints = node.get_children("spec", "taints")
+    return [f"{taint.get_text('key')}:{taint.get_text('effect')}" for taint in taints]
+
+
 def _build_table_row(kube_object: KubeObject, cells: Cells, now: datetime) -> Cells:
     age = format_short_age(now, kube_object.created_at) if kube_object.created_at else None
     wide_cells = {key: value for key, value in cells.items() if key in _WIDE_COLUMNS}
@@ -82,11 +91,9 @@ def _list_pod_template_images(workload: KubeObject) -> list[JsonValue]:
     return list(list_container_images(workload.get_child("spec", "template")))
 
 
-def _format_actual_over_desired(
-    workload: KubeObject, status_field: str, spec_field: str = "replicas", default: int = 1
-) -> str:
+def _format_actual_over_desired(workload: KubeObject, status_field: str, spec_field: str = "replicas") -> str:
     desired = workload.get_int("spec", spec_field)
-    return f"{workload.get_int('status', status_field) or 0}/{default if desired is None else desired}"
+    return f"{workload.get_int('status', status_field) or 0}/{1 if desired is None else desired}"
 
 
 def _build_pod_cells(pod: KubeObject) -> Cells:
@@ -139,12 +146,8 @@ def _build_daemon_set_cells(daemon_set: KubeObject) -> Cells:
 
 
 def _build_job_cells(job: KubeObject) -> Cells:
-    status = next(
-        (condition for condition in ("Failed", "Complete", "Suspended") if job.has_condition(condition)),
-        "Running",
-    )
     return {
-        "status": status,
+        "status": get_job_status(job),
         "completions": _format_actual_over_desired(job, "succeeded", "completions"),
         "failed": job.get_int("status", "failed") or 0,
         "images": _list_pod_template_images(job),
@@ -166,14 +169,11 @@ def _build_node_cells(node: KubeObject) -> Cells:
         "roles": list(list_node_roles(node)),
         "version": node.get_text("status", "nodeInfo", "kubeletVersion"),
         "pressure": list(list_node_pressure_conditions(node)),
-        "taints": [
-            f"{taint.get_text('key')}:{taint.get_text('effect')}"
-            for taint in node.get_children("spec", "taints")
-        ],
+        "taints": list_node_taints(node),
     }
 
 
-def _build_service_cells(service: KubeObject) -> Cells:
+def build_service_cells(service: KubeObject) -> Cells:
     ports: list[JsonValue] = [
         f"{port.get_text('port')}/{port.get_text('protocol') or 'TCP'}"
         for port in service.get_children("spec", "ports")
@@ -263,7 +263,7 @@ def _build_ingress_cells(ingress: KubeObject) -> Cells:
     }
 
 
-def _build_config_map_cells(config_map: KubeObject) -> Cells:
+def build_config_map_cells(config_map: KubeObject) -> Cells:
     return {"keys": [*sorted({*config_map.get_child("data").raw, *config_map.get_child("binaryData").raw})]}
 
 
@@ -319,7 +319,7 @@ _CELL_BUILDERS: Mapping[str, Callable[[KubeObject], Cells]] = {
     "jobs.batch": _build_job_cells,
     "cronjobs.batch": _build_cron_job_cells,
     "nodes": _build_node_cells,
-    "services": _build_service_cells,
+    "services": build_service_cells,
     "endpoints": _build_endpoints_cells,
     "endpointslices.discovery.k8s.io": _build_endpoint_slice_cells,
     "persistentvolumeclaims": _build_volume_claim_cells,
@@ -328,7 +328,7 @@ _CELL_BUILDERS: Mapping[str, Callable[[KubeObject], Cells]] = {
     "resourcequotas": _build_quota_cells,
     "poddisruptionbudgets.policy": _build_disruption_budget_cells,
     "ingresses.networking.k8s.io": _build_ingress_cells,
-    "configmaps": _build_config_map_cells,
+    "configmaps": build_config_map_cells,
     "secrets": _build_secret_cells,
     "events": _build_event_cells,
     "events.events.k8s.io": _build_event_cells,
