@@ -14,7 +14,7 @@ from collections.abc import Iterator
 
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.check import Check, Trait
-from interlock.tools.diagnose.findings.phrases import list_pods_with_recorded_status
+from interlock.tools.diagnose.findings.phrases import build_waiting_all_clear
 from interlock.tools.diagnose.findings.signal_findings import build_signal_finding, group_matching_signals
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.model import Brief, Category, Finding
@@ -55,24 +55,6 @@ def find_container_start_failures(context: DiagnosisContext) -> Iterator[Finding
         )
 
 
-def describe_no_start_failures(context: DiagnosisContext) -> str:
-    """Return the message that no container failed to start, or an empty string if no pod with a status is
-    past the Pending phase.
-    """
-    pods_with_status, missing_status_note = list_pods_with_recorded_status(context)
-    pods = [pod for pod in pods_with_status if pod.phase != "Pending"]
-    started_count = sum(
-        pod.is_healthy
-        or not any(_START_ERROR_PATTERN.search(container.waiting) for container in pod.containers)
-        for pod in pods
-    )
-    return (
-        f"no container failed to start: {started_count} of {len(pods)} pods have started containers{missing_status_note}"
-        if pods
-        else ""
-    )
-
-
 def build_start_failure_brief(finding: Finding) -> Brief:
     if program := finding.facts.get("program"):
         reason = (
@@ -96,7 +78,9 @@ def build_start_failure_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_container_start_failures,
     build_start_failure_brief,
-    describe_healthy=describe_no_start_failures,
+    describe_healthy=build_waiting_all_clear(
+        "no container failed to start", _START_ERROR_PATTERN, "have started containers"
+    ),
     symptom=Symptom.CANNOT_START,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS,

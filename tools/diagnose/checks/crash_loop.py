@@ -15,11 +15,10 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
 from interlock.core.text.linear_regex import compile_linear
-from interlock.core.text.wording import truncate_to_whole_words
+from interlock.core.text.wording import format_count, truncate_to_whole_words
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.onset import list_pod_onset_moments
 from interlock.tools.diagnose.findings.phrases import (
-    format_count_with_noun,
     format_since_time,
     list_pods_with_recorded_status,
     quote_excerpt,
@@ -140,7 +139,7 @@ def _build_crash_loop_finding(context: DiagnosisContext, pod: Pod, container: Co
     onset_moments = _find_crash_onset_moments(context, pod, container, termination)
     container_label = "Init container" if container.is_init else "Container"
     state_clause = f"is in {_BACKOFF_REASON}" if container.waiting == _BACKOFF_REASON else "has terminated"
-    headline = f"{container_label} {container.name} of {pod.ref} {state_clause} with {format_count_with_noun(container.restart_count, 'restart')}"
+    headline = f"{container_label} {container.name} of {pod.ref} {state_clause} with {format_count(container.restart_count, 'restart')}"
     return Finding(
         "crash_loop", _categorize_termination(termination), pod.ref, pod.workload, Statement(headline, (build_get_object_call(pod.ref),)), "active",
         since=min((moment.at for moment in onset_moments), default=None), details=_build_crash_details(context, pod, container, termination), facts={**_build_crash_facts(pod, container, termination), **_build_last_log_line_facts(context, pod, container)},
@@ -155,7 +154,7 @@ def _build_restarted_container_finding(context: DiagnosisContext, pod: Pod, cont
     readiness_text = "Running and Ready" if container.ready else "Running, not Ready,"
     healthy_since = _get_healthy_since_time(pod, container)
     headline = (
-        f"Container {container.name} of {pod.ref} had {format_count_with_noun(container.restart_count, 'restart')} "
+        f"Container {container.name} of {pod.ref} had {format_count(container.restart_count, 'restart')} "
         f"and is {readiness_text}{format_since_time(healthy_since)}"
     )
     return Finding(
@@ -323,9 +322,7 @@ def build_crash_loop_brief(finding: Finding) -> Brief:
         return Brief(f"crashes with exit code {exit_code}{log_clause}", step)
     restarts = int(finding.facts.get("restarts", "0"))
     return Brief(
-        f"has {format_count_with_noun(restarts, 'restart')} of a container"
-        if restarts
-        else "restarts a container",
+        f"has {format_count(restarts, 'restart')} of a container" if restarts else "restarts a container",
         step,
     )
 

@@ -18,8 +18,8 @@ from interlock.core.text.linear_regex import Pattern, compile_linear, compile_wh
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.event_state import classify_signal_state
 from interlock.tools.diagnose.findings.phrases import (
+    build_waiting_all_clear,
     excerpt_text_around_match,
-    list_pods_with_recorded_status,
     quote_excerpt,
 )
 from interlock.tools.diagnose.findings.timeline_entries import build_first_signal_timeline_entry
@@ -152,24 +152,6 @@ def _classify_pull_failure(signals: list[Signal]) -> tuple[str, Category, Signal
     return "", "configuration_error", next((candidate for candidate in signals if candidate.text), None)
 
 
-def describe_passed_image_pull_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of pods that pulled their images, or '' if there are no
-    pods to count.
-    """
-    recorded_pods, unrecorded_note = list_pods_with_recorded_status(context)
-    pods = [pod for pod in recorded_pods if pod.phase != "Pending"]
-    pulled_count = sum(
-        pod.is_healthy
-        or not any(_WAITING_REASON_PATTERN.search(container.waiting) for container in pod.containers)
-        for pod in pods
-    )
-    return (
-        f"no image pull failure: {pulled_count} of {len(pods)} pods started their image{unrecorded_note}"
-        if pods
-        else ""
-    )
-
-
 def build_image_pull_brief(finding: Finding) -> Brief:
     """Return the summary and next step that fit the cause of the pull failure."""
     image, cause = finding.facts["image"], finding.facts["why"]
@@ -187,7 +169,9 @@ def build_image_pull_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_image_pull_failures,
     build_image_pull_brief,
-    describe_healthy=describe_passed_image_pull_check,
+    describe_healthy=build_waiting_all_clear(
+        "no image pull failure", _WAITING_REASON_PATTERN, "started their image"
+    ),
     symptom=Symptom.IMAGE_PULL,
     remedy=RemedyKind.FIX_IMAGE,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS,

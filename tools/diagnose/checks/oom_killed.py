@@ -15,11 +15,11 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from interlock.core.text.linear_regex import compile_whole_word_pattern
+from interlock.core.text.wording import format_count
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.onset import list_pod_onset_moments
 from interlock.tools.diagnose.findings.phrases import (
     excerpt_text_around_match,
-    format_count_with_noun,
     list_pods_with_recorded_status,
     quote_excerpt,
 )
@@ -87,7 +87,7 @@ def _iter_oom_kill_details(context: DiagnosisContext, pod: Pod, container: Conta
         yield Statement(text, (build_get_object_call(pod.ref),))
     if container.restart_count > 1:
         yield Statement(
-            f"Container {container.name} of {pod.ref} had {format_count_with_noun(container.restart_count, 'restart')}",
+            f"Container {container.name} of {pod.ref} had {format_count(container.restart_count, 'restart')}",
             (build_get_object_call(pod.ref),),
         )
     for line in reversed(context.list_pod_log_lines(pod.ref)):

@@ -57,18 +57,7 @@ def _format_node_not_ready_clause(context: DiagnosisContext, node_name: str) -> 
     node = next(
         (candidate for candidate in context.list_nodes_if_complete() if candidate.name == node_name), None
     )
-    ready_condition = (
-        next(
-            (
-                condition
-                for condition in node.get_children("status", "conditions")
-                if condition.get_text("type") == "Ready"
-            ),
-            None,
-        )
-        if node
-        else None
-    )
+    ready_condition = node.get_condition("Ready") if node else None
     return ", which is NotReady," if ready_condition and ready_condition.get_text("status") != "True" else ""
 
 

@@ -38,11 +38,9 @@ def find_problem_onset(
     moments = [moment for pod in pods for moment in list_pod_onset_moments(context, pod)]
     # strategy Recreate makes a workload unavailable before its new pods exist.
     if not (template_hash and moments):
-        moments += (
-            _find_workload_unavailable_moment(context, workload)
-            if pods
-            else _find_replica_failure_moment(context, workload)
-        )
+        # Refused pods are read from a condition, because events are stored for only an hour.
+        condition_type, status = ("Available", "False") if pods else ("ReplicaFailure", "True")
+        moments += _find_condition_moment(context, workload, condition_type, status)
     return min(moments, key=lambda moment: moment.at, default=None)
 
 
@@ -69,26 +67,12 @@ def list_pod_onset_moments(context: DiagnosisContext, pod: Pod) -> tuple[Moment,
     )
 
 
-def _find_replica_failure_moment(context: DiagnosisContext, workload: ObjectRef) -> tuple[Moment, ...]:
-    """Return the timeline entry for when creating the workload's pods was first refused, or `()`.
-
-    It is read from the ReplicaFailure condition, because events are stored for only an hour.
-    """
+def _find_condition_moment(
+    context: DiagnosisContext, workload: ObjectRef, condition_type: str, status: str
+) -> tuple[Moment, ...]:
+    """Return the moment when the workload's condition got this status, if it has that status now."""
     workload_object = context.workloads.get(workload)
-    failure = workload_object.get_condition("ReplicaFailure") if workload_object else None
-    return (
-        build_condition_timeline_entry(workload, failure)
-        if failure and failure.get_text("status") == "True"
-        else ()
-    )
-
-
-def _find_workload_unavailable_moment(context: DiagnosisContext, workload: ObjectRef) -> tuple[Moment, ...]:
-    """Return the moment when the workload's Available condition became false, if it is false now."""
-    workload_object = context.workloads.get(workload)
-    available = workload_object.get_condition("Available") if workload_object else None
-    return (
-        build_condition_timeline_entry(workload, available)
-        if available and available.get_text("status") == "False"
-        else ()
-    )
+    condition = workload_object.get_condition(condition_type) if workload_object else None
+    if condition and condition.get_text("status") == status:
+        return build_condition_timeline_entry(workload, condition)
+    return ()

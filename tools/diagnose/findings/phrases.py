@@ -11,7 +11,7 @@ from datetime import datetime
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.linear_regex import Pattern, compile_linear
-from interlock.core.text.wording import truncate_to_whole_words
+from interlock.core.text.wording import format_count, truncate_to_whole_words
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.views import Pod
 
@@ -59,11 +59,6 @@ def format_since_time(moment: datetime | None) -> str:
     return f" since {format_time(moment)}" if moment else ""
 
 
-def format_count_with_noun(count: int, noun: str) -> str:
-    """Format a count with its noun, such as `1 restart` or `2 restarts`."""
-    return f"{count} {noun}" if count == 1 else f"{count} {noun}s"
-
-
 def list_pods_with_recorded_status(context: DiagnosisContext) -> tuple[list[Pod], str]:
     """Return the live target pods that have a container status, and a note that counts the other ones.
 
@@ -76,10 +71,28 @@ def list_pods_with_recorded_status(context: DiagnosisContext) -> tuple[list[Pod]
     unrecorded_count = len(pods) - len(pods_with_status)
     return (
         pods_with_status,
-        f"; the status of {format_count_with_noun(unrecorded_count, 'more pod')} is not recorded"
+        f"; the status of {format_count(unrecorded_count, 'more pod')} is not recorded"
         if unrecorded_count
         else "",
     )
+
+
+def build_waiting_all_clear(
+    claim: str, reason_pattern: Pattern, outcome: str
+) -> Callable[[DiagnosisContext], str]:
+    """Build a check's `describe_healthy`. It counts the pods past Pending that do not wait for such a reason."""
+
+    def describe_started_pods(context: DiagnosisContext) -> str:
+        recorded_pods, unrecorded_note = list_pods_with_recorded_status(context)
+        pods = [pod for pod in recorded_pods if pod.phase != "Pending"]
+        count = sum(
+            pod.is_healthy
+            or not any(reason_pattern.search(container.waiting) for container in pod.containers)
+            for pod in pods
+        )
+        return f"{claim}: {count} of {len(pods)} pods {outcome}{unrecorded_note}" if pods else ""
+
+    return describe_started_pods
 
 
 def format_target_names_suffix(context: DiagnosisContext) -> str:

@@ -9,8 +9,9 @@ from collections.abc import Iterator
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.linear_regex import Pattern, compile_linear
+from interlock.core.text.wording import format_count
 from interlock.tools.diagnose.findings.event_state import classify_signal_state, is_event_resolved
-from interlock.tools.diagnose.findings.phrases import format_count_with_noun, quote_excerpt
+from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.findings.timeline_entries import (
     build_condition_timeline_entry,
     build_first_signal_timeline_entry,
@@ -131,9 +132,7 @@ def summarize_scheduled_pods(context: DiagnosisContext, prefix: str) -> str:
     pending_count = sum(pod.phase == "Pending" and not pod.node for pod in pods)
     unknown_count = len(pods) - scheduled_count - pending_count
     unknown_note = (
-        f"; the node of {format_count_with_noun(unknown_count, 'more pod')} is not recorded"
-        if unknown_count
-        else ""
+        f"; the node of {format_count(unknown_count, 'more pod')} is not recorded" if unknown_count else ""
     )
     return (
         f"{prefix}: {scheduled_count} of {scheduled_count + pending_count} pods are placed on a node{unknown_note}"

@@ -181,18 +181,12 @@ class ObjectGraph(ObjectLists):
         if owner:
             return ObjectRef(owner[0], ref.namespace, owner[1])
         cronjob = ObjectRef("CronJob", ref.namespace, infer_cronjob_name(ref.name))
-        return cronjob if cronjob in self._workload_refs else ref
-
-    @cached_property
-    def _workload_refs(self) -> frozenset[ObjectRef]:
-        return frozenset(
-            build_object_ref(workload) for kind in WORKLOAD_KINDS for workload in self.list_objects(kind)
-        )
+        return cronjob if cronjob in self.workloads else ref
 
     def _infer_workload_from_pod_name(self, pod: ObjectRef) -> ObjectRef | None:
         for owner_name in infer_pod_owner_names(pod.name):
             for kind in ("Deployment", "StatefulSet", "DaemonSet", "Job"):
-                if ObjectRef(kind, pod.namespace, owner_name) in self._workload_refs:
+                if ObjectRef(kind, pod.namespace, owner_name) in self.workloads:
                     return self.resolve_owning_workload(ObjectRef(kind, pod.namespace, owner_name))
         return None
 
