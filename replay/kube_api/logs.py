@@ -16,7 +16,7 @@ from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
-from interlock.replay.files.logfiles import LogFile, LogOptions, find_container_log, read_log
+from interlock.replay.files.logfiles import LogOptions, find_container_log, read_log
 from interlock.replay.kinds import BUILT_IN_KINDS
 from interlock.replay.kube_api.lists import is_query_flag_set, parse_int_parameter
 from interlock.replay.kube_api.statuses import (
@@ -87,10 +87,6 @@ def serve_pod_log(
         if log_path in refusals:
             raise build_bad_request_error(refusals[log_path])
         return _respond_to_missing_log(pod, container, previous=previous)
-    return _build_log_stream_response(log, options)
-
-
-def _build_log_stream_response(log: LogFile, options: LogOptions) -> Response:
     return Response(200, b"", "text/plain", stream=read_log(log, options))
 
 

@@ -143,7 +143,7 @@ def find_application_errors(context: DiagnosisContext) -> Iterator[Finding]:
             )
         yield _add_reason_from_next_line(context, group, finding)
     for group in group_error_lines(context, _is_unexplained_error_line):
-        if len(group.lines) >= _MIN_ERROR_LINES or _is_from_target_workload(context, group):
+        if len(group.lines) >= _MIN_ERROR_LINES or group.workload in context.target_workloads:
             line = group.sample
             headline = f"{group.subject} logged {quote_excerpt(line.body, 160)}"
             finding = build_log_finding(
@@ -173,10 +173,6 @@ def _add_reason_from_next_line(context: DiagnosisContext, group: LogLineGroup, f
     return finding.with_details(log_statement).with_facts(
         said=f"{finding.facts['said'].rstrip(': ')}: {reason}"
     )
-
-
-def _is_from_target_workload(context: DiagnosisContext, group: LogLineGroup) -> bool:
-    return group.workload in context.target_workloads
 
 
 def build_application_error_brief(finding: Finding) -> Brief:

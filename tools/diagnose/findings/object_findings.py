@@ -15,7 +15,6 @@ from interlock.tools.diagnose.model import (
     ChainPart,
     Finding,
     Severity,
-    State,
     Statement,
     build_get_object_call,
 )
@@ -32,7 +31,6 @@ def build_object_finding(
     workload: ObjectRef | None = None,
     severity: Severity = "critical",
     part: ChainPart = "fault",
-    state: State = "active",
     since: datetime | None = None,
     details: Iterable[Statement] = (),
     key: str = "",
@@ -44,7 +42,7 @@ def build_object_finding(
     """
     return Finding(
         check_id, category, subject, workload or subject, Statement(f"{subject} {problem}", (build_get_object_call(subject),)),
-        state, severity, part, since, details=tuple(details), is_certain=sure,
+        "active", severity, part, since, details=tuple(details), is_certain=sure,
         facts={"key": key, "what": problem, "next": next_step, "note_only": "yes" if part == "context" else "",
                "own": "" if subject.kind in ("Pod", "ReplicaSet") else "yes"},
     )  # fmt: skip

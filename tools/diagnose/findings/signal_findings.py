@@ -18,9 +18,7 @@ from interlock.tools.diagnose.findings.timeline_entries import build_first_signa
 from interlock.tools.diagnose.findings.workload_state import is_pod_superseded
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.signals import Signal
-from interlock.tools.diagnose.model import Category, Finding, Severity, State, Statement
-
-SignalFormatter = Callable[[Signal, Match], str]
+from interlock.tools.diagnose.model import Category, Finding, State, Statement
 
 
 @dataclass(frozen=True)
@@ -77,7 +75,6 @@ def build_signal_finding(
     *,
     quote: Pattern | None = None,
     state: State | None = None,
-    severity: Severity = "critical",
     facts: dict[str, str] | None = None,
 ) -> Finding:
     """Build a finding for a group of events, statuses or log lines about one object.
@@ -119,7 +116,7 @@ def build_signal_finding(
         else ()
     )
     return Finding(
-        check_id, category, signal_group.subject, workload, Statement(headline, (signal_group.primary_signal.evidence_call,)), current_state, severity,
+        check_id, category, signal_group.subject, workload, Statement(headline, (signal_group.primary_signal.evidence_call,)), current_state,
         since=None if is_intermittent else min((timed_signal.first_seen for timed_signal in signals if timed_signal.first_seen), default=None), until=last_seen if current_state == "recovered" else None,
         details=details, moments=build_first_signal_timeline_entry(signals),
         facts={"key": signal_group.key, "node": pod.node if pod else "", "hash": pod.template_hash if pod else "",
