@@ -10,6 +10,8 @@ from typing import Any, TypeVar, cast
 
 Files = Mapping[str, bytes]
 """The content of each file, by its path from the root of the repository."""
+ReadResults = dict[str, dict[Callable[[str, bytes], Any], Any]]
+"""What each function has found in each file."""
 _ResultT = TypeVar("_ResultT")
 
 
@@ -19,7 +21,8 @@ class FileTree(Mapping[str, bytes]):
     def __init__(self, contents: Files, prepare: Callable[[str, bytes], bytes] | None = None) -> None:
         self._contents = contents
         self._prepare = prepare
-        self._results: dict[str, dict[Callable[[str, bytes], Any], Any]] = {}
+        self._source: FileTree | None = None
+        self.results: ReadResults = {}
 
     def __getitem__(self, path: str) -> bytes:
         return self._contents[path] if self._prepare is None else self.skim_file(path, self._prepare)
@@ -39,23 +42,22 @@ class FileTree(Mapping[str, bytes]):
 
     def skim_file(self, path: str, read: Callable[[str, bytes], _ResultT]) -> _ResultT:
         """See the function `skim_file`."""
-        results = self._results.get(path)
-        if results is None or read not in results:
-            result = read(path, self._contents[path])
-            results = self._results.setdefault(path, {})
-            results.setdefault(read, result)
-        return cast(_ResultT, results[read])
+        if read not in self.results.get(path, ()):
+            result = self._source.skim_file(path, read) if self._source else read(path, self._contents[path])
+            self.results.setdefault(path, {}).setdefault(read, result)
+        return cast(_ResultT, self.results[path][read])
 
     def open_view(self) -> FileTree:
-        """Return the same tree without its results, so that they show what one reader has read."""
+        """Return the same tree without its `results`, so that they show what one reader has read."""
         view = FileTree(self._contents, self._prepare)
+        view._source = self
         view.sorted_paths = self.sorted_paths
         return view
 
     def replace_files(self, changes: Mapping[str, bytes | None]) -> FileTree:
         """Return the tree after a change, in which None removes a file. The other files keep their results."""
         contents = dict(self._contents)
-        results = dict(self._results)
+        results = dict(self.results)
         for path, content in changes.items():
             results.pop(path, None)
             if content is None:
@@ -64,7 +66,7 @@ class FileTree(Mapping[str, bytes]):
                 contents[path] = content
         has_same_paths = self.has_same_paths_after(changes)
         tree = FileTree(contents if has_same_paths else dict(sorted(contents.items())), self._prepare)
-        tree._results = results
+        tree.results = results
         if has_same_paths:
             tree.sorted_paths = self.sorted_paths
         return tree
@@ -72,12 +74,12 @@ class FileTree(Mapping[str, bytes]):
     def has_same_paths_after(self, changes: Mapping[str, bytes | None]) -> bool:
         return all((path in self) == (content is not None) for path, content in changes.items())
 
-    def has_same_results(self, other: FileTree, paths: Iterable[str]) -> bool:
-        """Return whether all that was read from these files here reads the same in the other tree."""
+    def confirms_results(self, results: ReadResults, paths: Iterable[str]) -> bool:
+        """Return whether all that was read from these files in another tree reads the same here."""
         return all(
-            other.skim_file(path, read) == result
+            self.skim_file(path, read) == result
             for path in paths
-            for read, result in list(self._results.get(path, {}).items())
+            for read, result in results.get(path, {}).items()
         )
 
 

@@ -16,7 +16,7 @@ from posixpath import join
 
 from interlock.core.errors import BadInput, InterlockError, Unreachable
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
-from interlock.core.formats.file_tree import Files, FileTree
+from interlock.core.formats.file_tree import Files, FileTree, ReadResults
 from interlock.core.progress import report_progress
 from interlock.index.code.cache_file import CacheFolder
 from interlock.tools.rendering.ansible.discovery import find_ansible_targets
@@ -41,7 +41,7 @@ _Finder = Callable[[Files], Sequence[Target]]
 class Evaluator:
     """One tree of files, with the results computed so far. Creating it runs no program.
 
-    `redact` is applied to a file when a target first reads it. Pass a `cache` only if the files are redacted,
+    A result is kept with what was read for it, which tells whether it holds after a change. `redact` is applied to a file when a target first reads it. Pass a `cache` only if the files are redacted,
     before or by `redact`.
     """
 
@@ -57,32 +57,33 @@ class Evaluator:
 
         self.files = FileTree(files, prepare_file)
         self._cache = cache
-        self._discoveries: dict[_Finder, tuple[FileTree, Sequence[Target]]] = {}
+        self._discoveries: dict[_Finder, tuple[Sequence[Target], ReadResults]] = {}
         self._renderings: dict[str, tuple[Target, Evaluation]] = {}
-        self._evaluations: dict[str, Evaluation] = {}
+        self._evaluations: dict[str, tuple[Evaluation, ReadResults]] = {}
 
     def apply_changes(self, changes: Mapping[str, bytes | None]) -> Evaluator:
         """Return the evaluator of the changed tree, with every result that the change cannot affect."""
         changed_paths = frozenset(changes)
+        has_same_paths = self.files.has_same_paths_after(changes)
         other = copy.copy(self)
         other.files = self.files.replace_files(changes)
-        other._discoveries = {}
-        other._evaluations = {}
+
+        def still_holds(reads: ReadResults) -> bool:
+            return has_same_paths and other.files.confirms_results(reads, changed_paths)
+
+        other._discoveries = {
+            finder: entry for finder, entry in list(self._discoveries.items()) if still_holds(entry[1])
+        }
         other._renderings = {
             fingerprint: (target, rendering)
             for fingerprint, (target, rendering) in list(self._renderings.items())
             if not target.select_inputs(self.files, changed_paths)
         }
-        if not self.files.has_same_paths_after(changes):
-            return other
-        for find_targets, (view, targets) in list(self._discoveries.items()):
-            new_view = view.replace_files(changes)
-            if view.has_same_results(new_view, changed_paths):
-                other._discoveries[find_targets] = (new_view, targets)
-        for fingerprint, evaluation in list(self._evaluations.items()):
-            kept_rendering = other._renderings.get(fingerprint)
-            if kept_rendering and not _can_children_change(kept_rendering[0], evaluation, changed_paths):
-                other._evaluations[fingerprint] = evaluation
+        other._evaluations = {
+            fingerprint: (evaluation, reads)
+            for fingerprint, (evaluation, reads) in list(self._evaluations.items())
+            if fingerprint in other._renderings and still_holds(reads)
+        }
         return other
 
     @property
@@ -156,12 +157,13 @@ class Evaluator:
     def evaluate_target(self, target: Target) -> Evaluation:
         """Return the settings and objects of a target. A failure is a note of an incomplete result."""
         if target.fingerprint in self._evaluations:
-            return self._evaluations[target.fingerprint]
+            return self._evaluations[target.fingerprint][0]
+        view = self.files.open_view()
         try:
             with use_result_cache(self._cache):
                 if target.fingerprint not in self._renderings:
                     self._renderings[target.fingerprint] = (target, target.evaluate(self.files))
-                evaluation = add_gitops_children(self.files, target, self._renderings[target.fingerprint][1])
+                evaluation = add_gitops_children(view, target, self._renderings[target.fingerprint][1])
         except Unreachable as error:  # a busy machine may succeed next time
             return Evaluation(notes=(f"not evaluated: {error.message}",), is_complete=False)
         except InterlockError as error:
@@ -173,15 +175,15 @@ class Evaluator:
         except RecursionError:
             evaluation = Evaluation(notes=("not evaluated: it is nested too deeply",), is_complete=False)
         notes = tuple(dict.fromkeys((*target.notes, *evaluation.notes)))
-        return self._evaluations.setdefault(target.fingerprint, replace(evaluation, notes=notes))
+        entry = (replace(evaluation, notes=notes), view.results)
+        return self._evaluations.setdefault(target.fingerprint, entry)[0]
 
     def _discover_targets(self, find_targets: _Finder) -> Sequence[Target]:
-        """Each finder reads through its own view, which so records what its result depends on."""
         if find_targets not in self._discoveries:
             view = self.files.open_view()
             with use_result_cache(self._cache):
-                self._discoveries[find_targets] = (view, find_targets(view))
-        return self._discoveries[find_targets][1]
+                self._discoveries[find_targets] = (find_targets(view), view.results)
+        return self._discoveries[find_targets][0]
 
     def _iter_family(
         self, target: Target, environments: Sequence[str], deadline: float, ancestors: tuple[object, ...]
@@ -204,17 +206,6 @@ class Evaluator:
 def _find_roots_and_units(files: Files) -> list[Target]:
     units = find_terragrunt_targets(files)
     return [*units, *find_terraform_targets(files, {unit.folder for unit in units})]
-
-
-def _can_children_change(target: Target, evaluation: Evaluation, changed_paths: frozenset[str]) -> bool:
-    """Return whether a change can affect what the objects of an unchanged target deploy."""
-    if any(child.paths & changed_paths for child in evaluation.children):
-        return True
-    return any(
-        manifest.kind == "ApplicationSet"
-        or (manifest.path.endswith(CHART_FILE_NAME) and manifest.path not in target.paths)
-        for manifest in evaluation.manifests.values()
-    )
 
 
 def _is_covered_by(target: Target, users: Sequence[Target]) -> bool:

@@ -11,16 +11,16 @@ import io
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from posixpath import join, normpath, relpath
+from posixpath import dirname, join, normpath, relpath
 
 from interlock.core.assessment.terraform import mask_instance_keys
 from interlock.core.drafts.model import apply_hunks
 from interlock.core.drafts.preview import PreviewWarning, TerraformCheck
 from interlock.core.errors import BadInput, InterlockError
-from interlock.core.formats.file_tree import Files, join_repository_path
+from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
 from interlock.core.formats.text_file import decode_text
 from interlock.core.hcl.blocks import parse_hcl_file
-from interlock.core.hcl.module_files import list_module_code_files, list_variable_files
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, list_module_code_files, list_variable_files
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.index.chunks import RedactText
@@ -75,7 +75,7 @@ class TerraformChecker:
             notes.append(f"no plan: {error.message}")
         try:
             if folder not in self._errors_by_folder:
-                self._errors_by_folder[folder] = self._list_new_errors(folder, workspace)
+                self._errors_by_folder[folder] = self._list_new_errors(after, workspace)
         except InterlockError as error:
             reason = truncate_words_with_ellipsis(self.redact(error.message), _MAX_REASON_CHARS)
             return TerraformCheck(notes=(*notes, f"not validated: {reason}"))
@@ -125,8 +125,11 @@ class TerraformChecker:
                 return False
         return True
 
-    def _list_new_errors(self, folder: str, workspace: Workspace | None) -> list[str]:
+    def _list_new_errors(self, target: Target, workspace: Workspace | None) -> list[str]:
         """Validate the code. Errors of the old code do not count, because redaction can cause them."""
+        folder = _get_run_folder(target)
+        if not workspace and not self._validate_own_files(target):
+            return []
         old_job = TerraformRun(Inputs(self.tree.base.files, {}), folder)
         new_job = TerraformRun(Inputs(self.tree.head.files, {}), folder)
         if workspace:
@@ -141,6 +144,14 @@ class TerraformChecker:
         if new_errors := [error for error in errors if re.sub(r"\d+", "", error) not in old_messages]:
             return new_errors
         raise BadInput(f"the redacted code fails without the change too: {errors[0]}")
+
+    def _validate_own_files(self, target: Target) -> Sequence[str]:
+        """Return the errors without the rest of the repository, which spares copying it for valid code."""
+        files = self.tree.head.files
+        folders = {dirname(path) for path in target.paths if path.endswith(CODE_FILE_SUFFIXES)}
+        paths = target.paths.union(*(list_folder_files(files, folder) for folder in folders))
+        job = TerraformRun(Inputs({path: files[path] for path in sorted(paths)}, {}), _get_run_folder(target))
+        return self._create_runner().validate_configuration(job).errors
 
     def _redact_job(self, job: TerraformRun, folder: str) -> TerraformRun:
         """Keep only the modules and the files that the person may read, redacted."""

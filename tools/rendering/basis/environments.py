@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from functools import lru_cache
 
 DEFAULT_ENVIRONMENT = "default"
 SHARED_NAMES = frozenset(
@@ -58,6 +59,7 @@ def remove_environment(name: str, environment: str) -> str:
     return re.sub(rf"(?<![\w-])(?:{words})-|-(?:{words})\b", "", name)
 
 
+@lru_cache(maxsize=4096)
 def _split_words(text: str) -> list[str]:
     joined_text = re.sub(r"(non|pre)[-_]prod", r"\1prod", text.lower())
     return [_FULL_NAMES.get(word, word) for word in re.findall("[a-z]+|[0-9]+", joined_text)]

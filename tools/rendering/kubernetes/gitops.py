@@ -28,16 +28,17 @@ def add_gitops_children(files: Files, parent: Target, evaluation: Evaluation) ->
         DeployingObject(parent, manifest, settings_by_subject.get(subject, []), parent_values)
         for subject, manifest in evaluation.manifests.items()
     ]
+    config_maps = [owner for owner in owners if owner.manifest.kind == "ConfigMap"]
     children: list[Target] = []
     parts = [evaluation]
     followed_subjects = set()
     for subject, owner in zip(evaluation.manifests, owners, strict=True):
         if owner.manifest.api_group == "helm.toolkit.fluxcd.io":
-            release = _evaluate_release(files, owner, owners)
+            release = _evaluate_release(files, owner, config_maps)
             parts.append(release)
             is_followed = bool(release.manifests)
         elif owner.manifest.api_group == FLUX_GROUP or is_argo_application(owner.manifest):
-            own_children = list(_iter_children(files, owner, owners))
+            own_children = list(_iter_children(files, owner, config_maps))
             children += own_children
             is_followed = all(child.folder is not None for child in own_children)
         else:
