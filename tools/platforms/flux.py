@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from itertools import permutations
 
 from interlock.core.clusters.gitops import HELM_RELEASES, KUSTOMIZATIONS, get_flux_owner
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.platforms.forge import CommitPeriod
 from interlock.tools.platforms.gitops import (
@@ -16,7 +16,6 @@ from interlock.tools.platforms.gitops import (
     Application,
     GitRange,
     Sync,
-    build_object_ref,
     describe_revisions,
     normalize_folder_path,
 )
@@ -92,7 +91,7 @@ def parse_flux_kustomization(
     }
     namespace = kustomization.get_text("spec", "targetNamespace")
     return Application(
-        "Flux", build_object_ref(kustomization), KUSTOMIZATIONS, frozenset(objects), tuple(syncs), namespace
+        "Flux", build_ref(kustomization), KUSTOMIZATIONS, frozenset(objects), tuple(syncs), namespace
     )
 
 
@@ -114,7 +113,7 @@ def parse_flux_helm_release(helm_release: KubeObject, live_objects: Sequence[Kub
     )  # fmt: skip
     return Application(
         "Flux",
-        build_object_ref(helm_release),
+        build_ref(helm_release),
         HELM_RELEASES,
         frozenset(_iter_objects_labelled_with_owner(helm_release, HELM_RELEASES, live_objects)),
         syncs,
@@ -123,7 +122,7 @@ def parse_flux_helm_release(helm_release: KubeObject, live_objects: Sequence[Kub
 
 def list_release_inputs(helm_release: KubeObject) -> set[ObjectRef]:
     """Return the HelmRelease, and the ConfigMaps and Secrets from which it takes values."""
-    return {build_object_ref(helm_release)} | {
+    return {build_ref(helm_release)} | {
         ObjectRef(reference.get_text("kind"), helm_release.namespace, reference.get_text("name"))
         for reference in helm_release.get_children("spec", "valuesFrom")
     }
@@ -224,7 +223,7 @@ def _iter_objects_labelled_with_owner(
     owner: KubeObject, resource: str, live_objects: Sequence[KubeObject]
 ) -> Iterator[ObjectRef]:
     return (
-        build_object_ref(live_object)
+        build_ref(live_object)
         for live_object in live_objects
         if get_flux_owner(live_object.labels, resource) == (owner.namespace, owner.name)
     )

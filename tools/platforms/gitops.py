@@ -17,7 +17,7 @@ from interlock.core.clusters.gitops import (
     list_sync_revisions,
     list_value_files,
 )
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.platforms.forge import CommitPeriod
 
@@ -145,11 +145,11 @@ def parse_argo_application(application: KubeObject, live_objects: Sequence[KubeO
         _parse_resource_ref(resource)
         for resource in (*status.get_children("resources"), *sync_result.get_children("resources"))
     }
-    objects.update(map(build_object_ref, live_objects))
+    objects.update(map(build_ref, live_objects))
     namespace = application.get_text("spec", "destination", "namespace")
     return Application(
         "Argo CD",
-        build_object_ref(application),
+        build_ref(application),
         ARGO_APPLICATIONS,
         frozenset(objects),
         tuple(syncs),
@@ -266,8 +266,3 @@ def normalize_folder_path(path: str) -> str:
 
 def _parse_resource_ref(node: JsonView) -> ObjectRef:
     return ObjectRef(node.get_text("kind"), node.get_text("namespace"), node.get_text("name"))
-
-
-def build_object_ref(kube_object: KubeObject) -> ObjectRef:
-    """Return the kind, namespace and name of an object."""
-    return ObjectRef(kube_object.kind, kube_object.namespace, kube_object.name)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Set
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.relations import Dependant
 from interlock.core.text.wording import format_count
@@ -18,7 +18,6 @@ from interlock.tools.dependencies.addresses import (
 )
 from interlock.tools.dependencies.graph import DependencyGraph
 from interlock.tools.dependencies.inventory import WORKLOAD_RESOURCES, Inventory, is_cron_job_run
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.relations.namespace_context import NamespaceContext
 
 _LISTED_CONTROLLER_KINDS = ("ReplicaSet", "StatefulSet", "DaemonSet", "Job")
@@ -35,11 +34,11 @@ def find_service_callers(
         return
     config_maps = {config_map.name: config_map for config_map in context.list_objects("configmaps")}
     service_by_ip = {
-        service.get_text("spec", "clusterIP"): build_object_ref(service)
+        service.get_text("spec", "clusterIP"): build_ref(service)
         for service in context.list_objects("services")
     }
     for workload in _iter_possible_callers(context):
-        if build_object_ref(workload) in backing_workloads:
+        if build_ref(workload) in backing_workloads:
             continue
         relations = set()
         for setting in iter_workload_settings(workload, lambda _, name: config_maps.get(name)):

@@ -8,13 +8,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef, get_scale_target
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, get_scale_target
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.relations import Dependant
 from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.names import infer_pod_workload
 from interlock.tools.kubernetes.uses import (
     POD_TEMPLATE_KINDS,
@@ -48,7 +47,7 @@ def find_dependants(reads: ClusterReads, subject: KubeObject) -> Sequence[Depend
 
 def _find_workload_dependants(reads: ClusterReads, subject: KubeObject) -> Iterator[Dependant]:
     context = build_namespace_context(reads, subject.namespace)
-    subject_ref = build_object_ref(subject)
+    subject_ref = build_ref(subject)
     workload = context.resolve_owning_workload(subject_ref)
     label_sets = _collect_pod_label_sets(context, subject, workload)
     services = _find_selecting_services(context, subject_ref, workload) | (
@@ -72,7 +71,7 @@ def _find_workload_dependants(reads: ClusterReads, subject: KubeObject) -> Itera
 
 def _find_service_dependants(reads: ClusterReads, subject: KubeObject) -> Iterator[Dependant]:
     context = build_namespace_context(reads, subject.namespace)
-    service = build_object_ref(subject)
+    service = build_ref(subject)
     yield from _find_service_routes_and_callers(
         reads, context, frozenset({service}), frozenset(context.list_service_workloads(service))
     )

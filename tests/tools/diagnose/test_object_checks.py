@@ -14,12 +14,12 @@ from typing import Any
 import pytest
 
 from interlock.core.clusters.connect import build_cluster_reader_from_url
+from interlock.core.clusters.objects import build_ref
 from interlock.core.clusters.reader import ClusterReads
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
 from interlock.tools.diagnose.checks.registry import load_all_checks
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.scope import build_diagnosis_scope
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Finding
@@ -53,7 +53,7 @@ def _found(cluster: ClusterReads, check: str, side: str, line: str = "") -> list
         cluster, build_diagnosis_scope(space_of(check, side), "", "", None), NOW, timedelta(hours=3)
     )
     scene.select_namespaces()
-    (owner, *_) = [build_object_ref(item) for item in scene.list_objects("deployments")] or [None]
+    (owner, *_) = [build_ref(item) for item in scene.list_objects("deployments")] or [None]
     if line:
         lines = [WorkloadLogLine(NOW, line, owner, "", space_of(check, side), "", "pod")]
         scene.set_log_lines(lines)

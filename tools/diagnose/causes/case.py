@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_template import (
     get_pod_spec,
     list_claim_names,
@@ -15,7 +15,6 @@ from interlock.tools.changes.model import GIT_ACTOR, Change, ChangeKind
 from interlock.tools.changes.recorded_changes import list_recorded_changes, select_changes_in_effect
 from interlock.tools.changes.timeline import TimelineEntry, is_cosmetic_field
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import CausalLink, Finding, Statement
 from interlock.tools.diagnose.problem import Symptom
 from interlock.tools.tool import ToolCall
@@ -115,7 +114,7 @@ class Case:
 
         `last_change` is the only change that the cluster shows without a history or Git.
         """
-        ref, reader = build_object_ref(kube_object), self.context.changes
+        ref, reader = build_ref(kube_object), self.context.changes
         if reader is None or not reader.can_read_git_history([ref]):
             cluster, since = self.context.cluster, (self.onset or self.context.now) - _WEEK
             recorded_changes = list_recorded_changes(cluster, ref, since) if cluster else []

@@ -7,13 +7,13 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import timedelta
 
+from interlock.core.clusters.objects import build_ref
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_time_of_day
 from interlock.tools.changes.edits import find_last_manual_scaling
 from interlock.tools.changes.model import Change
 from interlock.tools.diagnose.causes.case import CLOCK_TOLERANCE, Case, format_change_actor
 from interlock.tools.diagnose.findings.phrases import quote_excerpt, read_note_annotation
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Chain, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import Cause, Remedy, RemedyKind, Symptom
 from interlock.tools.diagnose.sentences import format_name_with_namespace
@@ -72,7 +72,7 @@ def explain_by_competing_job(case: Case, chain: Chain) -> Chain:
     if chain.cause or case.onset is None or not _CONTENTION_PATTERN.search(chain.root.facts.get("line", "")):
         return chain
     for job_object in case.context.list_objects("jobs"):
-        job, started_at = build_object_ref(job_object), job_object.get_time("status", "startTime")
+        job, started_at = build_ref(job_object), job_object.get_time("status", "startTime")
         if (
             not job_object.get_int("status", "active")
             or started_at is None
@@ -104,7 +104,7 @@ def explain_by_suspended_cleanup_job(case: Case, chain: Chain) -> Chain:
     if chain.cause or case.symptom is not Symptom.DISK_FULL:
         return chain
     for cronjob in case.context.list_objects("cronjobs"):
-        cronjob_ref = build_object_ref(cronjob)
+        cronjob_ref = build_ref(cronjob)
         if (
             cronjob.get_bool("spec", "suspend")
             and _CLEANUP_NAME_PATTERN.search(cronjob_ref.name)

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from datetime import timedelta
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.rules.ingresses import list_rule_routes
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.diagnose.check import Check
@@ -26,7 +26,6 @@ from interlock.tools.diagnose.findings.usual_errors import is_stray_not_found_re
 from interlock.tools.diagnose.findings.workload_state import is_recent
 from interlock.tools.diagnose.inputs.container_logs import read_container_log
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.model import Finding, Statement
@@ -109,7 +108,7 @@ def _iter_canary_traffic_splits(context: DiagnosisContext) -> Iterator[_TrafficS
                 None,
             )
             if main and main != canary:
-                yield _TrafficSplit(build_object_ref(ingress), percent, canary, main)
+                yield _TrafficSplit(build_ref(ingress), percent, canary, main)
 
 
 def _read_canary_weight_percent(ingress: KubeObject) -> int:

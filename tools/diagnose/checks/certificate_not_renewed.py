@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.objects import ObjectRef, build_ref
 from interlock.core.clusters.pod_template import collect_secret_names
 from interlock.core.text.linear_regex import LineBlocks, Match, compile_linear
 from interlock.tools.diagnose.check import Check
@@ -24,7 +24,6 @@ from interlock.tools.diagnose.findings.object_findings import build_brief_from_f
 from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.container_logs import read_container_log
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.hosts import resolve_host_to_peer
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.log_lines import WorkloadLogLine
@@ -139,7 +138,7 @@ def _find_issuer_error_in_conditions(
             )
             for condition in resource.get_children("status", "conditions") if belongs_to_certificate else ():
                 if match := _CONDITION_MESSAGE_PATTERN.search(condition.get_text("message")):
-                    ref = build_object_ref(resource)
+                    ref = build_ref(resource)
                     return _describe_issuer_error(match), Statement.from_quoted_message(
                         ref, quote_excerpt(match[0]), (build_get_object_call(ref),)
                     )

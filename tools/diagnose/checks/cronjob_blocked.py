@@ -13,12 +13,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import timedelta
 
-from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.objects import ObjectRef, build_ref
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks.cronjob_late import compute_longest_cron_interval
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -47,7 +46,7 @@ def find_blocked_cronjobs(context: DiagnosisContext) -> Iterator[Finding]:
                 step = f"read the log of Job {name} and end it; set activeDeadlineSeconds for the next ones"
                 yield build_object_finding(
                     "cronjob_blocked",
-                    build_object_ref(cronjob),
+                    build_ref(cronjob),
                     problem,
                     step,
                     severity="warning",

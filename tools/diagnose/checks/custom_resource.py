@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import timedelta
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import (
@@ -25,7 +25,6 @@ from interlock.tools.diagnose.findings.object_findings import (
 from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.custom_resources import list_custom_resources, list_managed_workloads
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.views import Event
 from interlock.tools.diagnose.model import Finding, Statement, build_list_events_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -81,7 +80,7 @@ def _build_custom_resource_finding(
     context: DiagnosisContext, resource: KubeObject, failed_status: JsonView
 ) -> Finding:
     ref, status_message = (
-        build_object_ref(resource),
+        build_ref(resource),
         failed_status.get_text("message") or failed_status.get_text("reason"),
     )
     owned_workloads = list_managed_workloads(context, resource)

@@ -14,11 +14,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import timedelta
 
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.volumes import find_workload_mounting_claim
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -40,9 +39,7 @@ def find_stuck_deletions(context: DiagnosisContext) -> Iterator[Finding]:
         if (
             deleted_at
             and finalizers
-            and (
-                context.now - deleted_at >= _GRACE_PERIOD or build_object_ref(kube_object) in context.targets
-            )
+            and (context.now - deleted_at >= _GRACE_PERIOD or build_ref(kube_object) in context.targets)
         ):
             yield _build_stuck_deletion_finding(context, kube_object, finalizers)
 
@@ -50,7 +47,7 @@ def find_stuck_deletions(context: DiagnosisContext) -> Iterator[Finding]:
 def _build_stuck_deletion_finding(
     context: DiagnosisContext, kube_object: KubeObject, finalizers: list[str]
 ) -> Finding:
-    ref, deleted_at = build_object_ref(kube_object), kube_object.get_time("metadata", "deletionTimestamp")
+    ref, deleted_at = build_ref(kube_object), kube_object.get_time("metadata", "deletionTimestamp")
     claim_user = find_workload_mounting_claim(context, ref) if ref.kind == "PersistentVolumeClaim" else None
     if claim_user and finalizers == [_PVC_PROTECTION_FINALIZER]:
         problem, step = (

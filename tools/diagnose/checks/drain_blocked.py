@@ -13,12 +13,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.objects import ObjectRef, build_ref
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -53,7 +52,7 @@ def find_blocked_node_drains(context: DiagnosisContext) -> Iterator[Finding]:
             step = f"run one more replica of {pod.workload.name} while the node is drained"
             finding = build_object_finding(
                 "drain_blocked",
-                build_object_ref(budget),
+                build_ref(budget),
                 problem,
                 step,
                 workload=pod.workload,

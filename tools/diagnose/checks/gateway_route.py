@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import (
@@ -22,7 +22,6 @@ from interlock.tools.diagnose.findings.object_findings import (
 )
 from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -67,7 +66,7 @@ def _build_gateway_route_finding(
     workload = find_workload_by_similar_name(
         context, resource.namespace, *backends, resource.name
     ) or ObjectRef(resource.kind, resource.namespace, resource.name)
-    return build_object_finding("gateway_route", build_object_ref(resource), f"{problem}: {quote_excerpt(condition_message, 160)}", f"correct what the condition of {resource.kind} {resource.name} names",
+    return build_object_finding("gateway_route", build_ref(resource), f"{problem}: {quote_excerpt(condition_message, 160)}", f"correct what the condition of {resource.kind} {resource.name} names",
                  workload=workload, since=condition.get_time("lastTransitionTime"))  # fmt: skip
 
 

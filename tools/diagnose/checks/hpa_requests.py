@@ -12,12 +12,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import KubeObject, get_scale_target
+from interlock.core.clusters.objects import KubeObject, build_ref, get_scale_target
 from interlock.core.clusters.rules.pod_resources import get_container_amount
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.views import Pod
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -38,7 +37,7 @@ def find_autoscalers_missing_resource_requests(context: DiagnosisContext) -> Ite
                 next_step = f"set a {resource} request for container {container_name} of {target.name}"
                 yield build_object_finding(
                     "hpa_requests",
-                    build_object_ref(hpa),
+                    build_ref(hpa),
                     problem,
                     next_step,
                     workload=target,

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef, get_scale_target
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, get_scale_target
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import (
     build_brief_from_facts,
@@ -21,7 +21,6 @@ from interlock.tools.diagnose.findings.object_findings import (
     find_workload_by_similar_name,
 )
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -52,7 +51,7 @@ def find_autoscalers_with_missing_target(context: DiagnosisContext) -> Iterator[
             problem += (
                 f", so {renamed_workload.name} gets no more pods under load" if renamed_workload else ""
             )
-            yield build_object_finding("hpa_target", build_object_ref(hpa), problem, next_step, workload=likely_target or target,
+            yield build_object_finding("hpa_target", build_ref(hpa), problem, next_step, workload=likely_target or target,
                         severity="warning")  # fmt: skip
 
 

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import (
@@ -21,7 +21,6 @@ from interlock.tools.diagnose.findings.object_findings import (
     find_workload_by_similar_name,
 )
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -48,7 +47,7 @@ def find_ingress_workload(context: DiagnosisContext, ingress: KubeObject) -> Obj
 def _build_broken_backend_finding(
     context: DiagnosisContext, ingress: KubeObject, service: KubeObject | None, service_name: str, port: str
 ) -> Finding | None:
-    ref = build_object_ref(ingress)
+    ref = build_ref(ingress)
     workload = find_workload_by_similar_name(context, ref.namespace, service_name, ref.name)
     if service is None:
         problem = f"sends requests to Service {service_name}, which does not exist"

@@ -14,11 +14,11 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import timedelta
 
+from interlock.core.clusters.objects import build_ref
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks.ingress_backend import find_ingress_workload
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -51,7 +51,7 @@ def find_missing_ingress_tls_secrets(context: DiagnosisContext) -> Iterator[Find
             problem = f"wants its certificate from Secret {secret_name}, which does not exist"
             finding = build_object_finding(
                 "ingress_certificate",
-                build_object_ref(ingress),
+                build_ref(ingress),
                 problem,
                 next_step,
                 workload=workload,

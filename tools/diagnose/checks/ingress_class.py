@@ -12,11 +12,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from interlock.core.clusters.objects import build_ref
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks.ingress_backend import find_ingress_workload
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -40,9 +40,7 @@ def find_ingresses_with_missing_class(context: DiagnosisContext) -> Iterator[Fin
             else f"install the controller of {class_name}"
         )
         workload = find_ingress_workload(context, ingress)
-        yield build_object_finding(
-            "ingress_class", build_object_ref(ingress), problem, next_step, workload=workload
-        )
+        yield build_object_finding("ingress_class", build_ref(ingress), problem, next_step, workload=workload)
 
 
 def describe_passed_ingress_class_check(context: DiagnosisContext) -> str:

@@ -12,11 +12,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from interlock.core.clusters.objects import build_ref
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.tool import ToolCall
@@ -38,9 +38,7 @@ def find_nodes_with_degraded_network(context: DiagnosisContext) -> Iterator[Find
         ):
             continue
         for node in (
-            ref
-            for ref in map(build_object_ref, context.list_objects("nodes"))
-            if monitor.mentions_workload(ref)
+            ref for ref in map(build_ref, context.list_objects("nodes")) if monitor.mentions_workload(ref)
         ):
             problem = "loses packets on its network" if measures_packet_loss else "has a network delay"
             monitor_statement = Statement(

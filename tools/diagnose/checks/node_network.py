@@ -12,11 +12,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from interlock.core.clusters.objects import build_ref
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -36,7 +36,7 @@ def find_nodes_without_network(context: DiagnosisContext) -> Iterator[Finding]:
             changed_at = (
                 ready_condition if plugin_not_ready else node.get_condition("NetworkUnavailable")
             ).get_time("lastTransitionTime")
-            finding = build_object_finding("node_network", build_object_ref(node), "has no network for its pods: its network plugin does not run",
+            finding = build_object_finding("node_network", build_ref(node), "has no network for its pods: its network plugin does not run",
                             f"restart the network plugin on {node.name}", category="infrastructure", since=changed_at)  # fmt: skip
             yield finding.with_facts(node=node.name)
 

@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check
@@ -23,7 +23,6 @@ from interlock.tools.diagnose.findings.event_state import is_event_resolved
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -46,10 +45,10 @@ def find_objects_blocked_by_quota(context: DiagnosisContext) -> Iterator[Finding
                 problem = f"is used up ({usage_text}), so {missing_ref.kind} {missing_ref.name}, which is missing, cannot be created"
                 next_step = f"raise quota {quota.name}, then create {missing_ref.kind} {missing_ref.name}"
                 finding = build_object_finding(
-                    "quota_blocks_object", build_object_ref(quota), problem, next_step, category="resource_exhaustion",
+                    "quota_blocks_object", build_ref(quota), problem, next_step, category="resource_exhaustion",
                     workload=workload, key=missing_ref.name, sure=False,
                 )  # fmt: skip
-                yield replace(finding, related=(build_object_ref(quota), missing_ref))
+                yield replace(finding, related=(build_ref(quota), missing_ref))
 
 
 def _iter_missing_required_objects(context: DiagnosisContext) -> Iterator[tuple[ObjectRef, ObjectRef]]:

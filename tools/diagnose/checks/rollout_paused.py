@@ -12,10 +12,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from interlock.core.clusters.objects import build_ref
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -37,7 +37,7 @@ def find_paused_rollouts(context: DiagnosisContext) -> Iterator[Finding]:
             )
             yield build_object_finding(
                 "rollout_paused",
-                build_object_ref(deployment),
+                build_ref(deployment),
                 problem,
                 "resume the rollout when the change shall go out",
                 severity="warning",

@@ -11,10 +11,10 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 
 from __future__ import annotations
 
+from interlock.core.clusters.objects import build_ref
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.findings.log_check import build_log_pattern_check
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding, Statement, build_get_object_call
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -39,7 +39,7 @@ def _add_service_link_variable_to_finding(context: DiagnosisContext, finding: Fi
     )
     if service is None:
         return finding
-    ref, variable_name = build_object_ref(service), f"{service.name.upper().replace('-', '_')}_PORT"
+    ref, variable_name = build_ref(service), f"{service.name.upper().replace('-', '_')}_PORT"
     cluster_ip_statement = Statement(
         f"{ref} has clusterIP {service.get_text('spec', 'clusterIP')}", (build_get_object_call(ref),)
     )

@@ -13,11 +13,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from interlock.core.clusters.objects import build_ref
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks.dns_failure import PATTERN
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -35,7 +35,7 @@ def find_statefulsets_without_service(context: DiagnosisContext) -> Iterator[Fin
             f".{service_name}" in line.text and PATTERN.search(line.text) for line in context.lines
         )
         problem = f"has pods without names in DNS: its Service {service_name} does not exist"
-        yield build_object_finding("statefulset_service", build_object_ref(statefulset), problem, f"create the headless Service {service_name}",
+        yield build_object_finding("statefulset_service", build_ref(statefulset), problem, f"create the headless Service {service_name}",
                     severity="critical" if has_dns_errors else "info", part="fault" if has_dns_errors else "context")  # fmt: skip
 
 

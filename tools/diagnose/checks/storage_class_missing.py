@@ -13,11 +13,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.volumes import find_workload_mounting_claim, list_pending_volume_claims
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -57,7 +56,7 @@ def _build_missing_storage_class_finding(
         if existing_classes
         else " with a StorageClass that exists"
     )
-    ref = build_object_ref(claim)
+    ref = build_ref(claim)
     return build_object_finding("storage_class_missing", ref, problem, f"make the claim again{class_suggestion}", workload=find_workload_mounting_claim(context, ref),
                  since=claim.created_at)  # fmt: skip
 

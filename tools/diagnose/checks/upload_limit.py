@@ -13,14 +13,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.log_findings import group_matching_log_lines
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.findings.workload_state import is_recent
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.routes import parse_request_host
 from interlock.tools.diagnose.model import Finding, Statement
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -70,7 +69,7 @@ def find_rejected_large_uploads(context: DiagnosisContext) -> Iterator[Finding]:
             f"{group.workload} refused {match['size']} bytes",
             (group.sample.build_evidence_call(match["size"]),),
         )
-        subject = backend_workloads[0] if backend_workloads else build_object_ref(route.ingress)
+        subject = backend_workloads[0] if backend_workloads else build_ref(route.ingress)
         refusals.setdefault(
             subject,
             build_object_finding(

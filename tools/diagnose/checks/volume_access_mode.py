@@ -12,13 +12,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.volumes import find_workload_mounting_claim, list_pending_volume_claims
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -37,7 +36,7 @@ def find_unbindable_volume_claims(context: DiagnosisContext) -> Iterator[Finding
             if _is_volume_available_for_claim(volume, claim)
         ]
         if not volumes and (taken_reason := _describe_taken_volume(context, claim)):
-            ref = build_object_ref(claim)
+            ref = build_ref(claim)
             next_step = "make another volume, or release that one"
             yield build_object_finding(
                 "volume_access_mode",
@@ -51,7 +50,7 @@ def find_unbindable_volume_claims(context: DiagnosisContext) -> Iterator[Finding
             mismatch for volume in volumes if (mismatch := _describe_volume_claim_mismatch(claim, volume))
         ]
         if volumes and len(mismatches) == len(volumes):
-            ref = build_object_ref(claim)
+            ref = build_ref(claim)
             next_step = "make a volume that fits, or make the claim again with what the volume offers"
             yield build_object_finding(
                 "volume_access_mode",

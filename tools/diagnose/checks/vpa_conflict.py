@@ -13,12 +13,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import ObjectRef, get_scale_target
+from interlock.core.clusters.objects import ObjectRef, build_ref, get_scale_target
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks.hpa_requests import list_utilization_target_resources
 from interlock.tools.diagnose.findings.object_findings import build_brief_from_facts, build_object_finding
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
 
@@ -46,7 +45,7 @@ def find_vpa_hpa_conflicts(context: DiagnosisContext) -> Iterator[Finding]:
                 )
                 yield build_object_finding(
                     "vpa_conflict",
-                    build_object_ref(vpa),
+                    build_ref(vpa),
                     problem,
                     next_step,
                     workload=target,

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime
 
-from interlock.core.clusters.objects import ObjectRef
+from interlock.core.clusters.objects import ObjectRef, build_ref
 from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.tools.diagnose.check import Check
 from interlock.tools.diagnose.checks import dns_failure, missing_reference
@@ -25,7 +25,6 @@ from interlock.tools.diagnose.findings.object_findings import (
     find_workload_by_similar_name,
 )
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.hosts import is_cluster_internal_host, parse_service_host
 from interlock.tools.diagnose.model import Finding
 from interlock.tools.diagnose.problem import RemedyKind, Symptom
@@ -123,7 +122,7 @@ def _iter_missing_services_from_logs(context: DiagnosisContext) -> Iterator[Abse
 
 def _iter_missing_ingress_services(context: DiagnosisContext) -> Iterator[AbsentObject]:
     for ingress in context.list_optional_objects("ingresses"):
-        services, ref = context.get_objects_by_name("services", ingress.namespace), build_object_ref(ingress)
+        services, ref = context.get_objects_by_name("services", ingress.namespace), build_ref(ingress)
         for name in {route.service for route in list_service_routes(ingress)}:
             if services is not None and name not in services:
                 workload = find_workload_by_similar_name(context, ref.namespace, name, ref.name) or ref

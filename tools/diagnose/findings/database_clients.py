@@ -10,12 +10,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.dependencies import iter_hosts_in_setting, iter_manifest_settings
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.hosts import resolve_host_to_peer
 from interlock.tools.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.diagnose.inputs.revisions import find_last_rollout
@@ -122,7 +121,7 @@ def find_largest_client_growth(
 
 def _iter_database_clients(context: DiagnosisContext, database: ObjectRef) -> Iterator[ObjectRef]:
     cluster_workloads = {
-        build_object_ref(listed_workload): listed_workload
+        build_ref(listed_workload): listed_workload
         for kind in ("deployments", "statefulsets")
         for listed_workload in context.list_in_all_namespaces(kind)
     }

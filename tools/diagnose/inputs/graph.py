@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from functools import cached_property
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.tools.diagnose.inputs.names import (
     infer_cronjob_name,
     infer_deployment_name,
@@ -31,15 +31,13 @@ class ObjectGraph(ObjectLists):
     def workloads(self) -> dict[ObjectRef, KubeObject]:
         """The Deployments, StatefulSets, DaemonSets, Jobs and CronJobs by reference."""
         return {
-            build_object_ref(workload): workload
-            for kind in WORKLOAD_KINDS
-            for workload in self.list_objects(kind)
+            build_ref(workload): workload for kind in WORKLOAD_KINDS for workload in self.list_objects(kind)
         }
 
     @cached_property
     def replicasets(self) -> dict[ObjectRef, KubeObject]:
         """The ReplicaSets by reference."""
-        return {build_object_ref(replicaset): replicaset for replicaset in self.list_objects("replicasets")}
+        return {build_ref(replicaset): replicaset for replicaset in self.list_objects("replicasets")}
 
     @cached_property
     def _replicasets_by_owner(self) -> dict[ObjectRef, list[KubeObject]]:
@@ -189,7 +187,3 @@ class ObjectGraph(ObjectLists):
                 if ObjectRef(kind, pod.namespace, owner_name) in self.workloads:
                     return self.resolve_owning_workload(ObjectRef(kind, pod.namespace, owner_name))
         return None
-
-
-def build_object_ref(kube_object: KubeObject) -> ObjectRef:
-    return ObjectRef(kube_object.kind, kube_object.namespace, kube_object.name)

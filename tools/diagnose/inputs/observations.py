@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.text.linear_regex import LineBlocks, Match, Pattern, compile_linear
-from interlock.tools.diagnose.inputs.graph import ObjectGraph, build_object_ref
+from interlock.tools.diagnose.inputs.graph import ObjectGraph
 from interlock.tools.diagnose.inputs.log_activity import LogActivity, extract_log_activity
 from interlock.tools.diagnose.inputs.monitors import MonitorView
 from interlock.tools.diagnose.inputs.routes import Routes
@@ -179,9 +179,7 @@ class Observations(ObjectGraph):
     @cached_property
     def _target_candidates(self) -> tuple[ObjectRef, ...]:
         kinds = ("services", "persistentvolumeclaims", "horizontalpodautoscalers", "nodes")
-        other_refs = [
-            build_object_ref(kube_object) for kind in kinds for kube_object in self.list_objects(kind)
-        ]
+        other_refs = [build_ref(kube_object) for kind in kinds for kube_object in self.list_objects(kind)]
         return (*self.workloads, *self.pod_by_ref, *other_refs)
 
     def _is_named_in_scope(self, ref: ObjectRef) -> bool:
@@ -245,7 +243,7 @@ class Observations(ObjectGraph):
     @cached_property
     def services(self) -> dict[ObjectRef, KubeObject]:
         """The Services by reference."""
-        return {build_object_ref(service): service for service in self.list_objects("services")}
+        return {build_ref(service): service for service in self.list_objects("services")}
 
     @cached_property
     def routes(self) -> Routes:

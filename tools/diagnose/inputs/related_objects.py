@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from interlock.core.clusters.objects import ObjectRef, get_scale_target
+from interlock.core.clusters.objects import ObjectRef, build_ref, get_scale_target
 from interlock.core.clusters.pod_template import (
     get_pod_spec,
     list_claim_names,
@@ -12,7 +12,6 @@ from interlock.core.clusters.pod_template import (
 from interlock.core.evidence.gaps import report_gap
 from interlock.tools.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.diagnose.inputs.dependencies import list_hosts_in_errors
-from interlock.tools.diagnose.inputs.graph import build_object_ref
 from interlock.tools.diagnose.inputs.hosts import is_cluster_internal_host, parse_service_host
 from interlock.tools.diagnose.inputs.references import list_workload_config_references
 
@@ -69,7 +68,7 @@ def iter_workload_related_objects(context: DiagnosisContext, workload: ObjectRef
     )
     for autoscaler in context.list_optional_in_namespace("horizontalpodautoscalers", namespace):
         if get_scale_target(autoscaler) == workload:
-            yield build_object_ref(autoscaler)
+            yield build_ref(autoscaler)
     node_names = sorted(
         {pod.node for pod in context.list_workload_pods(workload) if pod.node and not pod.ready}
     )
