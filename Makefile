@@ -42,6 +42,7 @@ test-deps: $(VENV)/dev.done embedder ## Install what test-system needs: Debian p
 	@bash tests/moto.sh $(BIN)/python
 	@bash tests/conda-programs.sh helm kubernetes-helm=4.2.0
 	@bash tests/conda-programs.sh helmfile helmfile=1.5.2
+	@bash tests/conda-programs.sh kustomize kustomize=5.8.1
 	@$(BIN)/python -m evals.bench.node tests/surfaces/mcp/proofs/npm/conformance tests/support/browser/npm/axe || true
 
 test-servers: # The stores and brokers of tests/tools/telemetry, from conda-forge

@@ -221,6 +221,15 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "prove-rendering",
+        "Values, drift, owners and reviews of generated deployments, against Helm, Helmfile, Kustomize and OpenTofu",
+        "evals.prove.rendering",
+        servers=True,
+        written_by="a seeded generator",
+        judged_by="a program",
+    ),
+    Entry(
+        "proof",
         "prove-mutation",
         "Mutation testing of the rules that let changes pass",
         "evals.prove.mutation.proof",

@@ -16,7 +16,10 @@ from tests.support.lanes import missing
 PATH = ":".join(
     [
         os.environ["PATH"],
-        *(f"{resolve_cache_dir(os.environ)}/{name}/bin" for name in ("helm", "helmfile", "conda")),
+        *(
+            f"{resolve_cache_dir(os.environ)}/{name}/bin"
+            for name in ("helm", "helmfile", "kustomize", "conda")
+        ),
     ]
 )
 

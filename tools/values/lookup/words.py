@@ -24,10 +24,14 @@ class Words:
         )
 
     def matches_files(self, contents: Sequence[bytes]) -> bool:
-        """Return whether the files together have the words. A number can be the index of a list entry."""
+        """Return whether the files together have the words.
+
+        A number can be the index of a list entry, and YAML turns a key such as `on` into `true`.
+        """
 
         def has_word(word: str) -> bool:
-            return word.isdigit() or any(self._is_word_in_file(word, content) for content in contents)
+            is_derived = word.isdigit() or word in ("true", "false")
+            return is_derived or any(self._is_word_in_file(word, content) for content in contents)
 
         return not self.alternatives or any(all(map(has_word, words)) for words in self.alternatives)
 
