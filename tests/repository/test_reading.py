@@ -63,6 +63,7 @@ OTHER = {
     "tools/platforms/kinds/delta.py": "the log of a table, which its writer keeps in UTF-8",
     "tools/terraform/code/code_reader.py": "bytes for the parser of HCL, which Terraform reads as UTF-8 alone",
     "tools/terraform/plan/document.py": "bytes for decode_text: a binary plan is named, and the digest is the file's",
+    "tools/rendering/terraform/terragrunt.py": "our own source code, for a digest",
     "tools/terraform/run/": "bytes of a workspace and of packages, for the sandbox and their hashes",
     "tools/terraform/modules/registry.py": "archives in memory",
     "tools/terraform/setup/": "bytes for the parser of HCL, and of packages",
