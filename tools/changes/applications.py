@@ -21,7 +21,7 @@ from interlock.core.clusters.gitops import (
     matches_argo_tracking_name,
 )
 from interlock.core.clusters.gitops_site import GitOpsSite
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import InterlockError, NotServed, UnknownName
 from interlock.core.evidence.gaps import report_error_gap, report_gap
@@ -70,10 +70,10 @@ class ApplicationReader:
             for live_object in tuple(unmatched_objects):
                 managers = self._site.select_managing_applications(live_object, argo_objects, holder)
                 if len(managers) == 1:
-                    managed_objects.setdefault(gitops.build_ref(managers[0]), []).append(live_object)
+                    managed_objects.setdefault(build_ref(managers[0]), []).append(live_object)
                     unmatched_objects.remove(live_object)
             for argo_object in argo_objects:
-                own_objects = managed_objects.get(gitops.build_ref(argo_object), [])
+                own_objects = managed_objects.get(build_ref(argo_object), [])
                 if own_objects or (
                     self._site.is_destination_of(argo_object, holder)
                     and _has_resources_in(argo_object, namespaces)
@@ -98,7 +98,7 @@ class ApplicationReader:
         if len(parents) != 1:
             return application
         parent = gitops.parse_argo_application(parents[0], ())
-        return gitops.attach_parent_commits(application, parent, {gitops.build_ref(declared_object)})
+        return gitops.attach_parent_commits(application, parent, {build_ref(declared_object)})
 
     def _iter_application_sets(self, argo_object: KubeObject, holder: ClusterReads) -> Iterator[KubeObject]:
         for owner in argo_object.get_children("metadata", "ownerReferences"):

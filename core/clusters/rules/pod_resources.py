@@ -64,4 +64,4 @@ def _list_peak_amounts(pod_spec: JsonView, name: str, find_default: Callable[[],
 
 
 def _sum_quantities(quantities: Iterable[str]) -> Decimal:
-    return sum((parse_quantity(quantity) or 0 for quantity in quantities), Decimal(0))
+    return sum((parse_quantity(quantity) or Decimal(0) for quantity in quantities), Decimal(0))

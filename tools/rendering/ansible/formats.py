@@ -7,6 +7,7 @@ import json
 import re
 import shlex
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 
 from pydantic import JsonValue
 
@@ -59,7 +60,8 @@ def _parse_yaml(path: str, text: str) -> Manifest:
     if "!unsafe" in text:
         # The parser keeps no tags. Read as null, the tagged values differ from all others.
         blanked = parse_first_document(path, _UNSAFE_TAG_PATTERN.sub(r"\1!!null", text), "ansible")
-        manifest.document.update(_convert_to_mapping(_mark_unsafe_texts(manifest.document, blanked.document)))
+        document = _mark_unsafe_texts(dict(manifest.document), dict(blanked.document))
+        return replace(manifest, document=_convert_to_mapping(document))
     return manifest
 
 

@@ -37,7 +37,7 @@ _TIME_PATTERN = re.compile(
     r"(\d{4})-(\d\d?)-(\d\d?)(?:(?P<separator>[Tt ])(\d\d?):(\d\d?):(\d\d?)(?P<fraction>\.\d{1,9})?(?P<zone>Z|[-+]\d\d:\d\d)?)?"
 )
 _MAX_PLAIN_FLOAT = 1e21
-"""Go writes a smaller whole number without an exponent, so it reads as an integer from then on."""
+"""Go's JSON has no exponent for a smaller whole number, so Kubernetes reads an integer from then on."""
 
 
 class _CountingLoader(PlainLoader):
@@ -106,7 +106,7 @@ class _DocumentReader:
         """Resolve `<<`; a later entry wins. In go-yaml 2 a merge overrides even the keys written above it."""
         if not isinstance(node, yaml.MappingNode):
             raise yaml.YAMLError(f"line {node.start_mark.line + 1}: only mappings can be merged")
-        own_entries = []
+        own_entries: list[tuple[yaml.Node, yaml.Node]] = []
         merged_entries = own_entries if self._dialect == "kubernetes" else []
         for key, value in node.value:
             if key.tag != _MERGE_TAG:
@@ -131,14 +131,14 @@ class _DocumentReader:
         if node.tag == _UNQUOTED_TAG and self._dialect == "helmfile" and (time := _format_go_time(text)):
             return time
         if node.tag == _UNQUOTED_TAG:
-            return _resolve_go_scalar(text, has_old_words=self._dialect == "kubernetes")
+            return _resolve_go_scalar(text, is_kubernetes=self._dialect == "kubernetes")
         value = self._loader.construct_object(node)
         return value if value is None or isinstance(value, str | int | float | bool) else text
 
 
-def _resolve_go_scalar(text: str, *, has_old_words: bool) -> JsonValue:
+def _resolve_go_scalar(text: str, *, is_kubernetes: bool) -> JsonValue:
     word = text.lower()
-    if word in _WORDS or (has_old_words and word in _OLD_WORDS):
+    if word in _WORDS or (is_kubernetes and word in _OLD_WORDS):
         is_usual_case = text in (word, word.title(), word.upper())
         return (_WORDS | _OLD_WORDS)[word] if is_usual_case else text
     if text[0] not in "+-.0123456789":
@@ -150,7 +150,8 @@ def _resolve_go_scalar(text: str, *, has_old_words: bool) -> JsonValue:
             return integer
     if not _FLOAT_PATTERN.fullmatch(digits) or math.isinf(number := float(digits)):
         return text
-    return int(number) if number.is_integer() and abs(number) < _MAX_PLAIN_FLOAT else number
+    becomes_integer = is_kubernetes and number.is_integer() and abs(number) < _MAX_PLAIN_FLOAT
+    return int(number) if becomes_integer else number
 
 
 def _format_go_time(text: str) -> str:

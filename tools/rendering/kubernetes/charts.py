@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from pathlib import Path
 from posixpath import basename, dirname, join
 
 from interlock.core.errors import BadInput
@@ -98,5 +99,12 @@ def run_helm_template(
         if helm_input.option != "values":
             text = f"{helm_input.name}={text}"
         arguments.append(f"--{helm_input.option}={text}")
-    argv = (find_program("helm"), "template", *arguments, "--", release, f"./{CHART_FOLDER}")
+    argv: tuple[str | Path, ...] = (
+        find_program("helm"),
+        "template",
+        *arguments,
+        "--",
+        release,
+        f"./{CHART_FOLDER}",
+    )
     return run_on_files(argv, files, only_reads=True)

@@ -13,6 +13,7 @@ import re
 from base64 import b64decode, b64encode
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 
 import yaml
 from pydantic import JsonValue
@@ -192,7 +193,7 @@ def _replace_outside_inputs(text: str, *, vary: bool) -> str:
 def _run_helmfile(inputs: dict[str, bytes], environment: str) -> JsonView:
     options = [f"--state-values-file={path}" for path in inputs if path.startswith(_OVERRIDES_FOLDER)]
     options += [f"--environment={environment}", "build", "--embed-values"]
-    argv = (find_program("helmfile"), "--helm-binary", find_program("helm"), *options)
+    argv: tuple[str | Path, ...] = (find_program("helmfile"), "--helm-binary", find_program("helm"), *options)
     output = run_on_files(argv, inputs, variables=_VARIABLES)
     return JsonView(dict(parse_first_document("helmfile build", output, "helmfile").document))
 

@@ -85,7 +85,7 @@ class Unit:
 
     def list_merged_blocks(self, *kinds: str) -> list[tuple[Layer, Block]]:
         """Return the blocks at a path of kinds. A block takes the place of an included one of its name."""
-        blocks_by_name = {}
+        blocks_by_name: dict[str, tuple[Layer, Block]] = {}
         for layer in reversed(self.layers):
             blocks = [layer.config]
             for kind in kinds:
