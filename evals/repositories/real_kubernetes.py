@@ -45,7 +45,7 @@ def render_real_values(files: Files, target: Target) -> Values:
         states = yaml.safe_load_all(_build_helmfile(files, target.environment))
         releases = {entry["name"]: entry for state in states if state for entry in state.get("releases", ())}
         release = releases[target.release]
-        inputs = [HelmInput("values", json.dumps(layer)) for layer in release.get("values", [])]
+        inputs = [HelmInput("values", yaml.safe_dump(layer)) for layer in release.get("values", [])]
         inputs += (entry for entry in target.inputs if isinstance(entry, HelmInput) and entry.name)
         return _run_helm(files, target, inputs)
     inputs = [

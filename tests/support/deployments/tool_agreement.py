@@ -105,6 +105,9 @@ def check_owner(runtime: Runtime, deployment: Document, outcome: Outcome) -> Non
         "iac_owner", {"kind": "deployment", "name": metadata["name"], "namespace": metadata["namespace"]}
     )
     has_owner = any(statement["about"] == "owner" for statement in evidence.data["statements"])
+    if not has_owner and any("would render is unknown" in limit for limit in evidence.limits):
+        outcome.counts["owner unknown"] += 1
+        return
     outcome.record_check("owner", has_owner, evidence.text)
 
 

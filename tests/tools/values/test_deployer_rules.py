@@ -120,6 +120,15 @@ def test_state_values_are_merged_as_helmfile_merges_them(environment, value):
     assert evaluate_values(files)["state values size"] == value
 
 
+def test_a_whole_float_in_inline_state_values_stays_a_float():
+    environments = "environments:\n  prod:\n    values: [{account: 012345678901}]\n---\n"
+    files = CHART | {
+        "helmfile.yaml": f"{environments}{RELEASES}    values: [web.yaml.gotmpl]\n",
+        "web.yaml.gotmpl": "tag: {{ .Values.account | quote }}\n",
+    }
+    assert evaluate_values(files)[IMAGE_KEY] == "web:1.2345678901e+10"
+
+
 def test_a_pinned_revision_of_the_values_source_is_named(open_values):
     sources = [
         {
@@ -160,6 +169,11 @@ def test_a_word_that_only_the_chart_has_finds_its_helm_release(open_values):
     assert 'prod: "web:v25"' in evidence.text
     assert "web:v1" not in evidence.text
     assert not any("nothing in the repository deploys" in limit for limit in evidence.limits)
+
+
+def test_a_key_at_the_start_of_a_line_of_inline_values_is_found(open_values):
+    files = build_chart_application("", values="tag: v2\nworkers: 12\n")
+    assert "prod: 12" in open_values(files)(setting="workers").text
 
 
 def test_a_key_that_yaml_turns_into_a_boolean_is_found_by_its_rendered_name(open_values):
