@@ -165,7 +165,7 @@ def _build_release(
         unit=unit,
         folder=chart_folder,
         paths=list_chart_paths(files, chart_folder).union(value_files, parameter_files.values()),
-        inline_text=str(helm.raw).replace("\\n", "\n"),
+        inline_text=str(helm.raw),
         release=helm.get_text("releaseName") or application.manifest.name,
         namespace=helm.get_text("namespace") or application.spec.get_text("destination", "namespace"),
         inputs=(*value_files, *inputs),

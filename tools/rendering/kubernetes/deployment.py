@@ -141,7 +141,7 @@ def build_overlay(
         folder=folder,
         paths=frozenset(collect_named_files(files, [*resources, *added_locations])),
         namespace=owner.spec.get_text("destination", "namespace"),
-        inline_text=str(fields).replace("\\n", "\n"),
+        inline_text=str(fields),
         resources=tuple(resources),
         overrides=fields,
         override_lines=owner.map_lines_below(prefix),

@@ -49,5 +49,7 @@ def fold_text(text: str) -> str:
 
 def _compile_word(word: str) -> re.Pattern[str]:
     # The first letter comes before the tests of its neighbours, so that the search can skip ahead to it.
-    start = rf"[{word[0]}{word[0].upper()}](?:(?<![A-Za-z].)|(?<=[a-z][A-Z])|(?<=[A-Z])(?=[a-z])|(?<=\d))"
+    # A word also starts after an escaped line break, as in inline values.
+    boundary = r"(?<![A-Za-z].)|(?<=\\n.)|(?<=[a-z][A-Z])|(?<=[A-Z])(?=[a-z])|(?<=\d)"
+    start = f"[{word[0]}{word[0].upper()}](?:{boundary})"
     return re.compile(start + f"(?i:{''.join(f'[_-]{{0,2}}{letter}' for letter in word[1:])})")
