@@ -20,7 +20,11 @@ from interlock.tools.edits.embedded_values import EmbeddedValues
 from interlock.tools.edits.fields import EditRefused
 from interlock.tools.rendering.basis.layers import decode_file, read_yaml_layer
 from interlock.tools.rendering.basis.manifests import Manifest
-from interlock.tools.rendering.kubernetes.charts import collect_chart_files, run_helm_template
+from interlock.tools.rendering.kubernetes.charts import (
+    collect_chart_files,
+    parse_chart_objects,
+    run_helm_template,
+)
 from interlock.tools.rendering.kubernetes.deliveries import Delivery
 from interlock.tools.rendering.kubernetes.helm_values import HelmInput, merge_helm_values, merge_layers
 from interlock.tools.rendering.kubernetes.kustomizations import (
@@ -170,9 +174,7 @@ class DeliverySource:
                 release=self.delivery.release or "release",
                 namespace=self.delivery.namespace,
             )
-            return parse_objects(
-                self._resolve_path_in_folder(CHART_FILE_NAME), output, keeps_definitions=True
-            )
+            return parse_chart_objects(self.folder, output, keeps_definitions=True)
         plain_paths, folders = self._parts
         manifests = [manifest for path in plain_paths for manifest in self._parse_file(path, files[path])]
         for folder in folders:

@@ -13,6 +13,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from posixpath import join
+from typing import TypeVar
 
 from interlock.core.errors import BadInput, InterlockError, Unreachable
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
@@ -25,7 +26,7 @@ from interlock.tools.rendering.basis.environments import (
     find_environment_word,
     matches_environment,
 )
-from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.basis.model import Evaluation, Target, Unsupported
 from interlock.tools.rendering.basis.programs import use_result_cache
 from interlock.tools.rendering.basis.unknowns import prepare_redacted_file
 from interlock.tools.rendering.kubernetes.discovery import find_kubernetes_targets
@@ -35,6 +36,9 @@ from interlock.tools.rendering.terraform.roots import find_terraform_targets
 from interlock.tools.rendering.terraform.terragrunt import find_terragrunt_targets
 
 _MAX_DEPTH = 5
+_KeyT = TypeVar("_KeyT")
+_ResultT = TypeVar("_ResultT")
+_Results = dict[_KeyT, tuple[_ResultT, ReadResults]]
 _Finder = Callable[[Files], Sequence[Target]]
 
 
@@ -57,33 +61,24 @@ class Evaluator:
 
         self.files = FileTree(files, prepare_file)
         self._cache = cache
-        self._discoveries: dict[_Finder, tuple[Sequence[Target], ReadResults]] = {}
-        self._renderings: dict[str, tuple[Target, Evaluation]] = {}
-        self._evaluations: dict[str, tuple[Evaluation, ReadResults]] = {}
+        self._discoveries: _Results[_Finder, Sequence[Target]] = {}
+        self._renderings: _Results[str, Evaluation] = {}
+        self._evaluations: _Results[str, Evaluation] = {}
 
     def apply_changes(self, changes: Mapping[str, bytes | None]) -> Evaluator:
         """Return the evaluator of the changed tree, with every result that the change cannot affect."""
-        changed_paths = frozenset(changes)
         has_same_paths = self.files.has_same_paths_after(changes)
         other = copy.copy(self)
         other.files = self.files.replace_files(changes)
 
-        def still_holds(reads: ReadResults) -> bool:
-            return has_same_paths and other.files.confirms_results(reads, changed_paths)
+        def keep_valid_results(results: _Results[_KeyT, _ResultT]) -> _Results[_KeyT, _ResultT]:
+            entries = list(results.items()) if has_same_paths else []
+            return {key: entry for key, entry in entries if other.files.confirms_results(entry[1], changes)}
 
-        other._discoveries = {
-            finder: entry for finder, entry in list(self._discoveries.items()) if still_holds(entry[1])
-        }
-        other._renderings = {
-            fingerprint: (target, rendering)
-            for fingerprint, (target, rendering) in list(self._renderings.items())
-            if not target.select_inputs(self.files, changed_paths)
-        }
-        other._evaluations = {
-            fingerprint: (evaluation, reads)
-            for fingerprint, (evaluation, reads) in list(self._evaluations.items())
-            if fingerprint in other._renderings and still_holds(reads)
-        }
+        other._discoveries = keep_valid_results(self._discoveries)
+        other._renderings = keep_valid_results(self._renderings)
+        evaluations = keep_valid_results(self._evaluations)
+        other._evaluations = {key: evaluations[key] for key in evaluations.keys() & other._renderings.keys()}
         return other
 
     @property
@@ -162,8 +157,9 @@ class Evaluator:
         try:
             with use_result_cache(self._cache):
                 if target.fingerprint not in self._renderings:
-                    self._renderings[target.fingerprint] = (target, target.evaluate(self.files))
-                evaluation = add_gitops_children(view, target, self._renderings[target.fingerprint][1])
+                    own_view = self.files.open_view()
+                    self._renderings[target.fingerprint] = (target.evaluate(own_view), own_view.results)
+                evaluation = add_gitops_children(view, target, self._renderings[target.fingerprint][0])
         except Unreachable as error:  # a busy machine may succeed next time
             return Evaluation(notes=(f"not evaluated: {error.message}",), is_complete=False)
         except InterlockError as error:
@@ -171,6 +167,7 @@ class Evaluator:
                 notes=(f"not evaluated: {error.message}",),
                 is_complete=False,
                 error=error.message if isinstance(error, BadInput) else "",
+                is_unsupported=isinstance(error, Unsupported),
             )
         except RecursionError:
             evaluation = Evaluation(notes=("not evaluated: it is nested too deeply",), is_complete=False)

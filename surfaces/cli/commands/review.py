@@ -237,12 +237,15 @@ def _review_plan_or_folder(
     from interlock.tools.terraform.review.files import review_code_without_plan
 
     if plan_path != "-" and Path(plan_path).is_dir():
+        from interlock.tools.drafts.review.code_folder import compute_resource_changes
+
         return review_code_without_plan(
             Path(plan_path),
             rules_folder=rules_dir,
             acceptance_path=accept_file,
             base=base,
             shows_addresses=shows_addresses,
+            compute_changes=compute_resource_changes,
         )
     document = _read_plan_from_file_or_stdin(plan_path)
     return review_plan(

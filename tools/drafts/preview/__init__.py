@@ -18,7 +18,6 @@ from interlock.tools.drafts.editing.files import ChangedFile, extract_file_text
 from interlock.tools.drafts.preview.differences import compare_expressions
 from interlock.tools.drafts.preview.loose_manifests import list_loose_units
 from interlock.tools.drafts.preview.secret_fields import find_secret_fields
-from interlock.tools.drafts.preview.secret_files import iter_secret_source_paths
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
 from interlock.tools.drafts.preview.terraform import TerraformChecker
 from interlock.tools.drafts.preview.units import UnitComparison, compare_unit
@@ -32,6 +31,7 @@ from interlock.tools.drafts.preview.warnings import (
 )
 from interlock.tools.rendering.basis.model import Evaluation
 from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
 from interlock.tools.terraform.loaded_workspace import Permit
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
@@ -135,8 +135,13 @@ class TreeComparison:
 
         `environments` are those that the person named; with None, no environment causes a warning. `permit`
         is asked before the state of a workspace is read. With `accepts_inert_edits`, an edit that deploys
-        nothing is no gap. Drafts keep that gap, because it raises their number of approvers.
+        nothing is no gap, and new code that cannot be evaluated here is a gap instead of an error. Drafts keep
+        both, because the first raises their number of approvers and the second refuses them.
         """
+        for unit in self._target_units if accepts_inert_edits else ():
+            if unit.error and unit.after.is_unsupported:
+                unit.gap = f"not evaluated: {unit.error}"
+                unit.error = ""
         checker = TerraformChecker(
             self._tree,
             self.changes,
@@ -150,7 +155,9 @@ class TreeComparison:
         warnings = [*iter_error_warnings(self.changes, self._target_units), *checker.warnings]
         if environments is not None:
             warnings += iter_environment_warnings(self.changes, self._target_units, environments)
-        warnings += iter_no_effect_warnings(self.changes, self._target_units)
+        secret_paths = {*iter_secret_source_paths(self.old_files), *iter_secret_source_paths(self.new_files)}
+        open_files = [file for file in self.changes if file.path not in secret_paths]
+        warnings += iter_no_effect_warnings(open_files, self._target_units)
         warnings += iter_address_warnings(self.changes)
         files = self.changes
         if accepts_inert_edits:
@@ -158,10 +165,6 @@ class TreeComparison:
         gaps = list(iter_gaps(files, self._target_units))
         if not self.is_listing_complete:
             gaps.insert(0, f"other environments may change too: {_LATE_NOTE}")
-        secret_paths = {
-            *iter_secret_source_paths(self.old_files),
-            *iter_secret_source_paths(self._tree.head.files),
-        }
         gaps += [f"{file.path}: {_SECRET_FILE_NOTE}" for file in self.changes if file.path in secret_paths]
         return ChangePreview(
             files=tuple(

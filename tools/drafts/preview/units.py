@@ -95,13 +95,23 @@ def compare_unit(
         if isinstance(pair.target, HelmRelease):
             _select_helm_differences(unit, tree.head.files)
         unit.gap = unit.gap or _describe_unrendered_inputs(tree, unit)
-    if not unit.gap and isinstance(pair.after, HelmRelease):
-        old_inputs = ReleaseInputs(tree.base.files, pair.before, before)
-        new_inputs = ReleaseInputs(tree.head.files, pair.after, after)
-        unit.gap = describe_changed_branches(old_inputs, new_inputs)
+    unit.gap = unit.gap or "; ".join(filter(None, _iter_branch_gaps(tree, unit)))
     if unit.gap and _has_only_prose_edits(tree, pair):
         unit.gap = ""
     return unit
+
+
+def _iter_branch_gaps(tree: ChangedTree, unit: UnitComparison) -> Iterator[str]:
+    """Look at the unit if it is a release, and at the releases that its Flux objects render."""
+    old_releases = {**unit.before.releases, "": (unit.pair.before, unit.before)}
+    new_releases = {**unit.after.releases, "": (unit.pair.after, unit.after)}
+    for name, (target, evaluation) in new_releases.items():
+        if isinstance(target, HelmRelease) and (evaluation.manifests or not name):
+            old_target, old_evaluation = old_releases.get(name, (None, Evaluation()))
+            old_inputs = ReleaseInputs(
+                tree.base.files, old_target if old_evaluation.is_complete else None, old_evaluation
+            )
+            yield describe_changed_branches(old_inputs, ReleaseInputs(tree.head.files, target, evaluation))
 
 
 def _list_unrendered_namespaces(target: Target | None, files: Files, evaluation: Evaluation) -> set[str]:

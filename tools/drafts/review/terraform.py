@@ -65,6 +65,13 @@ def list_unread_modules(evaluation: Evaluation) -> list[str]:
     return [call for call in calls if not any(subject.startswith(f"{call}.") for subject in subjects)]
 
 
+def list_created_resources(evaluation: Evaluation) -> list[JsonValue]:
+    """Return the `resource_changes` of a plan that creates all resources."""
+    resources = _map_resources(evaluation)
+    addresses = (address for address in resources if not get_block_address(address).startswith("module."))
+    return [_build_plan_entry(address, {}, resources[address]) for address in addresses]
+
+
 def _identify_effect(finding: ChangeFinding) -> tuple[str, str, str]:
     rule = "destroyed" if finding.rule in DESTROYING_RULES else finding.rule
     return rule, finding.level, mask_instance_keys(finding.subject)
@@ -190,6 +197,12 @@ def _list_kept_names(unit: UnitComparison) -> list[str]:
 
 
 def _build_change(address: str, before: Arguments, after: Arguments) -> PlannedChange:
+    return parse_resource_changes(
+        JsonView({"resource_changes": [_build_plan_entry(address, before, after)]})
+    )[0]
+
+
+def _build_plan_entry(address: str, before: Arguments, after: Arguments) -> JsonValue:
     before = _restore_people(before)
     after = _restore_people(after)
     action = "update" if before else "create"
@@ -200,14 +213,13 @@ def _build_change(address: str, before: Arguments, after: Arguments) -> PlannedC
         "after": _nest_arguments(_blank_unknown_values(after)),
         "after_unknown": _nest_arguments({key: not is_known(value) for key, value in after.items()}),
     }
-    entry: JsonValue = {
+    return {
         "address": address,
         "mode": "managed",
         "type": resource_type,
         "name": name,
         "change": change,
     }
-    return parse_resource_changes(JsonView({"resource_changes": [entry]}))[0]
 
 
 def _restore_people(arguments: Arguments) -> Arguments:

@@ -25,7 +25,8 @@ from interlock.tools.knowledge.trees import split_into_repositories
 from interlock.tools.rendering.basis.environments import find_environment_word
 from interlock.tools.rendering.basis.layers import decode_file
 from interlock.tools.rendering.basis.manifests import Manifest, parse_manifests
-from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.basis.model import Evaluation, FailedTarget, Target
+from interlock.tools.rendering.basis.unknowns import UNKNOWN_HASH_SUFFIX
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.kubernetes.charts import list_chart_paths
 from interlock.tools.rendering.kubernetes.discovery import iter_overlays, list_plain_paths
@@ -33,6 +34,7 @@ from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helm_branches import list_cluster_dependent_parts
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.objects import remove_name_hash
+from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
 
 _MAX_MANIFEST_BYTES = 2 * 1024 * 1024
 _MANIFEST_SUFFIXES = (".yaml", ".yml", ".json")
@@ -131,7 +133,7 @@ class _Loader:
         self._declared = declared
 
     def iter_manifests(self, request: CodeRequest) -> Iterator[Manifest]:
-        targets = [target for target in list_deployed_targets(self._evaluator) if target.paths & self._paths]
+        targets = list_deployed_targets(self._evaluator, self._paths)
         if request.values or request.release:  # the person says how the charts are installed
             targets = [
                 target
@@ -142,8 +144,11 @@ class _Loader:
         plain_paths = list_plain_paths(self._files, remaining_paths)
         overlays = [overlay.add_charts(self._files) for overlay in iter_overlays(self._files, plain_paths)]
         remaining_paths = remaining_paths.difference(*(overlay.paths for overlay in overlays))
-        for target in (*self._select_environments(targets, request.cluster), *overlays):
-            yield from self._iter_rendered_manifests(target)
+        yield from self._iter_deployed_manifests(self._select_environments(targets, request.cluster))
+        for overlay in overlays:
+            yield from self._iter_rendered_manifests(overlay, overlay)
+        if list_plain_paths(self._files, remaining_paths):
+            self._declared.unrendered_parts += self._iter_unevaluated_applications()
         chart_folders = [dirname(path) for path in plain_paths if basename(path) == CHART_FILE_NAME]
         for folder in chart_folders:
             if join(folder, CHART_FILE_NAME) in remaining_paths:
@@ -158,6 +163,16 @@ class _Loader:
             )
             if len(self._paths) == 1 or not is_left_out:
                 yield from self._read_manifests(path, self._declared.notes)
+
+    def _iter_deployed_manifests(self, targets: Sequence[Target]) -> Iterator[Manifest]:
+        for target in targets:
+            twin = self._redacted_targets.get((target.identity, target.paths))
+            if twin is None or twin.namespace != target.namespace:
+                self._declared.notes.append(
+                    f"{target.folder or '.'}: not rendered: how it is deployed depends on a secret"
+                )
+            else:
+                yield from self._iter_rendered_manifests(target, twin)
 
     def _select_environments(self, targets: list[Target], cluster: str) -> list[Target]:
         """Leave out the other environments if the cluster is named after one."""
@@ -182,7 +197,7 @@ class _Loader:
             release=request.release or _DEFAULT_RELEASE_NAME,
             inputs=tuple(request.values),
         )
-        manifests = list(self._iter_rendered_manifests(release))
+        manifests = list(self._iter_rendered_manifests(release, release))
         assumptions = [] if request.values else ["the chart's own values"]
         assumptions += [] if request.release else [f"the release name {_DEFAULT_RELEASE_NAME!r}"]
         if manifests and assumptions:
@@ -191,32 +206,58 @@ class _Loader:
             )
         yield from manifests
 
-    def _iter_rendered_manifests(self, target: Target) -> Iterator[Manifest]:
-        evaluation = self._evaluator.evaluate_target(replace(target, keeps_definitions=True))
-        redacted = self._evaluate_redacted_files(target) or evaluation
-        origin = _name_origin(target)
+    def _iter_rendered_manifests(self, target: Target, twin: Target) -> Iterator[Manifest]:
+        """`twin` is the same target as the redacted files give it. Only its texts may be shown."""
+        exact_target = replace(target, keeps_secrets=True) if isinstance(target, Overlay) else target
+        evaluation = self._evaluator.evaluate_target(replace(exact_target, keeps_definitions=True))
+        redacted = evaluation
+        if self._has_secrets(target) or twin.fingerprint != target.fingerprint:
+            redacted = self._redacted_evaluator.evaluate_target(replace(twin, keeps_definitions=True))
+        origin = _name_origin(twin)
         if not evaluation.is_complete or evaluation.error:
             reasons = [
-                note.removeprefix("not evaluated: ") for note in redacted.notes if note not in target.notes
+                note.removeprefix("not evaluated: ") for note in redacted.notes if note not in twin.notes
             ]
             self._declared.notes.append(
                 f"{origin}: not rendered: {'; '.join(reasons) or 'the reason is not shown'}"
             )
-        self._declared.assumptions += (f"{origin}: {note}" for note in target.notes)
-        self._declared.unrendered_parts += self._iter_unrendered_parts(target, evaluation)
+        self._declared.assumptions += (f"{origin}: {note}" for note in twin.notes)
+        self._declared.unrendered_parts += self._iter_unrendered_parts(twin, evaluation)
         sources = [manifest for path in sorted(target.paths) for manifest in self._read_sources(target, path)]
         for subject, manifest in evaluation.manifests.items():
+            shown_manifest = redacted.manifests.get(subject, Manifest("", {}))
+            if _format_identity(shown_manifest) != _format_identity(manifest) and not self._has_public_name(
+                manifest, twin
+            ):
+                self._declared.notes.append(
+                    f"{origin}: an object whose name may depend on a secret was not compared"
+                )
+                continue
+            located_manifest = _attach_source(manifest, sources, origin, twin.namespace)
             if redacted is not evaluation:
-                twin = redacted.manifests.get(subject)
-                if twin is None and not self._has_public_name(manifest, target):
-                    self._declared.notes.append(
-                        f"{origin}: an object whose name may depend on a secret was not compared"
-                    )
-                    continue
-                manifest = replace(manifest, redacted_document=twin.document if twin else {})  # noqa: PLW2901
-            located_manifest = _attach_source(manifest, sources, origin, target.namespace)
+                located_manifest = replace(located_manifest, redacted_document=shown_manifest.document)
             if self._is_requested(located_manifest, target):
                 yield located_manifest
+
+    def _has_secrets(self, target: Target) -> bool:
+        files = {path: self._files[path] for path in target.paths if path in self._files}
+        has_secret_source = any(iter_secret_source_paths(files))
+        return has_secret_source or any(self._redacted_evaluator.files[path] != files[path] for path in files)
+
+    def _iter_unevaluated_applications(self) -> Iterator[str]:
+        """Name what may deploy the files that are compared without a deployer's settings."""
+        for target in self._redacted_evaluator.list_targets(
+            top_targets=self._redacted_evaluator.kubernetes_targets
+        ):
+            is_failed_parent = (
+                target.can_have_children(self._files)
+                and self._redacted_evaluator.evaluate_target(target).error
+            )
+            is_unread_application = (
+                isinstance(target, FailedTarget) and target.is_unsupported and not target.paths
+            )
+            if target.deployer != "helmfile" and (is_failed_parent or is_unread_application):
+                yield f"what {target.unit} deploys"
 
     def _is_requested(self, manifest: Manifest, target: Target) -> bool:
         """A target can deploy far more than the path that was asked for."""
@@ -230,18 +271,9 @@ class _Loader:
         )
         return own_paths <= self._paths or is_generated_here
 
-    def _evaluate_redacted_files(self, target: Target) -> Evaluation | None:
-        """Return None if the redaction changes none of the target's inputs."""
-        redacted_files = self._redacted_evaluator.files
-        has_same_files = all(redacted_files.get(path) == self._files.get(path) for path in target.paths)
-        twin = self._redacted_targets.get((target.identity, target.paths), target)
-        if has_same_files and twin.fingerprint == target.fingerprint:
-            return None
-        return self._redacted_evaluator.evaluate_target(replace(twin, keeps_definitions=True))
-
     @cached_property
     def _redacted_targets(self) -> Mapping[object, Target]:
-        targets = list_deployed_targets(self._redacted_evaluator)
+        targets = list_deployed_targets(self._redacted_evaluator, self._paths)
         return {(target.identity, target.paths): target for target in targets}
 
     def _has_public_name(self, manifest: Manifest, target: Target) -> bool:
@@ -251,8 +283,7 @@ class _Loader:
         public_text = " ".join(
             [*texts, target.unit, target.environment, target.namespace, getattr(target, "release", "")]
         )
-        name = f"{manifest.kind} {manifest.get_string('apiVersion')} {manifest.namespace} {remove_name_hash(manifest.name)}"
-        return all(word in public_text for word in re.findall(r"[^\s.-]+", name))
+        return all(word in public_text for word in re.findall(r"[^\s.-]+", _format_identity(manifest)))
 
     def _iter_unrendered_parts(self, target: Target, evaluation: Evaluation) -> Iterator[str]:
         if isinstance(target, HelmRelease) and target.folder is None:
@@ -294,12 +325,17 @@ class _Loader:
         return manifests
 
 
+def _format_identity(manifest: Manifest) -> str:
+    name = remove_name_hash(manifest.name).removesuffix(UNKNOWN_HASH_SUFFIX)
+    return f"{manifest.kind} {manifest.get_string('apiVersion')} {manifest.namespace} {name}"
+
+
 def _name_origin(target: Target) -> str:
     """Return the kustomization or chart of a target, with the application that deploys it."""
     names = (CHART_FILE_NAME, *KUSTOMIZATION_FILE_NAMES)
     paths = (join(target.folder or "", name) for name in names)
-    origin = next((path for path in paths if path in target.paths), target.folder or ".")
-    if target.deployer in ("argocd", "flux", "helmfile"):
+    origin = next((path for path in paths if path in target.paths), target.source or ".")
+    if target.deployer in ("argocd", "flux", "helmfile") and target.source == target.folder:
         return f"{origin} as {target.unit} in {target.environment}"
     return origin
 

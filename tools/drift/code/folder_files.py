@@ -11,7 +11,7 @@ from posixpath import basename, dirname, join
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
-from interlock.core.formats.file_tree import Files, FileTree
+from interlock.core.formats.file_tree import Files, FileTree, list_folder_files
 from interlock.core.formats.text_file import decode_text
 from interlock.core.text.path_patterns import is_path_excluded
 from interlock.index.chunks import FileWarning, RedactText
@@ -78,17 +78,20 @@ def redact_any_file(path: str, content: bytes, redact: RedactText) -> bytes:
     return content and build_placeholder("redacted").encode()
 
 
-def list_deployed_targets(evaluator: Evaluator) -> list[Target]:
-    """Return the targets whose settings come from Argo CD, Flux or Helmfile."""
-    targets = evaluator.list_targets(top_targets=evaluator.kubernetes_targets)
+def list_deployed_targets(evaluator: Evaluator, paths: frozenset[str]) -> list[Target]:
+    """Return the targets that read one of `paths` with the settings of Argo CD, Flux or Helmfile.
+
+    A Helmfile that cannot be evaluated stands for its releases.
+    """
     return [
         target
-        for target in targets
-        if not isinstance(target, HelmfileEnvironment)
-        and (
+        for target in evaluator.list_targets(top_targets=evaluator.kubernetes_targets)
+        if (
             target.deployer in ("argocd", "flux", "helmfile")
             or (isinstance(target, Overlay) and target.chart_paths)
         )
+        and target.select_inputs(evaluator.files, paths)
+        and not (isinstance(target, HelmfileEnvironment) and evaluator.evaluate_target(target).is_complete)
     ]
 
 
@@ -106,8 +109,7 @@ def find_drift_root(folder: Path, values_files: Sequence[Path] = ()) -> Path:
     inside = "" if root == folder else folder.relative_to(root).as_posix()
     folder_files = FolderFiles(root, inside)
     files = folder_files.open_tree(folder_files.real_paths)
-    deployed_paths = (path for target in list_deployed_targets(Evaluator(files)) for path in target.paths)
-    if any(path.startswith(join(inside, "")) for path in deployed_paths):
+    if list_deployed_targets(Evaluator(files), list_folder_files(files, inside)):
         folders.add(root)
     for path in files:
         if path.startswith(join(inside, "")) and basename(path) in KUSTOMIZATION_FILE_NAMES:

@@ -20,6 +20,10 @@ Deployer = Literal[
 ]
 
 
+class Unsupported(BadInput):
+    """The code may be right, but it uses something that is not evaluated here."""
+
+
 @dataclass(frozen=True, slots=True)
 class Assignment:
     """A line that gives `key` a value. `inputs` are the assignments that its expression reads.
@@ -59,7 +63,8 @@ class Evaluation:
     `children` are the targets that it deploys. `notes` state assumptions and what was not read. If
     `is_complete` is false, a missing setting may exist all the same. `error` says why the files were rejected.
     `followed_subjects` are the Argo CD and Flux objects whose chart or folders are in the repository and were
-    followed. `gaps` say what was not checked or rendered although the settings are complete.
+    followed. `gaps` say what was not checked or rendered although the settings are complete. `is_unsupported` says
+    that the `error` may be no fault of the code. `releases` are the charts that its HelmReleases render.
     """
 
     settings: tuple[Setting, ...] = ()
@@ -70,6 +75,8 @@ class Evaluation:
     error: str = ""
     followed_subjects: frozenset[str] = frozenset()
     gaps: tuple[str, ...] = ()
+    is_unsupported: bool = False
+    releases: Mapping[str, tuple[Target, Evaluation]] = field(default_factory=dict)
     _unknown_keys: dict[str, list[str]] = field(init=False, repr=False, default_factory=dict)
 
     def __post_init__(self) -> None:
@@ -136,8 +143,9 @@ class FailedTarget(Target):
     """A unit that a parent deploys, and whose inputs cannot be read. `definition` shows whether it was edited."""
 
     reason: str
+    is_unsupported: bool = False
     paths: frozenset[str] = frozenset()
     definition: Mapping[str, JsonValue] = field(default_factory=dict)
 
     def evaluate(self, files: Files) -> Evaluation:
-        raise BadInput(self.reason)
+        raise Unsupported(self.reason) if self.is_unsupported else BadInput(self.reason)

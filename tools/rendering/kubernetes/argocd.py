@@ -13,7 +13,6 @@ from posixpath import basename, dirname
 from pydantic import JsonValue
 
 from interlock.core.clusters.gitops import list_value_files
-from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
 from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView
@@ -22,9 +21,9 @@ from interlock.core.text.linear_regex import compile_linear, compile_user_patter
 from interlock.core.text.path_patterns import translate_glob
 from interlock.tools.rendering.basis.layers import decode_file, iter_leaves, read_yaml_layer
 from interlock.tools.rendering.basis.manifests import Manifest
-from interlock.tools.rendering.basis.model import Target
+from interlock.tools.rendering.basis.model import Target, Unsupported
 from interlock.tools.rendering.basis.unknowns import build_placeholder
-from interlock.tools.rendering.kubernetes.charts import find_chart_folder, list_chart_paths
+from interlock.tools.rendering.kubernetes.charts import INCLUDE_CRDS, find_chart_folder, list_chart_paths
 from interlock.tools.rendering.kubernetes.deliveries import iter_argocd_inputs
 from interlock.tools.rendering.kubernetes.deployment import DeployingObject, build_overlay
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
@@ -101,10 +100,10 @@ def _build_source_target(files: Files, application: DeployingObject, key: str, s
     if source.get_value("plugin") is not None or any(
         source.get_value("directory", name) for name in ("include", "exclude", "jsonnet")
     ):
-        raise BadInput("plugins, Jsonnet and directory filters are not supported")
+        raise Unsupported("plugins, Jsonnet and directory filters are not supported")
     folder = None if source.get_text("chart") else join_repository_path("", source.get_text("path"))
     if any(basename(path).startswith(".argocd-source") for path in list_folder_files(files, folder)):
-        raise BadInput(".argocd-source files are not supported")
+        raise Unsupported(".argocd-source files are not supported")
     if folder is None or find_chart_folder(files, folder) is not None or source.get_value("helm"):
         return _build_release(files, application, f"{key}.helm", source, folder)
     return build_overlay(
@@ -140,7 +139,7 @@ def _build_release(
     chart_folder = find_chart_folder(files, folder)
     for reference, path in list_value_files(source):
         if "://" in path or (chart_folder is None and not reference):
-            raise BadInput(f"the values file {path} is outside the repository")
+            raise Unsupported(f"the values file {path} is outside the repository")
     value_files = [path for _, path in list_value_files(source)]
     if helm.get_bool("ignoreMissingValueFiles"):
         value_files = [path for path in value_files if path in files or not is_known(path)]
@@ -156,6 +155,8 @@ def _build_release(
         file_input = HelmInput("set-file", decode_file(files, path), name=name)
         inputs.append(_trace_input(application, f"{key}.fileParameters[{name}].path", file_input))
     options = [f"--api-versions={version}" for version in helm.get_string_list("apiVersions")]
+    if not helm.get_bool("skipCrds"):
+        options.append(INCLUDE_CRDS)
     if version := helm.get_text("kubeVersion"):
         options.append(f"--kube-version={version}")
     environment, unit = application.name_child([*reversed(value_files), folder or ""])
@@ -200,7 +201,7 @@ def iter_generated_applications(files: Files, application_set: DeployingObject) 
     """Yield the Applications of a set. Template actions other than plain parameters are unknown."""
     spec = application_set.spec
     if spec.get_value("templatePatch"):
-        raise BadInput("templatePatch is not supported")
+        raise Unsupported("templatePatch is not supported")
     settings = [
         replace(setting, key=setting.key.removeprefix("spec.template."))
         for setting in application_set.settings
@@ -227,7 +228,7 @@ def _list_parameters(files: Files, generator: JsonView) -> list[dict[str, str]]:
     if generator.get_value("selector") or any(
         generator.get_value(kind, "template") for kind in ("list", "git", "matrix")
     ):
-        raise BadInput("selectors and templates of generators are not supported")
+        raise Unsupported("selectors and templates of generators are not supported")
     if isinstance(elements := generator.get_value("list", "elements"), list):
         rows = [_flatten_parameters(element) for element in elements]
     elif factors := generator.get_children("matrix", "generators"):
@@ -241,7 +242,7 @@ def _list_parameters(files: Files, generator: JsonView) -> list[dict[str, str]]:
     else:
         rows = list(_iter_git_parameters(files, generator.get_child("git")))
     if not 0 < len(rows) <= _MAX_GENERATED:
-        raise BadInput(
+        raise Unsupported(
             f"a generator needs more than this repository, or gives over {_MAX_GENERATED} Applications"
         )
     return rows

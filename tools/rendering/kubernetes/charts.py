@@ -12,10 +12,14 @@ from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files, skim_file
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.layers import read_yaml_layer
+from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.programs import find_program, run_on_files
 from interlock.tools.rendering.kubernetes.helm_values import HelmInput
+from interlock.tools.rendering.kubernetes.objects import parse_objects
 
 CHART_FOLDER = "chart"
+INCLUDE_CRDS = "--include-crds"
+"""Deployers also apply the folder `crds`, which can hold any object."""
 SCHEMA_FILE_NAME = "values.schema.json"
 _LOCAL_DEPENDENCY_PATTERN = re.compile(rb"file://([^\s\"',}]+)")
 _TOP_FILE_READ_PATTERN = re.compile(rb'\.Files(?!\.\w{1,8} "[\w-]{1,100}/)')
@@ -88,9 +92,9 @@ def run_helm_template(
     namespace: str,
     options: Sequence[str] = (),
 ) -> str:
-    """Render the chart in `CHART_FOLDER`. Helm's tests are left out, because nothing deploys them."""
+    """Render the chart in `CHART_FOLDER`."""
     files = dict(chart_files)
-    arguments = [f"--namespace={namespace or 'default'}", "--skip-tests", *options]
+    arguments = [f"--namespace={namespace or 'default'}", *options]
     for index, helm_input in enumerate(inputs):
         text = helm_input.text
         if helm_input.option in ("values", "set-file"):
@@ -108,3 +112,14 @@ def run_helm_template(
         f"./{CHART_FOLDER}",
     )
     return run_on_files(argv, files, only_reads=True)
+
+
+def parse_chart_objects(folder: str, output: str, *, keeps_definitions: bool) -> list[Manifest]:
+    """Return the objects that get deployed. `--skip-tests` would also drop a hook that is a test among other things."""
+    manifests = parse_objects(join(folder, CHART_FILE_NAME), output, keeps_definitions=keeps_definitions)
+    return [manifest for manifest in manifests if not _is_only_test(manifest)]
+
+
+def _is_only_test(manifest: Manifest) -> bool:
+    hooks = manifest.get_string("metadata", "annotations", "helm.sh/hook").split(",")
+    return all(hook.strip().startswith("test") for hook in hooks)

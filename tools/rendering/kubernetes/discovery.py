@@ -14,7 +14,7 @@ from interlock.tools.rendering.basis.environments import (
     split_environment,
 )
 from interlock.tools.rendering.basis.model import Target
-from interlock.tools.rendering.kubernetes.charts import list_chart_paths
+from interlock.tools.rendering.kubernetes.charts import INCLUDE_CRDS, list_chart_paths
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import find_helmfile_targets
 from interlock.tools.rendering.kubernetes.kustomizations import collect_kustomization_files
@@ -145,6 +145,7 @@ def _iter_chart_releases(
                 notes=(_CHART_NOTE,),
                 release=re.sub("[^a-z0-9]+", "-", basename(folder).lower()).strip("-") or "release",
                 inputs=(*shared_layers, *own_layers),
+                options=(INCLUDE_CRDS,),
             )
 
 

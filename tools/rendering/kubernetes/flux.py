@@ -10,7 +10,7 @@ from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.tools.rendering.basis.layers import Layer
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.basis.unknowns import COMPUTED
-from interlock.tools.rendering.kubernetes.charts import find_chart_folder
+from interlock.tools.rendering.kubernetes.charts import INCLUDE_CRDS, find_chart_folder
 from interlock.tools.rendering.kubernetes.deployment import DeployingObject, build_overlay
 from interlock.tools.rendering.kubernetes.helm import REMOTE_CHART_NOTE, VALUES_SUBJECT, HelmRelease
 from interlock.tools.rendering.kubernetes.helm_values import HelmInput, expand_dotted_key
@@ -64,6 +64,7 @@ def evaluate_helm_release(
         release=spec.get_text("releaseName") or f"{spec.get_text('targetNamespace')}-{name}".lstrip("-"),
         namespace=spec.get_text("targetNamespace") or owner.manifest.namespace,
         inputs=tuple(map(HelmInput.from_layer, _list_value_layers(owner, neighbours))),
+        options=(INCLUDE_CRDS,),
         skips_schema=bool(spec.get_bool("upgrade", "disableSchemaValidation")),
         keeps_definitions=owner.parent.keeps_definitions,
     )
@@ -72,7 +73,8 @@ def evaluate_helm_release(
         replace(setting, subject=f"values of {name}") if setting.subject == VALUES_SUBJECT else setting
         for setting in evaluation.settings
     ]
-    return replace(evaluation, settings=tuple(settings))
+    releases = {f"{owner.manifest.namespace}/{name}": (release, evaluation)}
+    return replace(evaluation, settings=tuple(settings), releases=releases)
 
 
 def _list_value_layers(owner: DeployingObject, neighbours: Sequence[DeployingObject]) -> list[Layer]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
-from interlock.tools.rendering.basis.model import Evaluation, FailedTarget, Setting, Target
+from interlock.tools.rendering.basis.model import Evaluation, FailedTarget, Setting, Target, Unsupported
 from interlock.tools.rendering.kubernetes.argocd import (
     is_argo_application,
     iter_application_inputs,
@@ -53,6 +53,7 @@ def add_gitops_children(files: Files, parent: Target, evaluation: Evaluation) ->
         is_complete=evaluation.is_complete,
         error=next((part.error for part in parts if part.error), ""),
         gaps=tuple(gap for part in parts for gap in part.gaps),
+        releases={name: release for part in parts for name, release in part.releases.items()},
         followed_subjects=frozenset(followed_subjects),
     )
 
@@ -89,4 +90,5 @@ def _iter_children(
             folder=None,
             paths=frozenset(iter_application_inputs(files, owner)),
             reason=error.message,
+            is_unsupported=isinstance(error, Unsupported),
         )

@@ -24,17 +24,18 @@ from interlock.tools.rendering.kubernetes.charts import (
     CHART_FOLDER,
     SCHEMA_FILE_NAME,
     collect_chart_files,
+    parse_chart_objects,
     run_helm_template,
 )
 from interlock.tools.rendering.kubernetes.helm_schemas import has_real_violation, is_schema_error
 from interlock.tools.rendering.kubernetes.helm_values import HelmInput, merge_layers, sort_inputs
 from interlock.tools.rendering.kubernetes.objects import (
     Trace,
+    blank_definitions,
     has_gitops_objects,
     list_object_settings,
     merge_object_runs,
     name_objects,
-    parse_objects,
 )
 
 VALUES_SUBJECT = "values"
@@ -97,6 +98,12 @@ class HelmRelease(Target):
             return replace(evaluation, notes=(REMOTE_CHART_NOTE, *evaluation.notes))
         try:
             chart_files = collect_chart_files(files, self.folder)
+            if not self.keeps_definitions:
+                chart_files |= {
+                    path: blank_definitions(chart_files[path])
+                    for path in chart_files
+                    if "/crds/" in path and "/templates/" not in path
+                }
             rendering = self._render_usable_files(
                 _omit_schemas(chart_files) if self.skips_schema else chart_files, inputs
             )
@@ -192,9 +199,9 @@ class HelmRelease(Target):
         printed_values = [match[2] for match in _PROBE_PATTERN.finditer(output)]
         if len(printed_values) != 1:
             raise BadInput("Helm did not print the values; check .helmignore, and numbers such as .inf")
-        path = join(self.folder or "", "Chart.yaml")
-        manifests = parse_objects(
-            path, _PROBE_PATTERN.sub("", output), keeps_definitions=self.keeps_definitions
+        objects_text = _PROBE_PATTERN.sub("", output)
+        manifests = parse_chart_objects(
+            self.folder or "", objects_text, keeps_definitions=self.keeps_definitions
         )
         return _Rendering(json.loads(printed_values[0]), name_objects(manifests))
 

@@ -25,9 +25,16 @@ from interlock.tools.rendering.basis.layers import (
     list_layered_settings,
     parse_first_document,
 )
-from interlock.tools.rendering.basis.model import Assignment, Evaluation, FailedTarget, Setting, Target
+from interlock.tools.rendering.basis.model import (
+    Assignment,
+    Evaluation,
+    FailedTarget,
+    Setting,
+    Target,
+    Unsupported,
+)
 from interlock.tools.rendering.basis.unknowns import COMPUTED
-from interlock.tools.rendering.kubernetes.charts import find_chart_folder, list_chart_paths
+from interlock.tools.rendering.kubernetes.charts import INCLUDE_CRDS, find_chart_folder, list_chart_paths
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helm_values import HelmInput, Option, merge_layers
 from interlock.tools.rendering.kubernetes.helmfile_templates import (
@@ -53,12 +60,18 @@ _UNSUPPORTED_KEYS = (
     "setTemplate",
     "inherit",
     "postRenderer",
+    "setStringTemplate",
+    "dependencies",
+    "forceNamespace",
 )
 _INPUT_KEYS = ("name", "values", "valuesTemplate", "secrets", "set", "setString", "installed", "condition")
 """The keys of a release that show in other settings."""
 _TEXT_KEYS = ("name", "namespace", "version", "set", "setString")
 """The keys of a release whose scalars Helmfile reads as they were typed."""
 _SOPS_SECTION_PATTERN = re.compile(r"(?m)^sops:\n(?:[ \t].*\n?)*")
+_RENDERING_FLAG_PATTERN = re.compile(
+    r"(?<![\w-])(?:-f|-n|--(?:set|values|post-renderer|kube-version|api-versions|namespace))\b"
+)
 _MAX_STATE_FILES = 50
 _ValuesEntry = tuple[ValuesFile, Layer]
 
@@ -162,6 +175,7 @@ class _State:
         self._releases: list[tuple[str, JsonView]] = []
         self._repository_urls: dict[str, str] = {}
         self._rendered: dict[tuple[int, str], RenderedText | BadInput] = {}
+        self._shared_fields: dict[str, JsonValue] = {}
         self._file_count = 0
         self.nested_targets: list[Target] = []
         self.notes: list[str] = []
@@ -189,10 +203,16 @@ class _State:
             rendered_text = self._render_part(path, text)
             part = JsonView(rendered_text.parse_values(path, "helmfile"))
             if isinstance(part.get_value("releases"), str):
-                raise BadInput(f"the releases of {path} depend on environment variables or commands")
+                raise Unsupported(f"the releases of {path} depend on environment variables or commands")
             for base in part.get_string_list("bases"):
                 self.load_file(join_repository_path(self._folder, base))
             self._add_state_values(path, part)
+            self._shared_fields |= part.get_child("helmDefaults").raw
+            self._shared_fields |= {
+                key: part.raw[key]
+                for key in ("kubeVersion", "apiVersions", "namespace", "chart")
+                if key in part.raw
+            }
             typed_releases = JsonView(rendered_text.parse_values(path, "text")).get_children("releases")
             for release, typed_release in zip(part.get_children("releases"), typed_releases, strict=False):
                 texts = {
@@ -294,11 +314,24 @@ class _State:
         chart = self._fill_names(release.get_text("chart"), release)
         folder = find_chart_folder(self._files, join_repository_path(self._folder, chart))
         environment = self._target.environment
+        fields = JsonView({**self._shared_fields, **release.raw})
+        options = [
+            INCLUDE_CRDS,
+            *(f"--api-versions={version}" for version in fields.get_string_list("apiVersions")),
+        ]
+        if version := fields.get_text("kubeVersion"):
+            options.append(f"--kube-version={version}")
+        namespace = JsonView(self._shared_fields).get_text("namespace") or release.get_text("namespace")
         value_files = [entry for entry in self._list_entries(release) if isinstance(entry, str)]
         paths = list_chart_paths(self._files, folder).union(value_files)
         try:
-            if key := next((key for key in _UNSUPPORTED_KEYS if release.get_value(key)), ""):
-                raise BadInput(f"{key} is not supported")
+            if key := next((key for key in _UNSUPPORTED_KEYS if fields.get_value(key)), ""):
+                raise Unsupported(f"{key} is not supported")
+            arguments = [self._shared_fields.get(key) for key in ("args", "templateArgs", "syncArgs")]
+            if _RENDERING_FLAG_PATTERN.search(str(arguments)) or "chart" in self._shared_fields:
+                raise Unsupported(
+                    "arguments in helmDefaults, or one chart for all releases, are not supported"
+                )
             inputs = (*self._iter_values_inputs(path, release), *self._iter_set_inputs(path, release))
         except BadInput as error:
             return FailedTarget(
@@ -308,6 +341,7 @@ class _State:
                 folder=folder,
                 paths=frozenset(name for name in paths if name in self._files),
                 reason=error.message,
+                is_unsupported=isinstance(error, Unsupported),
                 definition=release.raw,
             )
         return HelmRelease(
@@ -318,9 +352,10 @@ class _State:
             paths=paths,
             inline_text=" ".join(f"{helm_input.name} {helm_input.text}" for helm_input in inputs),
             release=release.get_text("name"),
-            namespace=self._fill_names(release.get_text("namespace"), release),
+            namespace=self._fill_names(namespace, release),
             inputs=inputs,
-            skips_schema=bool(release.get_bool("skipSchemaValidation")),
+            options=tuple(options),
+            skips_schema=bool(fields.get_bool("skipSchemaValidation")),
         )
 
     def _read_installed(self, release: JsonView) -> JsonValue:
@@ -354,13 +389,13 @@ class _State:
         for entry in self._list_entries(release):
             if isinstance(entry, dict):
                 if release.get_value("valuesTemplate") and "{{" in str(entry):
-                    raise BadInput("inline templates in valuesTemplate are not supported")
+                    raise Unsupported("inline templates in valuesTemplate are not supported")
                 yield HelmInput.from_layer(self._trace_values(entry, path))
             elif (outcome := self._rendered.get((id(release), entry))) is None:
                 text = hide_secret_references(decode_file(self._files, entry))
                 yield HelmInput.from_text(entry, _SOPS_SECTION_PATTERN.sub("", text))
             elif isinstance(outcome, BadInput):
-                raise BadInput(f"{entry}: {outcome.message}")
+                raise _name_file(entry, outcome)
             else:
                 layer = self._trace_values(outcome.parse_values(entry, "kubernetes"), entry)
                 varied_text = None if outcome.varied_text == outcome.text else outcome.varied_text
@@ -378,7 +413,7 @@ class _State:
                         option, "{" + ",".join(map(_escape_parameter, elements)) + "}", name=name
                     )
                 else:
-                    raise BadInput(f"the form of `{section}` for {name} is not supported")
+                    raise Unsupported(f"the form of `{section}` for {name} is not supported")
                 yield replace(
                     helm_input, layers=(self._trace_values(helm_input.guess_parameter_values(), path),)
                 )
@@ -396,8 +431,13 @@ class _State:
             return RenderedText(hide_secret_references(text), hide_secret_references(text))
         (outcome,) = render_templates([Template(text)], self._inputs)
         if isinstance(outcome, BadInput):
-            raise BadInput(f"{path}: {outcome.message}")
+            raise _name_file(path, outcome)
         return outcome
+
+
+def _name_file(path: str, error: BadInput) -> BadInput:
+    message = f"{path}: {error.message}"
+    return Unsupported(message) if isinstance(error, Unsupported) else BadInput(message)
 
 
 def _escape_parameter(text: str) -> str:

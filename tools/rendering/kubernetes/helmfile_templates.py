@@ -21,6 +21,7 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.layers import parse_first_document
+from interlock.tools.rendering.basis.model import Unsupported
 from interlock.tools.rendering.basis.programs import find_program, run_on_files
 from interlock.tools.rendering.basis.unknowns import (
     COMPUTED,
@@ -182,7 +183,7 @@ def _replace_outside_inputs(text: str, *, vary: bool) -> str:
 
     def replace_action(action: re.Match[str]) -> str:
         if function := _FILE_TEST_PATTERN.search(action[0]):
-            raise BadInput(f"{function[0]} is not supported")
+            raise Unsupported(f"{function[0]} is not supported")
         return _OUTSIDE_FUNCTION_PATTERN.sub(
             replace_function, _VARIABLE_PATTERN.sub(replace_variable, action[0])
         )

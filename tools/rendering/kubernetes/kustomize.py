@@ -25,12 +25,14 @@ from interlock.tools.rendering.kubernetes.kustomizations import (
 )
 from interlock.tools.rendering.kubernetes.kustomize_trace import KustomizeTrace
 from interlock.tools.rendering.kubernetes.objects import (
+    blank_definitions,
     has_gitops_objects,
     list_object_settings,
     merge_object_runs,
     name_objects,
     parse_objects,
 )
+from interlock.tools.rendering.kubernetes.secret_files import hide_secret_sources
 from interlock.tools.rendering.kubernetes.substitution import Substitution, read_substitution
 
 FLUX_GROUP = "kustomize.toolkit.fluxcd.io"
@@ -38,7 +40,6 @@ _REMOTE_PATTERN = re.compile(r"://|^git@|^github\.com/")
 _NAMESPACE_PATTERN = re.compile(rb"""(?m)^namespace: *["']?([a-z0-9-]+)["']?[ \r]*(?:#|$)""")
 _CHART_PATTERN = re.compile(rb"""(?:\bchart|/spec/chart\W{1,40}value)["']?: *["']?([\w./-]{1,300})""")
 """The chart of a HelmRelease, or a JSON patch of it."""
-_MIN_SHORTENED_BYTES = 20_000
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
@@ -47,7 +48,7 @@ class Overlay(Target):
 
     `overrides` are kustomization fields that the deployer writes into the folder's kustomization, and
     `override_lines` has their assignments by dotted key. `chart_paths` are those of `paths` that only its
-    HelmReleases read.
+    HelmReleases read. The files of a `secretGenerator` are hidden unless it `keeps_secrets`.
     """
 
     resources: tuple[str, ...]
@@ -55,6 +56,7 @@ class Overlay(Target):
     overrides: Mapping[str, JsonValue] = field(default_factory=dict)
     override_lines: Mapping[str, Assignment] = field(default_factory=dict)
     substitution: Substitution | None = None
+    keeps_secrets: bool = False
 
     def add_charts(self, files: Files) -> Overlay:
         """Return the overlay with the files of the charts in this repository that its HelmReleases name."""
@@ -71,7 +73,9 @@ class Overlay(Target):
     def evaluate(self, files: Files) -> Evaluation:
         own_files = {path: files[path] for path in sorted(self.paths - self.chart_paths)}
         if not self.keeps_definitions:
-            own_files = {path: _drop_schemas(content) for path, content in own_files.items()}
+            own_files = {path: blank_definitions(content) for path, content in own_files.items()}
+        if not self.keeps_secrets:
+            own_files = hide_secret_sources(own_files)
         notes: list[str] = []
         inputs = {path: _drop_remote_resources(own_files, path, notes) for path in own_files}
         manifests = self._render_objects(inputs)
@@ -151,15 +155,3 @@ def _drop_remote_resources(files: Files, path: str, notes: list[str]) -> bytes:
             notes.append(f"the remote resources of {path} were not read")
             text = json.dumps({"buildMetadata": [], **document}, ensure_ascii=False)
     return text.encode()
-
-
-def _drop_schemas(content: bytes) -> bytes:
-    """Blank the specs of large CustomResourceDefinitions. They hold no settings and cost most of the time."""
-    if len(content) < _MIN_SHORTENED_BYTES:
-        return content
-    documents = content.split(b"\n---")
-    for index, document in enumerate(documents):
-        head, separator, spec = document.partition(b"\nspec:")
-        if b"\nkind: CustomResourceDefinition" in head and b"\nmetadata:" in head and separator:
-            documents[index] = head + b"\nspec: {}" + b"\n" * spec.count(b"\n")
-    return b"\n---".join(documents)

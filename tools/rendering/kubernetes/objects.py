@@ -21,6 +21,7 @@ Trace = Callable[[Manifest, str, JsonValue], tuple[Assignment, ...]]
 _PARENT_PATTERN = re.compile(
     rb"(?m)^(?:apiVersion: *[\"']?kustomize\.toolkit\.fluxcd\.io|kind: *[\"']?Application(?:Set)?\b)"
 )
+_MIN_SHORTENED_BYTES = 20_000
 _IDENTITY_KEYS = ("apiVersion", "kind")
 
 
@@ -107,3 +108,15 @@ def _has_object(path: str, content: bytes) -> bool:
         return True
     is_json_or_list = b'"apiVersion"' in text or b"\nitems:" in text or b"{apiVersion:" in text
     return is_json_or_list and bool(parse_manifests(path, text.decode(errors="replace"))[0])
+
+
+def blank_definitions(content: bytes) -> bytes:
+    """Blank the specs of large CustomResourceDefinitions. They hold no settings and cost most of the time."""
+    if len(content) < _MIN_SHORTENED_BYTES:
+        return content
+    documents = content.split(b"\n---")
+    for index, document in enumerate(documents):
+        head, separator, spec = document.partition(b"\nspec:")
+        if b"\nkind: CustomResourceDefinition" in head and b"\nmetadata:" in head and separator:
+            documents[index] = head + b"\nspec: {}" + b"\n" * spec.count(b"\n")
+    return b"\n---".join(documents)

@@ -8,11 +8,11 @@ from dataclasses import dataclass, field
 from posixpath import dirname
 from typing import TYPE_CHECKING
 
-from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path, skim_file
 from interlock.core.hcl.blocks import Block
 from interlock.core.hcl.module_files import is_override_file, list_module_code_files
 from interlock.core.hcl.parser import read_node_text
+from interlock.tools.rendering.basis.model import Unsupported
 from interlock.tools.rendering.terraform.variables import parse_hcl
 
 if TYPE_CHECKING:
@@ -48,10 +48,10 @@ def read_module_code(folder: str, code_files: Files) -> ModuleCode:
     code = ModuleCode(folder)
     for path, content in code_files.items():
         if path.endswith(".json"):
-            raise BadInput(f"{path}: Terraform's JSON syntax is not supported")
+            raise Unsupported(f"{path}: Terraform's JSON syntax is not supported")
         for block in parse_hcl(path, content).blocks:
             if is_override_file(path) and block.kind not in ("terraform", "provider", "locals"):
-                raise BadInput(f"{path}: override files are not supported")
+                raise Unsupported(f"{path}: override files are not supported")
             if block.kind == "variable" and re.fullmatch(r"[\w-]+", block.name):
                 code.variables[block.name] = (path, block)
             elif block.kind == "locals":

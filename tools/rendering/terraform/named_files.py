@@ -17,7 +17,7 @@ from interlock.tools.rendering.basis.model import Target
 HCL_SUFFIXES = (".tf", ".tofu", ".tfvars", ".hcl")
 DOCUMENT_SUFFIXES = (".md", ".markdown", ".rst", ".adoc")
 _COMMENT_PATTERN = re.compile(r"(?:#(?<!\S#)|//(?<!\S//)).*")
-_READ_PATTERN = re.compile(r'(file\w*|read_terragrunt_config|find_in_parent_folders)\(\s*"')
+_READ_PATTERN = re.compile(r'(file\w*|read_terragrunt_config|find_in_parent_folders)\(\s*"([^"\n]*+)"')
 _OPEN_READ_PATTERN = re.compile(
     rb'fileset\(|(?:file\w*|read_terragrunt_config)\(\s*+(?!find_in_parent_folders\(|"(?:\$\{path\.\w+\}/)?[\w./-])'
 )
@@ -44,7 +44,9 @@ class _Literal:
     def iter_patterns(self, default_folders: Iterable[str]) -> Iterator[str]:
         for folder in default_folders if self.folder is None else [self.folder]:
             pattern = join_repository_path(folder, self.pattern.lstrip("/"))
-            yield pattern
+            yield (
+                f"{pattern}*" if self.reading_function and pattern.endswith("*") else pattern
+            )  # not as a folder
             if self.may_be_folder:
                 yield f"{pattern}/*"
 
@@ -121,7 +123,7 @@ def _match_paths(files: Files, paths: Collection[str], patterns: Iterable[str]) 
     named_paths: set[str] = set()
     for pattern in set(patterns):
         matches = [path for path in paths if _matches_pattern(path, pattern)]
-        if matches and not (pattern.endswith("*") and _matches_code(files, pattern)):
+        if matches and not (pattern.endswith("/*") and _matches_code(files, pattern)):
             named_paths.update(matches)
     return sorted(named_paths)
 
@@ -155,14 +157,18 @@ def _list_literals(path: str, content: bytes) -> frozenset[_Literal]:
     code = _COMMENT_PATTERN.sub("", content.decode(errors="replace"))
     literals = set()
     # An interpolation with quotes both holds literals and is a part of one.
-    for text in {code, _SPACED_INTERPOLATION_PATTERN.sub("*", code)}:
-        functions = {match.end(): match[1] for match in _READ_PATTERN.finditer(text)}
-        for match in _PATH_LITERAL_PATTERN.finditer(text):
-            if pattern := _convert_to_pattern(match[1]):
-                folder = dirname(path) if _OWN_FOLDER_PATTERN.match(match[1]) else None
-                function = functions.get(match.start(1), "")
+    for version in {code, _SPACED_INTERPOLATION_PATTERN.sub("*", code)}:
+        texts = {match.start(1): ("", match[1]) for match in _PATH_LITERAL_PATTERN.finditer(version)}
+        texts |= {match.start(2): (match[1], match[2]) for match in _READ_PATTERN.finditer(version)}
+        for function, text in texts.values():
+            pattern = _convert_to_pattern(text)
+            folder = dirname(path) if _OWN_FOLDER_PATTERN.match(text) else None
+            has_letters = re.search("[A-Za-z0-9]", pattern)
+            if has_letters or (function and folder is not None and pattern):
                 # A single word is more often a name than a folder.
-                literals.add(_Literal(pattern, folder, function, may_be_folder="/" in match[1]))
+                literals.add(
+                    _Literal(pattern, folder, function, may_be_folder="/" in text and function != "file")
+                )
     return frozenset(literals)
 
 
@@ -170,7 +176,7 @@ def _list_literals(path: str, content: bytes) -> frozenset[_Literal]:
 def _convert_to_pattern(text: str) -> str:
     """Return '' for a text that is no path."""
     pattern = _COMPUTED_PATTERN.sub("*", _ROOT_FOLDER_PATTERN.sub("", _OWN_FOLDER_PATTERN.sub("", text)))
-    return pattern if re.search("[A-Za-z0-9]", pattern) and not re.search(r"[:{}\\]", pattern) else ""
+    return "" if re.search(r"[:{}\\]", pattern) else pattern
 
 
 def _list_path_endings(path: str, content: bytes) -> frozenset[str]:
@@ -178,5 +184,5 @@ def _list_path_endings(path: str, content: bytes) -> frozenset[str]:
     endings = set()
     for literal in _list_literals(path, content):
         steps = [step for step in literal.pattern.split("/") if step.strip("*._-")]
-        endings.add(steps[-1])
+        endings.add(steps[-1] if steps else "*")
     return frozenset(endings)

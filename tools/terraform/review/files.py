@@ -6,13 +6,17 @@ The review reports what the rules find in the files, and why there is no plan.
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterator
+import re
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 from os.path import relpath
 from pathlib import Path
 
+from pydantic import JsonValue
+
 from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files
 from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.module_files import list_named_variable_files
 from interlock.core.hcl.module_scope import ModuleScope, RootVariables
@@ -28,6 +32,8 @@ from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.review.team_files import TeamFiles, open_team_files
 
 _MAX_REQUIREMENTS = 12
+_FIREWALL_TYPE_PATTERN = re.compile("security_(?:group|rule)|firewall|network_acl")
+_RANGE_NAME_PATTERN = re.compile("cidr|source_range|source_address|ip_address")
 NO_PLAN_NOTICE = (
     "no plan was made: what exists already, what would be destroyed and what drifted is not known"
 )
@@ -40,10 +46,12 @@ def review_code_without_plan(
     base: ReviewBase | None = None,
     *,
     shows_addresses: bool = False,
+    compute_changes: Callable[[Files, ModuleTree], list[JsonValue] | None] | None = None,
 ) -> Review:
     """Review the code in `folder` and its modules without making a plan.
 
-    Raises BadInput if the folder contains no Terraform code.
+    `compute_changes` gives the resources with the values that only Terraform can compute. They are reviewed too,
+    and the worse result counts. Raises BadInput if the folder contains no Terraform code.
     """
     files, tree = read_terraform_code(folder)
     digest = hashlib.sha256(
@@ -53,12 +61,26 @@ def review_code_without_plan(
         *_describe_unread_code(folder, tree),
         *_describe_unused_variable_files(folder, tree.modules[0].scope),
     )
-    draft_plan = JsonView(build_draft_plan(tree))
-    document = PlanDocument(draft_plan, digest.hexdigest(), gaps=unread_code_notes, from_files=True)
+    plans = [build_draft_plan(tree)]
+    changes = JsonView(plans[0]).get_children("resource_changes")
+    if compute_changes and any(change.get_value("change", "after_unknown") for change in changes):
+        if (computed_changes := compute_changes(files, tree)) is None:
+            unread_code_notes += tuple(_describe_unknown_ranges(changes))
+        else:
+            plans.append({**plans[0], "resource_changes": computed_changes})
     with open_team_files(TeamFiles(rules_folder, acceptance_path), folder, None, base) as team_files:
-        draft_review = review_with_team_files(
-            document, folder, None, team_files, datetime.now(UTC).date(), shows_addresses=shows_addresses
-        )
+        reviews = [
+            review_with_team_files(
+                PlanDocument(JsonView(plan), digest.hexdigest(), gaps=unread_code_notes, from_files=True),
+                folder,
+                None,
+                team_files,
+                datetime.now(UTC).date(),
+                shows_addresses=shows_addresses,
+            )
+            for plan in plans
+        ]
+    draft_review = max(reviews, key=lambda review: ("pass", "review", "stop").index(review.verdict))
     declared_count_text = format_count(sum(draft_review.counts.values()), "object")
     summary = draft_review.summary
     if draft_review.verdict == "pass":
@@ -76,6 +98,13 @@ def review_code_without_plan(
     return draft_review.model_copy(
         update={"format_version": "", "summary": summary, "changes": (), "limits": tuple(limits)}
     )
+
+
+def _describe_unknown_ranges(changes: Sequence[JsonView]) -> Iterator[str]:
+    for change in changes:
+        is_firewall = _FIREWALL_TYPE_PATTERN.search(change.get_text("type"))
+        if is_firewall and _RANGE_NAME_PATTERN.search(str(change.get_value("change", "after_unknown"))):
+            yield f"the addresses that {change.get_text('address')} admits are an expression, which Terraform's console could not compute here"
 
 
 def _describe_plan_blockers(folder: Path, requirements: list[MissingRequirement]) -> Iterator[str]:

@@ -1,0 +1,178 @@
+"""What a deployer would apply is shown or named as a gap, and no secret comes out with it."""
+
+from __future__ import annotations
+
+import base64
+import json
+
+import pytest
+from click.testing import CliRunner
+
+from interlock.core.redaction import Redactor
+from interlock.index.code.cache_file import CacheFolder
+from interlock.surfaces.cli.commands.drift import drift
+from interlock.surfaces.cli.commands.review import review
+from interlock.tools.drafts.preview import TreeComparison
+from interlock.tools.rendering.evaluator import Evaluator
+
+pytestmark = pytest.mark.sandbox
+PASSWORD = "Zq8MARKaaa1x7Lp"
+ENCODED_PASSWORD = base64.b64encode(PASSWORD.encode()).decode()
+DEPLOYMENT = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: ledger-api, namespace: checkout}\n"
+CHART = {
+    "web/Chart.yaml": "apiVersion: v2\nname: web\nversion: 1.0.0\n",
+    "web/values.yaml": "replicas: 2\n",
+    "web/templates/web.yaml": DEPLOYMENT + "spec:\n  replicas: {{ .Values.replicas }}\n",
+}
+FLUX_RELEASE = """apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: web, namespace: checkout}
+spec:
+  chart: {spec: {chart: ./web, sourceRef: {kind: GitRepository, name: infra}}}
+  values: {replicas: %s, debug: %s}
+"""
+HELMFILE = "releases:\n- {name: web, chart: ./web, values: [{replicas: 2}]}\n"
+SECURITY_GROUP = """locals { ranges = yamldecode(file("${path.module}/ranges.yaml")) }
+resource "aws_security_group" "db" {
+  ingress {
+    from_port   = 5432
+    to_port     = 5432
+    protocol    = "tcp"
+    cidr_blocks = local.ranges
+  }
+}
+"""
+
+
+def encode_files(files):
+    return {path: text.encode() for path, text in files.items()}
+
+
+def preview_change(files, changes, cache=None, *, is_review=True):
+    comparison = TreeComparison.from_trees(
+        encode_files(files), encode_files(files | changes), Redactor().clean_text, cache
+    )
+    return comparison.build_preview(accepts_inert_edits=is_review)
+
+
+@pytest.fixture
+def write_code(tmp_path, monkeypatch):
+    monkeypatch.setenv("INTERLOCK_STATE_DIR", str(tmp_path / "state"))
+    monkeypatch.setenv("INTERLOCK_CACHE_DIR", str(tmp_path / "cache"))
+
+    def write_files(files):
+        for path, text in files.items():
+            (tmp_path / "code" / path).parent.mkdir(parents=True, exist_ok=True)
+            (tmp_path / "code" / path).write_text(text)
+        return str(tmp_path / "code")
+
+    return write_files
+
+
+def test_a_flux_value_that_reaches_a_branch_on_the_cluster_is_a_gap():
+    branch = '  {{ if .Capabilities.APIVersions.Has "a/v1" }}paused: {{ .Values.debug }}{{ end }}\n'
+    files = CHART | {"web/templates/web.yaml": CHART["web/templates/web.yaml"] + branch}
+    files["apps/prod/web.yaml"] = FLUX_RELEASE % (2, "false")
+    assert preview_change(files, {"apps/prod/web.yaml": FLUX_RELEASE % (3, "false")}).gaps == ()
+    (gap,) = preview_change(files, {"apps/prod/web.yaml": FLUX_RELEASE % (3, "true")}).gaps
+    assert "the effect of debug" in gap
+
+
+@pytest.mark.parametrize(
+    ("path", "hooks", "is_shown"),
+    [
+        ("web/crds/a.yaml", "", True),
+        ("web/templates/a.yaml", "pre-upgrade,test", True),
+        ("web/templates/a.yaml", "test", False),
+    ],
+)
+def test_all_that_helm_applies_is_shown(path, hooks, is_shown):
+    metadata = {"name": "extra", "annotations": {"helm.sh/hook": hooks} if hooks else {}}
+    preview = preview_change(CHART, {path: f"apiVersion: v1\nkind: Pod\nmetadata: {json.dumps(metadata)}\n"})
+    subjects = [difference.subject for effect in preview.effects for difference in effect.differences]
+    assert ("Pod extra" in subjects) == is_shown
+
+
+def test_helm_arguments_in_the_defaults_of_a_helmfile_are_a_gap():
+    files = CHART | {"helmfile.yaml": "helmDefaults: {args: [--set, replicas=9]}\n" + HELMFILE}
+    preview = preview_change(files, {"helmfile.yaml": files["helmfile.yaml"].replace("2", "3")})
+    assert "helmDefaults" in preview.gaps[0]
+    assert preview.effects == ()
+
+
+def test_unsupported_code_is_a_gap_in_a_review_and_refuses_a_draft():
+    files = {"main.tf": 'resource "terraform_data" "disk" {\n  input = 1\n}\n'}
+    changes = {"override.tf": files["main.tf"].replace("1", "2")}
+    review_preview = preview_change(files, changes)
+    assert review_preview.is_valid
+    assert "override files" in review_preview.gaps[0]
+    assert not preview_change(files, changes, is_review=False).is_valid
+
+
+def test_the_file_of_a_secret_generator_reaches_no_result(tmp_path):
+    kustomization = {
+        "secretGenerator": [{"name": "login", "envs": ["login.properties"]}],
+        "configMapGenerator": [{"name": "copy", "literals": ["word=none"]}],
+        "replacements": [
+            {
+                "source": {"kind": "Secret", "fieldPath": "data.word"},
+                "targets": [{"select": {"kind": "ConfigMap"}, "fieldPaths": ["data.word"]}],
+            }
+        ],
+    }
+    files = {"kustomization.yaml": json.dumps(kustomization), "login.properties": "word=plain\n"}
+    preview = preview_change(files, {"login.properties": "word=orchard\n"}, CacheFolder(tmp_path))
+    stored_text = "".join(path.read_text() for path in tmp_path.iterdir())
+    assert "kind: Secret" in stored_text
+    assert base64.b64encode(b"orchard").decode() not in preview.model_dump_json() + stored_text
+    assert preview.warnings == ()
+
+
+@pytest.mark.parametrize("name", ["${var.name}", "my size.txt"])
+def test_an_edit_of_any_file_that_was_read_gives_a_new_value(name):
+    path = name.replace("${var.name}", "prod")
+    code = f'variable "name" {{ default = "prod" }}\noutput "size" {{ value = file("${{path.module}}/{name}") }}\n'
+    evaluator = Evaluator(encode_files({"app/main.tf": code, f"app/{path}": "one"}))
+    (root,) = evaluator.top_targets
+    assert "one" in [setting.value for setting in evaluator.evaluate_target(root).settings]
+    assert root.select_inputs(evaluator.files, frozenset([f"app/{path}"]))
+    edited = evaluator.apply_changes({f"app/{path}": b"two"})
+    assert "two" in [setting.value for setting in edited.evaluate_target(root).settings]
+
+
+@pytest.mark.parametrize(("address_range", "exit_code"), [("0.0.0.0/0", 5), ("10.0.0.0/16", 0)])
+def test_a_review_of_a_folder_computes_what_the_review_of_a_change_computes(
+    write_code, address_range, exit_code
+):
+    folder = write_code({"main.tf": SECURITY_GROUP, "ranges.yaml": f"[{address_range}]"})
+    assert CliRunner().invoke(review, [folder, "--fail-on", "review"]).exit_code == exit_code
+
+
+def test_without_a_console_a_computed_range_prevents_a_pass(write_code, monkeypatch):
+    monkeypatch.setenv("PATH", "")
+    folder = write_code({"main.tf": SECURITY_GROUP, "ranges.yaml": "[0.0.0.0/0]"})
+    result = CliRunner().invoke(review, [folder, "--fail-on", "review"])
+    assert result.exit_code == 5
+    assert "could not compute" in result.output
+
+
+def test_drift_does_not_pass_over_a_helmfile_that_it_cannot_evaluate(write_code):
+    folder = write_code(CHART | {"helmfile.yaml.gotmpl": '{{ if isFile "a" }}{{ end }}\n' + HELMFILE})
+    result = CliRunner().invoke(drift, [folder, "--replay", "demo", "--exit-code"])
+    assert result.exit_code == 1
+    assert "isFile is not supported" in result.output
+
+
+def test_drift_hides_a_secret_if_the_redacted_helmfile_fails(write_code):
+    check = '{{ if not (regexMatch "^[A-Za-z0-9]+$" .Values.password) }}{{ fail "bad" }}{{ end }}\n'
+    release = (
+        "releases:\n- {name: web, chart: ./web, values: [{replicas: {{ .Values.password | b64enc }} }]}\n"
+    )
+    files = {
+        "helmfile.yaml.gotmpl": f"values: [login.yaml]\n---\n{check}{release}",
+        "login.yaml": f"password: {PASSWORD}\n",
+    }
+    result = CliRunner().invoke(drift, [write_code(CHART | files), "--replay", "demo"])
+    text = f"{result.output} {getattr(result.exception, 'hint', '')}"
+    assert "depends on a secret" in text
+    assert ENCODED_PASSWORD not in text
