@@ -140,19 +140,19 @@ def test_an_edit_of_any_file_that_was_read_gives_a_new_value(name):
     assert "two" in [setting.value for setting in edited.evaluate_target(root).settings]
 
 
-@pytest.mark.parametrize(("address_range", "exit_code"), [("0.0.0.0/0", 5), ("10.0.0.0/16", 0)])
+@pytest.mark.parametrize(("address_range", "verdict"), [("0.0.0.0/0", "[STOP]"), ("10.0.0.0/16", "[PASS]")])
 def test_a_review_of_a_folder_computes_what_the_review_of_a_change_computes(
-    write_code, address_range, exit_code
+    write_code, address_range, verdict
 ):
     folder = write_code({"main.tf": SECURITY_GROUP, "ranges.yaml": f"[{address_range}]"})
-    assert CliRunner().invoke(review, [folder, "--fail-on", "review"]).exit_code == exit_code
+    assert verdict in CliRunner().invoke(review, [folder]).output
 
 
 def test_without_a_console_a_computed_range_prevents_a_pass(write_code, monkeypatch):
     monkeypatch.setenv("PATH", "")
     folder = write_code({"main.tf": SECURITY_GROUP, "ranges.yaml": "[0.0.0.0/0]"})
-    result = CliRunner().invoke(review, [folder, "--fail-on", "review"])
-    assert result.exit_code == 5
+    result = CliRunner().invoke(review, [folder])
+    assert "[REVIEW]" in result.output
     assert "could not compute" in result.output
 
 
