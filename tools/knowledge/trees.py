@@ -76,8 +76,13 @@ def split_into_repositories(named: NamedSource, real_paths: Mapping[str, str]) -
     return {named.qualify_path(clone): source_paths for clone, source_paths in repositories.items()}
 
 
-def map_linked_paths(root: Path, paths: Collection[str]) -> dict[str, str]:
-    """Return each path with itself, and the paths that symbolic links give them. Terraform roots share files so."""
+def map_linked_paths(
+    root: Path, paths: Collection[str], outside_links: list[str] | None = None
+) -> dict[str, str]:
+    """Return each path with itself, and the paths that symbolic links give them. Terraform roots share files so.
+
+    `outside_links` gets the links to folders that lie outside the root.
+    """
     real_paths = {path: path for path in paths}
     tree = FileTree(dict.fromkeys(paths, b""))
     pending_prefixes = [""]
@@ -87,6 +92,8 @@ def map_linked_paths(root: Path, paths: Collection[str]) -> dict[str, str]:
             for entry in entries:
                 if entry.is_symlink() and prefix + entry.name not in tree:
                     target = os.path.realpath(entry.path).removeprefix(f"{root}/")
+                    if outside_links is not None and target.startswith("/") and entry.is_dir():
+                        outside_links.append(prefix + entry.name)
                     for path in [target] if target in tree else list_folder_files(tree, target):
                         real_paths[prefix + entry.name + path.removeprefix(target)] = path
                 elif (

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import base64
 import json
+import subprocess
+from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
@@ -176,3 +178,77 @@ def test_drift_hides_a_secret_if_the_redacted_helmfile_fails(write_code):
     text = f"{result.output} {getattr(result.exception, 'hint', '')}"
     assert "depends on a secret" in text
     assert ENCODED_PASSWORD not in text
+
+
+def run_drift(folder, *options):
+    result = CliRunner().invoke(drift, [folder, "--replay", "demo", *options])
+    return f"{result.output} {getattr(result.exception, 'hint', '')}"
+
+
+def test_drift_hides_a_secret_in_the_name_of_a_list_entry(write_code):
+    containers = '  template: {spec: {containers: [{name: {{ .Values.password | b32enc | lower | trimAll "=" }}, image: a}]}}\n'
+    files = {
+        "web/values.yaml": f"replicas: 2\npassword: {PASSWORD}\n",
+        "web/templates/web.yaml": CHART["web/templates/web.yaml"] + containers,
+    }
+    output = run_drift(write_code(CHART | files))
+    assert "1 differ" in output
+    assert base64.b32encode(PASSWORD.encode()).decode().lower().rstrip("=") not in output
+
+
+def test_drift_follows_links_in_the_repository_and_names_the_others(write_code, tmp_path):
+    root = Path(
+        write_code({"shared/a.yaml": DEPLOYMENT, "deploy/b.yaml": DEPLOYMENT.replace("ledger", "checkout")})
+    )
+    (root / "deploy/linked").symlink_to("../shared")
+    assert "linked: not read: a link that leaves the source" in run_drift(str(root / "deploy"))
+    (root / ".git").mkdir()
+    assert "2 objects of the code compared" in run_drift(str(root / "deploy"))
+
+
+def test_drift_renders_a_linked_base_outside_git(write_code):
+    files = {
+        "base/a.yaml": DEPLOYMENT,
+        "base/kustomization.yaml": "resources: [a.yaml]\n",
+        "prod/kustomization.yaml": "resources: [base]\n",
+    }
+    root = Path(write_code(files))
+    (root / "prod/base").symlink_to("../base")
+    assert "1 the same" in run_drift(str(root / "prod"))
+
+
+def test_drift_takes_values_from_another_repository_and_the_folder_crds(write_code):
+    files = {f"charts/{path}": text for path, text in CHART.items()}
+    files["charts/web/crds/a.yaml"] = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: extra}\n"
+    root = Path(write_code(files | {"settings/prod.yaml": "replicas: 7\n"}))
+    for name in ("charts", "settings"):
+        subprocess.run(["git", "init", "-q", root / name], check=True)
+    output = run_drift(str(root / "charts/web"), "--values", str(root / "settings/prod.yaml"))
+    assert "spec.replicas: 7 in the code" in output
+    assert "extra is in the code" in output
+
+
+def test_a_review_of_a_folder_reports_computed_and_literal_findings(write_code):
+    literal_group = (
+        SECURITY_GROUP.partition("\n")[2].replace('"db"', '"cache"').replace("local.ranges", '["0.0.0.0/0"]')
+    )
+    folder = write_code({"main.tf": SECURITY_GROUP + literal_group, "ranges.yaml": "[0.0.0.0/0]"})
+    findings = json.loads(CliRunner().invoke(review, [folder, "--json"]).stdout)["findings"]
+    assert sorted(finding["address"] for finding in findings if finding["rule"] == "public") == [
+        "aws_security_group.cache",
+        "aws_security_group.db",
+    ]
+
+
+def test_unapplied_terragrunt_inputs_prevent_a_pass(write_code):
+    folder = write_code(
+        {"main.tf": SECURITY_GROUP, "ranges.yaml": "[10.0.0.0/16]", "terragrunt.hcl": "inputs = {}\n"}
+    )
+    assert "[REVIEW]" in CliRunner().invoke(review, [folder]).output
+
+
+def test_the_hash_of_a_key_file_that_is_not_read_is_unknown():
+    template = DEPLOYMENT + 'spec: {sum: {{ .Files.Get "files/tls.key" | sha256sum }} }\n'
+    evaluator = Evaluator(encode_files(CHART | {"web/templates/web.yaml": template}))
+    settings = evaluator.evaluate_target(evaluator.top_targets[0]).settings
+    assert [setting.is_known for setting in settings if setting.key == "spec.sum"] == [False]

@@ -14,6 +14,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from posixpath import basename, dirname, join
 
+from pydantic import JsonValue
+
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files
@@ -28,18 +30,19 @@ from interlock.tools.rendering.basis.manifests import Manifest, parse_manifests
 from interlock.tools.rendering.basis.model import Evaluation, FailedTarget, Target
 from interlock.tools.rendering.basis.unknowns import UNKNOWN_HASH_SUFFIX
 from interlock.tools.rendering.evaluator import Evaluator
-from interlock.tools.rendering.kubernetes.charts import list_chart_paths
+from interlock.tools.rendering.kubernetes.charts import INCLUDE_CRDS, list_chart_paths
 from interlock.tools.rendering.kubernetes.discovery import iter_overlays, list_plain_paths
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helm_branches import list_cluster_dependent_parts
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.objects import remove_name_hash
-from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
+from interlock.tools.rendering.kubernetes.secret_files import hide_secret_sources, iter_secret_source_paths
 
 _MAX_MANIFEST_BYTES = 2 * 1024 * 1024
 _MANIFEST_SUFFIXES = (".yaml", ".yml", ".json")
 _TEMPLATE_SYNTAX_PATTERN = re.compile(r"\{\{[-\s.$\w]")
 _DEFAULT_RELEASE_NAME = "release"
+_VALUES_FOLDER = ".given-values"
 
 
 @dataclass(frozen=True)
@@ -87,18 +90,33 @@ def load_declared_objects(named: NamedSource, request: CodeRequest, redact: Reda
         return name == path or (is_inside and source.wanted(name))
 
     declared = DeclaredObjects()
-    for source_paths in split_into_repositories(named, folder_files.real_paths).values():
-        paths_by_real_path = {real_path: name for name, real_path in reversed(source_paths.items())}
-        requested_paths = frozenset(
-            name for real_path, name in paths_by_real_path.items() if is_requested(real_path)
-        )
-        if requested_paths:
-            values = [paths_by_real_path.get(name, name) for name in request.values]
-            loader = _Loader(folder_files.open_tree(source_paths), requested_paths, redact, declared)
-            manifests = loader.iter_manifests(replace(request, values=values))
-            declared.manifests += (
-                replace(entry, path=source_paths.get(entry.path, entry.path)) for entry in manifests
+    real_paths = folder_files.real_paths
+    # A link counts, unless the file behind it is compared anyway.
+    requested_names = {
+        name
+        for name, real in real_paths.items()
+        if is_requested(name) and (name == real or not is_requested(real))
+    }
+    for names in split_into_repositories(named, {name: name for name in real_paths}).values():
+        if requested_paths := frozenset(
+            inner_path for inner_path, name in names.items() if name in requested_names
+        ):
+            # A values file can lie in another repository.
+            values = {join(_VALUES_FOLDER, name): name for name in request.values if name in real_paths}
+            inner_paths = {name: inner_path for inner_path, name in (values | names).items()}
+            files = folder_files.open_tree(
+                {inner_path: real_paths[name] for name, inner_path in inner_paths.items()}
             )
+            own_request = replace(request, values=[inner_paths.get(name, name) for name in request.values])
+            manifests = _Loader(files, requested_paths, redact, declared).iter_manifests(own_request)
+            declared.manifests += (
+                replace(entry, path=names.get(entry.path, entry.path)) for entry in manifests
+            )
+    declared.notes += (
+        f"{name}: not read: a link that leaves the source"
+        for name in folder_files.outside_links
+        if is_requested(name)
+    )
     declared.notes += (
         f"{warning.path}: {warning.message}"
         for warning in folder_files.warnings
@@ -196,6 +214,7 @@ class _Loader:
             namespace=request.namespace,
             release=request.release or _DEFAULT_RELEASE_NAME,
             inputs=tuple(request.values),
+            options=(INCLUDE_CRDS,),
         )
         manifests = list(self._iter_rendered_manifests(release, release))
         assumptions = [] if request.values else ["the chart's own values"]
@@ -210,32 +229,40 @@ class _Loader:
         """`twin` is the same target as the redacted files give it. Only its texts may be shown."""
         exact_target = replace(target, keeps_secrets=True) if isinstance(target, Overlay) else target
         evaluation = self._evaluator.evaluate_target(replace(exact_target, keeps_definitions=True))
-        redacted = evaluation
-        if self._has_secrets(target) or twin.fingerprint != target.fingerprint:
-            redacted = self._redacted_evaluator.evaluate_target(replace(twin, keeps_definitions=True))
+        has_secrets = self._has_secrets(target) or twin.fingerprint != target.fingerprint
+        redact_evaluation = partial(
+            self._redacted_evaluator.evaluate_target, replace(twin, keeps_definitions=True)
+        )
+
+        def render_redacted(subject: str) -> Mapping[str, JsonValue]:
+            return redact_evaluation().manifests.get(subject, Manifest("", {})).document
+
         origin = _name_origin(twin)
         if not evaluation.is_complete or evaluation.error:
-            reasons = [
-                note.removeprefix("not evaluated: ") for note in redacted.notes if note not in twin.notes
-            ]
+            notes = (redact_evaluation() if has_secrets else evaluation).notes
+            reasons = [note.removeprefix("not evaluated: ") for note in notes if note not in twin.notes]
             self._declared.notes.append(
                 f"{origin}: not rendered: {'; '.join(reasons) or 'the reason is not shown'}"
             )
         self._declared.assumptions += (f"{origin}: {note}" for note in twin.notes)
         self._declared.unrendered_parts += self._iter_unrendered_parts(twin, evaluation)
         sources = [manifest for path in sorted(target.paths) for manifest in self._read_sources(target, path)]
+        public_text = self._join_public_texts(twin) if has_secrets else ""
         for subject, manifest in evaluation.manifests.items():
-            shown_manifest = redacted.manifests.get(subject, Manifest("", {}))
-            if _format_identity(shown_manifest) != _format_identity(manifest) and not self._has_public_name(
-                manifest, twin
-            ):
+            identity = _format_identity(manifest)
+            is_public = not has_secrets or all(
+                word in public_text for word in re.findall(r"[^\s.-]+", identity)
+            )
+            if not is_public and identity != _format_identity(Manifest("", render_redacted(subject))):
                 self._declared.notes.append(
                     f"{origin}: an object whose name may depend on a secret was not compared"
                 )
                 continue
             located_manifest = _attach_source(manifest, sources, origin, twin.namespace)
-            if redacted is not evaluation:
-                located_manifest = replace(located_manifest, redacted_document=shown_manifest.document)
+            if has_secrets:
+                located_manifest = replace(
+                    located_manifest, render_redacted=partial(render_redacted, subject)
+                )
             if self._is_requested(located_manifest, target):
                 yield located_manifest
 
@@ -276,14 +303,12 @@ class _Loader:
         targets = list_deployed_targets(self._redacted_evaluator, self._paths)
         return {(target.identity, target.paths): target for target in targets}
 
-    def _has_public_name(self, manifest: Manifest, target: Target) -> bool:
-        texts = [
-            self._redacted_evaluator.files.get(path, b"").decode(errors="replace") for path in target.paths
-        ]
-        public_text = " ".join(
-            [*texts, target.unit, target.environment, target.namespace, getattr(target, "release", "")]
+    def _join_public_texts(self, twin: Target) -> str:
+        files = hide_secret_sources(
+            {path: self._redacted_evaluator.files.get(path, b"") for path in twin.paths}
         )
-        return all(word in public_text for word in re.findall(r"[^\s.-]+", _format_identity(manifest)))
+        texts = [content.decode(errors="replace") for content in files.values()]
+        return " ".join([*texts, twin.unit, twin.environment, twin.namespace, getattr(twin, "release", "")])
 
     def _iter_unrendered_parts(self, target: Target, evaluation: Evaluation) -> Iterator[str]:
         if isinstance(target, HelmRelease) and target.folder is None:

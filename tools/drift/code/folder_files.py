@@ -41,7 +41,8 @@ class FolderFiles:
         self._add_folder("", exclude)
         if folder and not any(path.startswith(f"{folder}/") for path in self._files):
             self._add_folder(folder, exclude)
-        self.real_paths = map_linked_paths(root, self._files)
+        self.outside_links: list[str] = []
+        self.real_paths = map_linked_paths(root, self._files, self.outside_links)
 
     def open_tree(self, real_paths: Mapping[str, str]) -> Files:
         empty_files = dict.fromkeys(sorted(real_paths), b"")
@@ -99,7 +100,7 @@ def find_drift_root(folder: Path, values_files: Sequence[Path] = ()) -> Path:
     """Return the closest folder that holds all that decides what `folder` deploys.
 
     That is its Git repository if Argo CD, Flux or Helmfile deploy its files, and otherwise the folder around its
-    bases and the values files.
+    bases, the targets of its links and the values files.
     """
     folder = folder.resolve()
     root = next((parent for parent in (folder, *folder.parents) if (parent / ".git").exists()), None)
@@ -111,9 +112,10 @@ def find_drift_root(folder: Path, values_files: Sequence[Path] = ()) -> Path:
     files = folder_files.open_tree(folder_files.real_paths)
     if list_deployed_targets(Evaluator(files), list_folder_files(files, inside)):
         folders.add(root)
-    for path in files:
-        if path.startswith(join(inside, "")) and basename(path) in KUSTOMIZATION_FILE_NAMES:
-            folders.update(root / dirname(name) for name in collect_kustomization_files(files, dirname(path)))
+    for path in list_folder_files(files, inside):
+        is_kustomization = basename(path) in KUSTOMIZATION_FILE_NAMES
+        input_paths = collect_kustomization_files(files, dirname(path)) if is_kustomization else {path}
+        folders.update(root / dirname(folder_files.real_paths[name]) for name in input_paths)
     return Path(os.path.commonpath(list(folders)))
 
 
@@ -123,8 +125,8 @@ def _find_outermost_named_folder(folder: Path) -> Path:
     files = folder_files.open_tree(folder_files.real_paths)
     for path in files:
         if basename(path) in KUSTOMIZATION_FILE_NAMES:
-            for name in re.findall(rb"\.\./[\w./-]{0,200}", files[path]):
-                base = (folder / dirname(path) / name.decode()).resolve()
+            for name in re.findall(rb"[\w./-]{1,200}", files[path]):
+                base = (folder / dirname(path) / name.decode().lstrip("/")).resolve()
                 is_base = any((base / file_name).is_file() for file_name in KUSTOMIZATION_FILE_NAMES)
                 if is_base and not base.is_relative_to(folder):
                     return _find_outermost_named_folder(Path(os.path.commonpath([folder, base])))

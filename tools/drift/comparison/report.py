@@ -37,6 +37,7 @@ _SUBSTITUTION_PATTERN = re.compile(r"\$\{\w{1,200}[^{}]{0,200}\}")
 """Matches a `${...}` variable that Flux or envsubst substitutes."""
 _SECRET_KIND = "Secret"  # noqa: S105 - a kind
 _MASK = "(not shown)"
+_HIDDEN_PATH = "a field that depends on a secret"
 _GROUPING_LABELS = (
     "app.kubernetes.io/instance",
     "app.kubernetes.io/part-of",
@@ -253,14 +254,19 @@ def _deduplicate_differences(differences: list[FieldDrift]) -> Iterator[FieldDri
 
 
 def _redact_code_value(difference: FieldDrift, manifest: Manifest) -> FieldDrift:
-    """Return the difference with the value that the redacted files render."""
-    if manifest.redacted_document is None or difference.code is None or manifest.kind == _SECRET_KIND:
+    """Return the difference with the path and the value that the redacted files render."""
+    if manifest.render_redacted is None:
         return difference
-    value: JsonValue = dict(manifest.redacted_document)
+    value: JsonValue = dict(manifest.render_redacted())
+    hidden_words = _collect_words(manifest.document) - _collect_words(value)
+    if hidden_words & _collect_words(difference.path):  # it holds keys, and the names of list entries
+        difference = replace(difference, path=_HIDDEN_PATH)
+    if difference.code is None or manifest.kind == _SECRET_KIND:
+        return difference
     for step in difference.code_location:
         children = dict(enumerate(value)) if isinstance(value, list) else value
         if not isinstance(children, dict) or step not in children:
-            return replace(difference, path="a field that depends on a secret", code=_MASK)
+            return replace(difference, path=_HIDDEN_PATH, code=_MASK)
         value = children[step]  # type: ignore[index]
     if value == difference.code:
         return difference
@@ -270,6 +276,10 @@ def _redact_code_value(difference: FieldDrift, manifest: Manifest) -> FieldDrift
         shown_lines = dict(zip(str(difference.code).split("\n"), shown_value.split("\n"), strict=False))
         live = "\n".join(shown_lines.get(line, line) for line in live.split("\n"))
     return replace(difference, code=shown_value, live=live)
+
+
+def _collect_words(value: object) -> set[str]:
+    return set(re.findall(r"\w+", str(value)))
 
 
 def _mask_secret_values(difference: FieldDrift, kind: str) -> FieldDrift:

@@ -5,7 +5,7 @@ Documents that are not Kubernetes objects are skipped. Text that cannot be parse
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 import yaml
@@ -23,7 +23,7 @@ class Manifest:
     """A Kubernetes object as the code declares it.
 
     `field_lines` gives the line of each field in the file `path`. `end_line` is the object's last line. If
-    `document` comes from files with secrets, only `redacted_document` may be shown.
+    `document` comes from files with secrets, only the document that `render_redacted` gives may be shown.
     """
 
     path: str
@@ -32,7 +32,7 @@ class Manifest:
     end_line: int = 0
     note: str = ""
     rendered_by: str = ""
-    redacted_document: Mapping[str, JsonValue] | None = None
+    render_redacted: Callable[[], Mapping[str, JsonValue]] | None = field(default=None, repr=False)
 
     def find_field_line(self, field_path: FieldPath) -> int:
         """Return the line number of a field, or of its nearest parent if the field is not in the file."""

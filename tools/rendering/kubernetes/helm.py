@@ -19,7 +19,13 @@ from interlock.tools.rendering.basis.layers import Layer, get_leaf_name, is_same
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, Setting, Target
 from interlock.tools.rendering.basis.programs import ProgramFailed
-from interlock.tools.rendering.basis.unknowns import COMPUTED, has_placeholder, merge_runs, vary_placeholders
+from interlock.tools.rendering.basis.unknowns import (
+    COMPUTED,
+    build_placeholder,
+    has_placeholder,
+    merge_runs,
+    vary_placeholders,
+)
 from interlock.tools.rendering.kubernetes.charts import (
     CHART_FOLDER,
     SCHEMA_FILE_NAME,
@@ -47,6 +53,9 @@ _DOCUMENTS_NOTE = "a values file has several documents: Helm 4 merges them, and 
 _UNSTABLE_FUNCTION_PATTERN = re.compile(rb"\b(?:rand[A-Z]\w+|uuidv4|gen[A-Z]\w+|htpasswd|bcrypt|shuffle)\b")
 _NOW_PATTERN = re.compile(rb"(\{\{(?:[^{}\"]|\"[^\"\n]*\")*?)(?<![\w.$])now\b")
 _CLUSTER_FUNCTION_PATTERN = re.compile(rb'\.Capabilities\b|\blookup "')
+_FILE_READ_PATTERN = re.compile(
+    rb'\.Files\.(?:Get|GetBytes|Lines) "((?:[\w-]+/)*[\w-]+\.(?!ya?ml"|json"|tgz")\w+)"'
+)
 _PROBE_PATH = f"{CHART_FOLDER}/templates/{'z/' * 16}values.yaml"
 """Helm runs the deepest template first, before another one can change the values."""
 _PROBE_PATTERN = re.compile(r"(?m)^# interlock values ([12]) (\{.*)$")
@@ -98,6 +107,7 @@ class HelmRelease(Target):
             return replace(evaluation, notes=(REMOTE_CHART_NOTE, *evaluation.notes))
         try:
             chart_files = collect_chart_files(files, self.folder)
+            chart_files |= _fill_unread_files(chart_files)
             if not self.keeps_definitions:
                 chart_files |= {
                     path: blank_definitions(chart_files[path])
@@ -210,6 +220,17 @@ def _needs_helm(helm_input: HelmInput) -> bool:
     """Return whether the layers of an input may not be its values."""
     has_list_syntax = "[" in helm_input.name or (helm_input.name and helm_input.text.startswith("{"))
     return bool(has_list_syntax) or helm_input.varied_text is not None
+
+
+def _fill_unread_files(chart_files: Files) -> dict[str, bytes]:
+    """Give a placeholder to each file that a template opens and that is missing, as keys and images are here."""
+    unread_paths = {
+        f"{path.partition('/templates/')[0]}/{name.decode()}"
+        for path, content in chart_files.items()
+        if "/templates/" in path
+        for name in _FILE_READ_PATTERN.findall(content)
+    }
+    return dict.fromkeys(unread_paths - chart_files.keys(), build_placeholder("unread file").encode())
 
 
 def _omit_schemas(chart_files: Files) -> dict[str, bytes]:

@@ -12,6 +12,7 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from os.path import relpath
 from pathlib import Path
+from typing import get_args
 
 from pydantic import JsonValue
 
@@ -26,10 +27,12 @@ from interlock.tools.terraform.code.code_reader import read_terraform_code
 from interlock.tools.terraform.code.draft_plan import build_draft_plan
 from interlock.tools.terraform.code.requirements import MissingRequirement, find_missing_requirements
 from interlock.tools.terraform.code.tree import MAX_MODULES, ModuleTree
+from interlock.tools.terraform.plan.changes import strip_instance_keys
 from interlock.tools.terraform.plan.document import PlanDocument
 from interlock.tools.terraform.review.assemble import review_with_team_files
-from interlock.tools.terraform.review.model import Review
+from interlock.tools.terraform.review.model import LEVELS, Review, Verdict
 from interlock.tools.terraform.review.team_files import TeamFiles, open_team_files
+from interlock.tools.terraform.terragrunt.configs import UNIT_FILE
 
 _MAX_REQUIREMENTS = 12
 _FIREWALL_TYPE_PATTERN = re.compile("security_(?:group|rule)|firewall|network_acl")
@@ -51,7 +54,7 @@ def review_code_without_plan(
     """Review the code in `folder` and its modules without making a plan.
 
     `compute_changes` gives the resources with the values that only Terraform can compute. They are reviewed too,
-    and the worse result counts. Raises BadInput if the folder contains no Terraform code.
+    and their findings are added. Raises BadInput if the folder contains no Terraform code.
     """
     files, tree = read_terraform_code(folder)
     digest = hashlib.sha256(
@@ -80,7 +83,7 @@ def review_code_without_plan(
             )
             for plan in plans
         ]
-    draft_review = max(reviews, key=lambda review: ("pass", "review", "stop").index(review.verdict))
+    draft_review = _combine_reviews(reviews)
     declared_count_text = format_count(sum(draft_review.counts.values()), "object")
     summary = draft_review.summary
     if draft_review.verdict == "pass":
@@ -98,6 +101,20 @@ def review_code_without_plan(
     return draft_review.model_copy(
         update={"format_version": "", "summary": summary, "changes": (), "limits": tuple(limits)}
     )
+
+
+def _combine_reviews(reviews: Sequence[Review]) -> Review:
+    """Return the worst review, with what only the other one found. One names instances, the other blocks."""
+    worst, *others = sorted(reviews, key=lambda review: get_args(Verdict).index(review.verdict))
+    known = {
+        (finding.rule, finding.level, strip_instance_keys(finding.address)) for finding in worst.findings
+    }
+    findings = list(worst.findings)
+    for finding in (finding for other in others for finding in other.findings):
+        if (finding.rule, finding.level, strip_instance_keys(finding.address)) not in known:
+            findings.append(finding)
+    findings.sort(key=lambda finding: LEVELS.index(finding.level))
+    return worst.model_copy(update={"findings": tuple(findings)})
 
 
 def _describe_unknown_ranges(changes: Sequence[JsonView]) -> Iterator[str]:
@@ -120,6 +137,8 @@ def _describe_unread_code(folder: Path, tree: ModuleTree) -> Iterator[str]:
         {file.path for module in tree.modules for file in module.files if not file.is_well_formed}
     ):
         yield f"{_format_path_for_user(folder, path)} has a broken grammar and was passed over"
+    if (folder / UNIT_FILE).is_file():
+        yield f"the inputs of {folder / UNIT_FILE} were not applied; `interlock review --work-tree` applies them"
     if tree.is_truncated:
         yield f"only the first {MAX_MODULES:,} modules were read"
 
