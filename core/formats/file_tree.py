@@ -16,9 +16,18 @@ _ResultT = TypeVar("_ResultT")
 
 
 class FileTree(Mapping[str, bytes]):
-    """Contents by path. `prepare`, such as the redaction, changes a content when it is first read."""
+    """Contents by path. `prepare`, such as the redaction, changes a content when it is first read.
 
-    def __init__(self, contents: Files, prepare: Callable[[str, bytes], bytes] | None = None) -> None:
+    `is_hidden` says whether a path would be left out of the tree even if it existed.
+    """
+
+    def __init__(
+        self,
+        contents: Files,
+        prepare: Callable[[str, bytes], bytes] | None = None,
+        is_hidden: Callable[[str], bool] = lambda _path: False,
+    ) -> None:
+        self.is_hidden = is_hidden
         self._contents = contents
         self._prepare = prepare
         self._source: FileTree | None = None
@@ -49,7 +58,7 @@ class FileTree(Mapping[str, bytes]):
 
     def open_view(self) -> FileTree:
         """Return the same tree without its `results`, so that they show what one reader has read."""
-        view = FileTree(self._contents, self._prepare)
+        view = FileTree(self._contents, self._prepare, self.is_hidden)
         view._source = self
         view.sorted_paths = self.sorted_paths
         return view
@@ -65,7 +74,9 @@ class FileTree(Mapping[str, bytes]):
             else:
                 contents[path] = content
         has_same_paths = self.has_same_paths_after(changes)
-        tree = FileTree(contents if has_same_paths else dict(sorted(contents.items())), self._prepare)
+        tree = FileTree(
+            contents if has_same_paths else dict(sorted(contents.items())), self._prepare, self.is_hidden
+        )
         tree.results = results
         if has_same_paths:
             tree.sorted_paths = self.sorted_paths
@@ -90,6 +101,10 @@ def skim_file(files: Files, path: str, read: Callable[[str, bytes], _ResultT]) -
     So it may return only truth values, paths, names and digests, never values.
     """
     return files.skim_file(path, read) if isinstance(files, FileTree) else read(path, files[path])
+
+
+def may_file_exist(files: Files, path: str) -> bool:
+    return path in files or (isinstance(files, FileTree) and files.is_hidden(path))
 
 
 def list_folder_files(files: Files, folder: str | None) -> frozenset[str]:

@@ -2,7 +2,7 @@
 
 Threat: a patch, a value or a variable adds a hook or a source of code that no single file spells out. Mechanism:
 each unit is compared with itself before the change, and with what the repository's files name. Out of scope:
-what is not rendered, which is a gap of the preview.
+remote charts and modules, which are a gap of the preview.
 """
 
 from __future__ import annotations
@@ -11,8 +11,12 @@ import re
 from collections.abc import Iterator
 from functools import cached_property
 
+from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files, skim_file
 from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview import TreeComparison
+from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.edits.code_sources import (
     KnownSources,
@@ -22,10 +26,19 @@ from interlock.tools.edits.code_sources import (
 )
 from interlock.tools.edits.draft_rules import describe_new_source
 from interlock.tools.edits.guarded_content import Section, describe_hook_program, load_documents
-from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.kubernetes.charts import (
+    collect_chart_files,
+    find_chart_folder,
+    list_chart_paths,
+)
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
+from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
+from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
 from interlock.tools.terraform.plan.changes import strip_instance_keys
 
+_HOOK_PATTERN = re.compile(rb"""/hook["']?:(?! *["']?test(?:-\w+)?["']? *$)""", re.MULTILINE)
+"""The annotation of a Helm or Argo CD hook that is more than a test."""
 _HELM_RELEASE_PATTERN = re.compile(r"(?:module\.[\w-]+\.)*helm_release\.[\w-]+")
 
 
@@ -43,7 +56,38 @@ class _RenderedRules:
         new_sources = set(_iter_sources(unit.after)) - set(_iter_sources(unit.before))
         if unknown_sources := [source for source in new_sources if source not in self._known_sources]:
             return describe_new_source(min(unknown_sources))
-        return "it adds or changes a hook" if self._has_new_hook(unit) else ""
+        if self._has_new_hook(unit):
+            return "it adds or changes a hook"
+        return "it may change a hook that could not be rendered" if self._may_change_unseen_hook(unit) else ""
+
+    def _may_change_unseen_hook(self, unit: UnitComparison) -> bool:
+        """No objects do not mean no hooks. Only a chart that lacks a remote subchart stays a gap."""
+        files = self._comparison.new_files
+        if unit.pair.changed_paths.intersection(iter_secret_source_paths(files)) and not is_known(
+            sorted(_collect_hook_programs(unit.after))
+        ):
+            return True
+        if not (unit.gap or unit.differences) or unit.pair.target.deployer in TERRAFORM_DEPLOYERS:
+            return False
+        for target, evaluation in ((unit.pair.after, unit.after), *unit.after.releases.values()):
+            if (
+                target is None
+                or evaluation.is_complete
+                or evaluation.manifests
+                or _lacks_subchart(files, target)
+            ):
+                continue
+            if target.select_inputs(files, self._hook_paths) or self._hook_paths & list_chart_paths(
+                files, find_chart_folder(files, target.folder)
+            ):
+                return True
+        return False
+
+    @cached_property
+    def _hook_paths(self) -> frozenset[str]:
+        files = self._comparison.new_files
+        paths = (path for path in files if not path.endswith(DOCUMENT_SUFFIXES))
+        return frozenset(path for path in paths if skim_file(files, path, _declares_hook))
 
     def _has_new_hook(self, unit: UnitComparison) -> bool:
         new_programs = _collect_hook_programs(unit.after) - _collect_hook_programs(unit.before)
@@ -68,6 +112,20 @@ class _RenderedRules:
             document for content in contents for document in load_documents(content.decode(errors="replace"))
         )
         return set(map(describe_hook_program, documents))
+
+
+def _declares_hook(_path: str, content: bytes) -> bool:
+    return bool(_HOOK_PATTERN.search(content))
+
+
+def _lacks_subchart(files: Files, target: Target) -> bool:
+    if find_chart_folder(files, target.folder) is None:
+        return False
+    try:
+        collect_chart_files(files, target.folder or "")
+    except BadInput:
+        return True
+    return False
 
 
 def _collect_hook_programs(evaluation: Evaluation) -> set[str]:

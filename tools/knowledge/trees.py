@@ -10,6 +10,7 @@ import os
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from posixpath import join
 from weakref import WeakKeyDictionary
@@ -52,7 +53,8 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
     for name, source_paths in split_into_repositories(named, real_paths).items():
         texts = {path: files.texts[real_path] for path, real_path in source_paths.items()}
         if name not in earlier_trees:
-            evaluator = Evaluator(texts, cache=library.open_result_cache(named.source))
+            is_hidden = partial(_is_path_hidden, named, name)
+            evaluator = Evaluator(texts, cache=library.open_result_cache(named.source), is_hidden=is_hidden)
         else:
             old_texts, evaluator = earlier_trees[name]
             if old_texts != texts:
@@ -60,6 +62,12 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
                 evaluator = evaluator.apply_changes({path: texts.get(path) for path in changed_paths})
         earlier_trees[name] = (texts, evaluator)
         yield Tree(name, named, source_paths, files.texts, evaluator)
+
+
+def _is_path_hidden(named: NamedSource, repository_name: str, path: str) -> bool:
+    clone = repository_name.removeprefix(named.name).lstrip("/")
+    prefix = join(named.source.inside, "")
+    return not path.startswith(prefix) or not named.source.wanted(join(clone, path.removeprefix(prefix)))
 
 
 def split_into_repositories(named: NamedSource, real_paths: Mapping[str, str]) -> dict[str, dict[str, str]]:

@@ -55,11 +55,12 @@ class Evaluator:
         *,
         redact: Callable[[str, bytes], bytes] | None = None,
         cache: CacheFolder | None = None,
+        is_hidden: Callable[[str], bool] = lambda _path: False,
     ) -> None:
         def prepare_file(path: str, content: bytes) -> bytes:
             return prepare_redacted_file(path, redact(path, content) if redact else content)
 
-        self.files = FileTree(files, prepare_file)
+        self.files = FileTree(files, prepare_file, is_hidden)
         self._cache = cache
         self._discoveries: _Results[_Finder, Sequence[Target]] = {}
         self._renderings: _Results[str, Evaluation] = {}

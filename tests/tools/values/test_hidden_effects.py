@@ -15,6 +15,7 @@ from interlock.index.code.cache_file import CacheFolder
 from interlock.surfaces.cli.commands.drift import drift
 from interlock.surfaces.cli.commands.review import review
 from interlock.tools.drafts.preview import TreeComparison
+from interlock.tools.drafts.rendered_rules import list_rendered_refusals
 from interlock.tools.rendering.evaluator import Evaluator
 
 pytestmark = pytest.mark.sandbox
@@ -252,3 +253,92 @@ def test_the_hash_of_a_key_file_that_is_not_read_is_unknown():
     evaluator = Evaluator(encode_files(CHART | {"web/templates/web.yaml": template}))
     settings = evaluator.evaluate_target(evaluator.top_targets[0]).settings
     assert [setting.is_known for setting in settings if setting.key == "spec.sum"] == [False]
+
+
+HOOK = """apiVersion: batch/v1
+kind: Job
+metadata:
+  name: migrate
+  annotations:
+    helm.sh/hook: %s
+spec: {template: {spec: {containers: [{name: job, image: a, command: [migrate, "{{ .Values.verb }}"]}]}}}
+"""
+
+
+def list_refusals(files, changes):
+    comparison = TreeComparison.from_trees(
+        encode_files(files), encode_files(files | changes), Redactor().clean_text
+    )
+    return list_rendered_refusals(comparison)
+
+
+@pytest.mark.parametrize(("hook", "is_refused"), [("pre-upgrade", True), ("test", False)])
+@pytest.mark.parametrize(
+    "obstacle",
+    [
+        {"helmfile.yaml": "helmDefaults: {args: [--kube-version=1.29.0]}\n" + HELMFILE},
+        {"helmfile.yaml.gotmpl": '{{ if isFile "a" }}{{ end }}\n' + HELMFILE},
+        {"web/values.schema.json": '{"required": ["fromPipeline"]}'},
+        {
+            "web/values.schema.json": '{"required": ["fromPipeline"]}',
+            "apps/web.yaml": FLUX_RELEASE % (2, "false"),
+        },
+    ],
+)
+def test_a_draft_cannot_change_a_hook_that_is_not_rendered(obstacle, hook, is_refused):
+    files = CHART | obstacle | {"web/templates/job.yaml": HOOK % hook, "web/values.yaml": "verb: up\n"}
+    assert bool(list_refusals(files, {"web/values.yaml": "verb: drop\n"})) == is_refused
+
+
+def test_naming_a_resource_in_a_secret_generator_does_not_hide_it():
+    files = {"kustomization.yaml": "resources: [job.yaml]\n", "job.yaml": HOOK % "pre-upgrade"}
+    changes = {
+        "kustomization.yaml": "resources: [job.yaml]\nsecretGenerator: [{name: a, files: [job.yaml]}]\n",
+        "job.yaml": files["job.yaml"].replace("migrate,", "drop,"),
+    }
+    assert "adds or changes a hook" in list_refusals(files, changes)[0]
+
+
+def test_an_optional_values_file_that_is_hidden_is_not_taken_for_missing(open_values):
+    application = """apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: web}
+spec:
+  source: {path: web, helm: {ignoreMissingValueFiles: true, valueFiles: [/private/web.yaml]}}
+"""
+    files = CHART | {"apps/web.yaml": application, "private/web.yaml": "replicas: 9\n"}
+    evidence = open_values(files, exclude=("private/",))(setting="replicas")
+    assert evidence.data["rows"] == []
+    assert "private/web.yaml is not among the readable files" in " ".join(evidence.limits)
+
+
+def test_a_new_document_that_a_chart_reads_is_shown():
+    template = DEPLOYMENT + 'spec: {pages: {{ len (.Files.Glob "pages/*") }} }\n'
+    preview = preview_change(CHART | {"web/templates/web.yaml": template}, {"web/pages/a.md": "Hello"})
+    assert [difference.key for difference in preview.effects[0].differences] == ["spec.pages"]
+
+
+def test_a_document_that_a_helmfile_reads_is_a_gap():
+    files = CHART | {
+        "helmfile.yaml.gotmpl": HELMFILE.replace("2", '{{ readFile "motd.md" }}'),
+        "motd.md": "Hello",
+    }
+    assert "readFile" in preview_change(files, {"motd.md": "Goodbye"}).gaps[0]
+
+
+def test_objects_that_only_one_side_renders_are_not_removed():
+    files = CHART | {"apps/web.yaml": FLUX_RELEASE % (2, "false")}
+    preview = preview_change(
+        files, {"apps/web.yaml": files["apps/web.yaml"] + "  valuesFrom: [{kind: Secret, name: a}]\n"}
+    )
+    subjects = {difference.subject for effect in preview.effects for difference in effect.differences}
+    assert "Deployment ledger-api" not in subjects
+    assert preview.gaps
+
+
+def test_a_chart_that_loses_its_last_release_is_not_deployed_anew():
+    preview = preview_change(
+        CHART | {"helmfile.yaml": HELMFILE},
+        {"helmfile.yaml": HELMFILE.replace("{name", "{installed: false, name")},
+    )
+    assert {effect.deployer for effect in preview.effects} == {"helmfile"}

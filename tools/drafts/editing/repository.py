@@ -78,6 +78,13 @@ class DraftRepository:
     def is_shared(self, path: str) -> bool:
         return is_plain_path(path) and self.named.source.wanted(self.to_source_path(path))
 
+    def is_hidden(self, repository_path: str) -> bool:
+        """Take a path from the root of the Git repository."""
+        prefix = join(self.prefix, "")
+        return not repository_path.startswith(prefix) or not self.is_shared(
+            repository_path.removeprefix(prefix)
+        )
+
     def resolve_path(self, request: str) -> str:
         """Remove the repository's name, unless it is also the name of the folder that is meant."""
         path = request.removeprefix(f"{self.name}/")

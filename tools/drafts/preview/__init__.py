@@ -7,7 +7,7 @@ a gap, and never counts as unchanged.
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from interlock.core.drafts.preview import ChangePreview, FileDiff, TerraformCheck, UnitEffect
 from interlock.core.formats.file_tree import Files
@@ -31,6 +31,7 @@ from interlock.tools.drafts.preview.warnings import (
 )
 from interlock.tools.rendering.basis.model import Evaluation
 from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.rendering.kubernetes.helmfile_templates import collect_template_reads
 from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
 from interlock.tools.terraform.loaded_workspace import Permit
 from interlock.tools.terraform.settings import TerraformSettings
@@ -98,7 +99,12 @@ class TreeComparison:
 
     @classmethod
     def from_trees(
-        cls, before: Files, after: Files, redact: RedactText, cache: CacheFolder | None = None
+        cls,
+        before: Files,
+        after: Files,
+        redact: RedactText,
+        cache: CacheFolder | None = None,
+        is_hidden: Callable[[str], bool] = lambda _path: False,
     ) -> TreeComparison:
         """Compare two trees of unredacted files. Only the files that an affected target reads are redacted.
 
@@ -120,7 +126,10 @@ class TreeComparison:
         readable_texts = {path: text for path, text in texts.items() if text is not None}
         new_texts = {file.path: extract_file_text(file.path, file.after) for file in changes}
         return cls(
-            Evaluator(readable_texts, redact=redact_text, cache=cache), changes, redact, new_texts=new_texts
+            Evaluator(readable_texts, redact=redact_text, cache=cache, is_hidden=is_hidden),
+            changes,
+            redact,
+            new_texts=new_texts,
         )
 
     def build_preview(
@@ -166,6 +175,8 @@ class TreeComparison:
         if not self.is_listing_complete:
             gaps.insert(0, f"other environments may change too: {_LATE_NOTE}")
         gaps += [f"{file.path}: {_SECRET_FILE_NOTE}" for file in self.changes if file.path in secret_paths]
+        read_paths = collect_template_reads(self.new_files, self._tree.changed_paths)
+        gaps += [f"{path}: a Helmfile template reads it with readFile" for path in sorted(read_paths)]
         return ChangePreview(
             files=tuple(
                 FileDiff(path=file.path, operation=file.operation, diff="")

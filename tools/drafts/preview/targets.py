@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, fields, is_dataclass
 from itertools import zip_longest
+from pathlib import PurePosixPath
 
+from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.tools.rendering.basis.model import Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders
 from interlock.tools.rendering.evaluator import Evaluator
@@ -40,9 +42,7 @@ class ChangedTree:
         self.base = base
         self.changed_paths = frozenset(changes)
         self._can_affect_terraform = can_terraform_read(base.files, self.changed_paths)
-        self._can_affect_others = not all(
-            path.endswith(HCL_SUFFIXES + DOCUMENT_SUFFIXES) for path in changes
-        ) or any(self.changed_paths & target.paths for target in base.kubernetes_targets)
+        self._can_affect_others = _can_affect_kubernetes(base, self.changed_paths)
         old_targets = self._group_targets(base, deadline)
         self.head = base.apply_changes(changes)
         pairs = list(self._iter_pairs(old_targets, self._group_targets(self.head, deadline)))
@@ -79,9 +79,21 @@ class ChangedTree:
         old_targets = [pair.before for pair in pairs if pair.before]
         new_targets = [pair.after for pair in pairs if pair.after]
         for pair in pairs:
+            if pair.target.deployer == "helm" and not pair.changed_paths and not (pair.before and pair.after):
+                continue  # an unchanged chart gained its first user, or lost its last one
             was_stand_in = pair.before is None or self.base.is_stand_in(pair.before, old_targets)
             if not was_stand_in or (pair.after and not self.head.is_stand_in(pair.after, new_targets)):
                 yield pair
+
+
+def _can_affect_kubernetes(base: Evaluator, paths: frozenset[str]) -> bool:
+    """Terraform code and documents count only if a chart or an overlay holds them, or a chart gains them."""
+    if not all(path.endswith(HCL_SUFFIXES + DOCUMENT_SUFFIXES) for path in paths):
+        return True
+    folders = (folder for path in paths for folder in PurePosixPath(path).parents)
+    if any(str(folder / CHART_FILE_NAME) in base.files for folder in folders):
+        return True
+    return any(paths & target.paths for target in base.kubernetes_targets)
 
 
 def _is_only_possible_reader(pair: TargetPair) -> bool:

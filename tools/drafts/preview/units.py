@@ -82,6 +82,7 @@ def compare_unit(
         unit.differences = [
             difference for difference in unit.differences if difference.before and difference.after
         ]
+    _drop_one_sided_releases(unit)
     if pair.target.deployer in TERRAFORM_DEPLOYERS:
         unit.moves = list(_iter_moves(pair.after, tree.head.files))
         _select_terraform_differences(unit, code_differences)
@@ -99,6 +100,24 @@ def compare_unit(
     if unit.gap and _has_only_prose_edits(tree, pair):
         unit.gap = ""
     return unit
+
+
+def _drop_one_sided_releases(unit: UnitComparison) -> None:
+    """The objects of a HelmRelease that only one side could render were not added or removed."""
+    for side, other in ((unit.before, unit.after), (unit.after, unit.before)):
+        other_names = {
+            f"{entry.namespace}/{entry.name}"
+            for entry in other.manifests.values()
+            if entry.kind == "HelmRelease"
+        }
+        for name, (_, release) in side.releases.items():
+            other_target, other_release = other.releases.get(name, (None, Evaluation()))
+            is_rendered_there = other_target and other_target.folder is not None and other_release.is_complete
+            if name in other_names and release.manifests and not is_rendered_there:
+                unit.differences = [
+                    entry for entry in unit.differences if entry.subject not in release.manifests
+                ]
+                unit.gap = unit.gap or format_unrendered_note([f"HelmRelease {name}"])
 
 
 def _iter_branch_gaps(tree: ChangedTree, unit: UnitComparison) -> Iterator[str]:

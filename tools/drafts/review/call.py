@@ -48,7 +48,9 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         commits = resolve_range(repository.git, args.revisions.strip())
     trees = read_changed_trees(repository, repository.git, commits)
     cache = library.open_result_cache(repository.named.source)
-    comparison = TreeComparison.from_trees(trees.before, trees.after, repository.redact, cache)
+    comparison = TreeComparison.from_trees(
+        trees.before, trees.after, repository.redact, cache, repository.is_hidden
+    )
     preview = comparison.build_preview(
         workspaces=context.get_backend(Workspaces),
         permit=build_workspace_permission_check(TerraformPlan.name, context),

@@ -13,7 +13,7 @@ from posixpath import basename, dirname
 from pydantic import JsonValue
 
 from interlock.core.clusters.gitops import list_value_files
-from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
+from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files, may_file_exist
 from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
@@ -142,7 +142,7 @@ def _build_release(
             raise Unsupported(f"the values file {path} is outside the repository")
     value_files = [path for _, path in list_value_files(source)]
     if helm.get_bool("ignoreMissingValueFiles"):
-        value_files = [path for path in value_files if path in files or not is_known(path)]
+        value_files = [path for path in value_files if may_file_exist(files, path) or not is_known(path)]
     parameter_files = {
         parameter.get_text("name"): join_repository_path(folder or "", parameter.get_text("path"))
         for parameter in helm.get_children("fileParameters")

@@ -14,7 +14,13 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, NotServed, PolicyDenied
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
-from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files, skim_file
+from interlock.core.formats.file_tree import (
+    Files,
+    join_repository_path,
+    list_folder_files,
+    may_file_exist,
+    skim_file,
+)
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, split_environment
 from interlock.tools.rendering.basis.layers import (
@@ -377,7 +383,7 @@ class _State:
                     entries.append(entry)
                 elif isinstance(entry, str):
                     path = join_repository_path(self._folder, self._fill_names(entry, owner))
-                    if path in self._files or not may_be_missing or set(path) & set("{*"):
+                    if may_file_exist(self._files, path) or not may_be_missing or set(path) & set("{*"):
                         entries.append(path)
         return entries
 

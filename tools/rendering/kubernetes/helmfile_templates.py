@@ -11,14 +11,16 @@ from __future__ import annotations
 import json
 import re
 from base64 import b64decode, b64encode
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
+from posixpath import basename
 
 import yaml
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files, skim_file
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.layers import parse_first_document
 from interlock.tools.rendering.basis.model import Unsupported
@@ -112,6 +114,18 @@ def render_templates(templates: Sequence[Template], state: StateInputs) -> list[
         middle = len(templates) // 2
         return [*render_templates(templates[:middle], state), *render_templates(templates[middle:], state)]
     return list(map(RenderedText, _iter_texts(first), _iter_texts(second)))
+
+
+def collect_template_reads(files: Files, paths: Iterable[str]) -> set[str]:
+    """Return those of `paths` whose name a template passes to `readFile`. Its result is always unknown."""
+    templates = (path for path in files if path.endswith(".gotmpl") or "helmfile" in path)
+    names = {name for path in templates for name in skim_file(files, path, _list_read_names)}
+    return {path for path in paths if basename(path) in names}
+
+
+def _list_read_names(_path: str, content: bytes) -> list[str]:
+    texts = re.findall(rb'readFile[^"\n]{0,99}"([^"\n]{1,300})"', content)
+    return [basename(text.decode(errors="replace")) for text in texts]
 
 
 def hide_secret_references(text: str) -> str:
