@@ -63,9 +63,8 @@ class _RenderedRules:
     def _may_change_unseen_hook(self, unit: UnitComparison) -> bool:
         """No objects do not mean no hooks. Only a chart that lacks a remote subchart stays a gap."""
         files = self._comparison.new_files
-        if unit.pair.changed_paths.intersection(iter_secret_source_paths(files)) and not is_known(
-            sorted(_collect_hook_programs(unit.after))
-        ):
+        changes_secret_source = bool(unit.pair.changed_paths.intersection(iter_secret_source_paths(files)))
+        if changes_secret_source and not all(map(is_known, _collect_hook_programs(unit.after))):
             return True
         if not (unit.gap or unit.differences) or unit.pair.target.deployer in TERRAFORM_DEPLOYERS:
             return False

@@ -34,9 +34,22 @@ def find_rendered_owners(library: KnowledgeBase, live: LiveObject) -> tuple[list
                 candidates += _iter_candidates(tree, target, evaluation, live, paths)
             elif paths or (not has_time and target.can_have_children(evaluator.files)):
                 unrendered_units.append(target.unit)
+            if evaluator.is_evaluated(target):
+                unrendered_units += _list_unrendered_releases(evaluator.evaluate_target(target), live)
     if candidates or not unrendered_units:
         return candidates, []
     return [], [f"what {format_name_list(list(dict.fromkeys(unrendered_units)))} would render is unknown"]
+
+
+def _list_unrendered_releases(evaluation: Evaluation, live: LiveObject) -> list[str]:
+    """Return the HelmReleases that deploy to the object's namespace and whose chart was not rendered."""
+    return [
+        subject
+        for subject, manifest in evaluation.manifests.items()
+        if manifest.kind == "HelmRelease"
+        and subject not in evaluation.followed_subjects
+        and (manifest.get_string("spec", "targetNamespace") or manifest.namespace) in ("", live.namespace)
+    ]
 
 
 def _iter_candidates(

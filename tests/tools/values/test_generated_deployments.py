@@ -27,3 +27,15 @@ def test_the_comparison_notices_a_wrong_a_missing_and_an_invented_field():
     outcome = Outcome()
     compare_deployment(files, rendering, outcome)
     assert outcome.counts["value wrong"] == 3
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [
+        pytest.param(27, id="a negative zero in a Helmfile"),
+        pytest.param(210, id="a ConfigMap key that Flux sets at a path"),
+        pytest.param(826, id="the owner of an object of an unrendered HelmRelease"),
+    ],
+)
+def test_rare_inputs_agree_too(seed):
+    assert check_case(seed, asks_tools=True).faults == []

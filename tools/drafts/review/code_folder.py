@@ -26,7 +26,7 @@ def compute_resource_changes(code_files: Files, tree: ModuleTree) -> list[JsonVa
         folder_files = FolderFiles(Path("/", folder))
         real_paths = {join(folder, path): real_path for path, real_path in folder_files.real_paths.items()}
         trees.append(folder_files.open_tree(real_paths))
-    files = ChainMap(*trees)  # type: ignore[arg-type]  # nothing writes to it
+    files: Files = ChainMap(*trees)  # type: ignore[arg-type]  # nothing writes to it
     root_folder = tree.modules[0].folder
     root = TerraformRoot(
         deployer="terraform",

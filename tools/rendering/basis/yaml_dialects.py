@@ -30,7 +30,7 @@ _TEXT_TAGS = ("tag:yaml.org,2002:str", "tag:yaml.org,2002:value")
 _WORDS: dict[str, JsonValue] = {"": None, "~": None, "null": None, "true": True, "false": False}
 _OLD_WORDS: dict[str, JsonValue] = {"y": True, "yes": True, "on": True, "n": False, "no": False, "off": False}
 _INTEGER_PATTERN = re.compile(
-    r"[-+]?(?:0[xX][0-9a-fA-F]{1,16}|0[bB][01]{1,64}|0[oO]?[0-7]{1,24}|[1-9][0-9]{0,19})"
+    r"[-+]?(?:0[xX][0-9a-fA-F]{1,16}|0[bB][01]{1,64}|0[oO]?[0-7]{1,24}|0|[1-9][0-9]{0,19})"
 )
 _FLOAT_PATTERN = re.compile(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?")
 _TIME_PATTERN = re.compile(

@@ -7,13 +7,13 @@ from dataclasses import replace
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path
-from interlock.tools.rendering.basis.layers import Layer
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.basis.unknowns import COMPUTED
 from interlock.tools.rendering.kubernetes.charts import INCLUDE_CRDS, find_chart_folder
 from interlock.tools.rendering.kubernetes.deployment import DeployingObject, build_overlay
 from interlock.tools.rendering.kubernetes.helm import REMOTE_CHART_NOTE, VALUES_SUBJECT, HelmRelease
-from interlock.tools.rendering.kubernetes.helm_values import HelmInput, expand_dotted_key
+from interlock.tools.rendering.kubernetes.helm_values import HelmInput
 from interlock.tools.rendering.kubernetes.kustomize import get_flux_path
 from interlock.tools.rendering.kubernetes.substitution import read_substitution
 
@@ -63,7 +63,7 @@ def evaluate_helm_release(
         paths=frozenset(),
         release=spec.get_text("releaseName") or f"{spec.get_text('targetNamespace')}-{name}".lstrip("-"),
         namespace=spec.get_text("targetNamespace") or owner.manifest.namespace,
-        inputs=tuple(map(HelmInput.from_layer, _list_value_layers(owner, neighbours))),
+        inputs=tuple(_list_inputs(owner, neighbours)),
         options=(INCLUDE_CRDS,),
         skips_schema=bool(spec.get_bool("upgrade", "disableSchemaValidation")),
         keeps_definitions=owner.parent.keeps_definitions,
@@ -77,27 +77,37 @@ def evaluate_helm_release(
     return replace(evaluation, settings=tuple(settings), releases=releases)
 
 
-def _list_value_layers(owner: DeployingObject, neighbours: Sequence[DeployingObject]) -> list[Layer]:
+def _list_inputs(owner: DeployingObject, neighbours: Sequence[DeployingObject]) -> list[HelmInput]:
     config_maps = {
         neighbour.manifest.name: neighbour
         for neighbour in neighbours
         if neighbour.manifest.kind == "ConfigMap" and neighbour.manifest.namespace == owner.manifest.namespace
     }
     layers = []
-    path_layers = []
+    parameters = []
     for reference in owner.spec.get_children("valuesFrom"):
         name = reference.get_text("name")
         key = reference.get_text("valuesKey") or "values.yaml"
-        if target_path := reference.get_text("targetPath"):
-            path_layers.append(
-                owner.build_inline_layer(
-                    f"spec.valuesFrom[{name}].targetPath", expand_dotted_key(target_path, COMPUTED)
-                )
-            )
-        elif reference.get_text("kind") == "ConfigMap" and (config_map := config_maps.get(name)):
-            layers.append(
-                config_map.build_inline_layer(f"data.{key}", config_map.manifest.get_string("data", key))
-            )
+        config_map = config_maps.get(name) if reference.get_text("kind") == "ConfigMap" else None
+        text = config_map.manifest.get_string("data", key) if config_map else None
+        if reference.get_text("targetPath"):
+            parameters.append(_build_parameter(owner, reference, text))
+        elif config_map:
+            layers.append(config_map.build_inline_layer(f"data.{key}", text))
         else:
             raise BadInput(f"the values in {reference.get_text('kind')} {name} are unknown")
-    return [*layers, owner.build_inline_layer("spec.values", owner.spec.get_value("values")), *path_layers]
+    layers.append(owner.build_inline_layer("spec.values", owner.spec.get_value("values")))
+    return [*map(HelmInput.from_layer, layers), *parameters]
+
+
+def _build_parameter(owner: DeployingObject, reference: JsonView, text: str | None) -> HelmInput:
+    """Flux hands the text to the parser of `--set`, and a text in quotes to that of `--set-string`."""
+    name = reference.get_text("targetPath")
+    if not text:
+        parameter = HelmInput("set-string", COMPUTED, name=name)
+    elif text[0] == text[-1] and text[0] in "'\"":
+        parameter = HelmInput("set-string", text.strip("'\""), name=name)
+    else:
+        parameter = HelmInput("set", text, name=name)
+    field = f"spec.valuesFrom[{reference.get_text('name')}].targetPath"
+    return replace(parameter, layers=(owner.build_inline_layer(field, parameter.guess_parameter_values()),))
