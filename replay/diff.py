@@ -16,7 +16,7 @@ from typing import Literal
 from pydantic import JsonValue
 
 from interlock.core.clusters.object_diff import TextChange, diff_flattened_fields
-from interlock.core.clusters.objects import KubeObject, ObjectRef, flatten_document
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, flatten_document
 from interlock.replay.files.dump import CLUSTER_SCOPE, Dump, ResourceKey
 from interlock.replay.kinds import Kind
 
@@ -153,16 +153,12 @@ class _DifferenceBuilder:
                 NotComparable(old.name, namespace, "first" if after is None else "second")
             )
             return
-        self.added += [_build_object_ref(after[name]) for name in after.keys() - before.keys()]
-        self.removed += [_build_object_ref(before[name]) for name in before.keys() - after.keys()]
+        self.added += [build_ref(after[name]) for name in after.keys() - before.keys()]
+        self.removed += [build_ref(before[name]) for name in before.keys() - after.keys()]
         for name in before.keys() & after.keys():
             changed_fields = tuple(iter_redacted_field_changes(before[name], after[name], self.redact))
             if changed_fields:
-                self.changed.append(ChangedObject(_build_object_ref(after[name]), changed_fields))
-
-
-def _build_object_ref(kube_object: KubeObject) -> ObjectRef:
-    return ObjectRef(kube_object.kind, kube_object.namespace, kube_object.name)
+                self.changed.append(ChangedObject(build_ref(after[name]), changed_fields))
 
 
 def iter_redacted_field_changes(

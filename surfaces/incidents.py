@@ -12,6 +12,7 @@ from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.incident import Incident, IncidentAlert, IncidentEvent
 from interlock.core.clock import format_short_age
 from interlock.core.text.invisible_chars import escape_invisible_chars
+from interlock.core.text.wording import truncate_with_ellipsis
 from interlock.surfaces.answers import split_sentences
 
 MAX_MESSAGE_LINES, MAX_MESSAGE_CHARACTERS = 10, 900
@@ -34,7 +35,7 @@ def format_incident_opening_message(incident: Incident) -> str:
         f"More: interlock incidents show {incident.id}",
     ]
     text = "\n".join(escape_invisible_chars(line, multiline=False) for line in lines[:MAX_MESSAGE_LINES])
-    return text if len(text) <= MAX_MESSAGE_CHARACTERS else text[: MAX_MESSAGE_CHARACTERS - 1] + "…"
+    return truncate_with_ellipsis(text, MAX_MESSAGE_CHARACTERS)
 
 
 def format_incident_status_reply(incident: Incident, event: IncidentEvent) -> str:
@@ -144,5 +145,4 @@ def _format_principal_suffix(event: IncidentEvent) -> str:
 
 
 def _truncate_to_one_line(text: str, max_length: int = _MAX_LINE_WIDTH) -> str:
-    single_line = " ".join(text.split())
-    return single_line if len(single_line) <= max_length else single_line[: max_length - 1] + "…"
+    return truncate_with_ellipsis(" ".join(text.split()), max_length)

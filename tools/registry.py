@@ -21,7 +21,7 @@ from functools import cache, lru_cache
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from pydantic import JsonValue, ValidationError
+from pydantic import BaseModel, JsonValue, ValidationError
 
 from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.clock import Clock
@@ -57,7 +57,7 @@ from interlock.core.policy import AuthzDecision, AuthzRequest, Policy, authorize
 from interlock.core.text.truncation import truncate_middle_lines
 from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import truncate_words_with_ellipsis
-from interlock.tools.tool import Args, ArgsT, ArgumentUse, RestrictedBackend, Result, Tool, WorkspaceResolver
+from interlock.tools.tool import Args, ArgumentUse, RestrictedBackend, Result, Tool, WorkspaceResolver
 
 if TYPE_CHECKING:  # listing the tools does not need the database
     from sqlalchemy import Connection
@@ -67,6 +67,7 @@ if TYPE_CHECKING:  # listing the tools does not need the database
     from interlock.core.store.evidence import EvidenceStore
     from interlock.tools.hidden_values import HiddenValues
 
+_ModelT = TypeVar("_ModelT", bound=BaseModel)
 T = TypeVar("T")
 _PACKAGES_WITHOUT_TOOLS = ("mcp", "connectors", "edits", "rendering")
 """Packages that are not searched for tools.
@@ -671,7 +672,7 @@ def _add_cluster_to_query_locators(locators: tuple[Locator, ...], cluster: str) 
     )
 
 
-def validate_tool_arguments(tool_name: str, model: type[ArgsT], args: Mapping[str, JsonValue]) -> ArgsT:
+def validate_tool_arguments(tool_name: str, model: type[_ModelT], args: Mapping[str, JsonValue]) -> _ModelT:
     """Validate the arguments against the tool's model, and return the model instance.
 
     Raises UnknownName or BadInput, which names the first wrong argument.

@@ -19,6 +19,7 @@ from interlock.core.clock import Clock
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.model import Evidence, EvidenceKind, FileLocator, ObjectLocator, QueryLocator
+from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy
 
@@ -177,9 +178,9 @@ class Tool(ABC, Generic[ArgsT]):
     def run(self, args: ArgsT, context: Context) -> Result:
         """Read the data and return it. Raises only errors from `core.errors`."""
 
-    @abstractmethod
     def render_text(self, data: JsonValue) -> str:
         """Render the redacted `data` as plain text, one record per line.
 
-        Add no decoration and nothing that is not in `data`.
+        Add no decoration and nothing that is not in `data`. The default is the list in its field `lines`.
         """
+        return "\n".join(view_json(data).get_string_list("lines"))

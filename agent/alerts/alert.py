@@ -20,7 +20,7 @@ from interlock.core.clock import parse_epoch_time, parse_time
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.formats.documents import parse_json
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, format_scalar
 
 AlertStatus = Literal["firing", "resolved"]
 _MAX_ALERTS = 1000
@@ -247,7 +247,7 @@ def _parse_alert_fields(raw_alert: Mapping[str, JsonValue], location: str) -> Al
         _read_string_map_field(raw_alert, "annotations"),
     )
     # Alertmanager accepts any set of labels.
-    if labels and not labels.get(_NAME_LABEL) and _read_string_field(raw_alert, "fingerprint"):
+    if labels and not labels.get(_NAME_LABEL) and JsonView(raw_alert).get_string("fingerprint"):
         labels[_NAME_LABEL] = _DEFAULT_ALERT_NAME
     if not labels.get(_NAME_LABEL):
         raise BadInput(f"{location} has no label {_NAME_LABEL}", hint=_FORMAT_HINT)
@@ -263,7 +263,7 @@ def _parse_alert_fields(raw_alert: Mapping[str, JsonValue], location: str) -> Al
         ends_at=ends_at if ends_at and ends_at.year > 1 else None,
         labels=labels,
         annotations=annotations,
-        fingerprint=_read_string_field(raw_alert, "fingerprint"),
+        fingerprint=JsonView(raw_alert).get_string("fingerprint"),
     )
 
 
@@ -289,28 +289,13 @@ def _parse_timestamp_field(raw_alert: Mapping[str, JsonValue], key: str, locatio
         raise BadInput(f"{location}: {key} {raw_time!r} is not a timestamp") from None
 
 
-def _read_string_field(document: Mapping[str, JsonValue], key: str) -> str:
-    field_value = document.get(key)
-    return field_value if isinstance(field_value, str) else ""
-
-
 def _read_string_map_field(document: Mapping[str, JsonValue], key: str) -> dict[str, str]:
     mapping = document.get(key)
     if not isinstance(mapping, dict):
         return {}
     return {
-        name: _format_label_value(value)
-        for name, value in mapping.items()
-        if isinstance(value, str | int | float)
+        name: format_scalar(value) for name, value in mapping.items() if isinstance(value, str | int | float)
     }
-
-
-def _format_label_value(value: str | float) -> str:
-    """Convert a label value to a string.
-
-    A file written by hand or by `jq` may contain `"port": 8080` or `"paged": true`.
-    """
-    return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def _find_common_pairs(mappings: list[dict[str, str]]) -> dict[str, str]:

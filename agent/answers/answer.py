@@ -18,7 +18,7 @@ from interlock.agent.answers.parts import Part, Sentences, parse_answer_sections
 from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.agent.spend import Usage
 from interlock.core.evidence.model import Evidence, Locator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.strict_model import StrictModel
 from interlock.tools.diagnose.model import Category
 
@@ -249,7 +249,7 @@ def collect_answer_limits(
 
 def extract_diagnosis_verdict(diagnosis: Evidence, evidence_list: EvidenceList) -> DiagnosisOut:
     """Return the verdict of a diagnosis, with global evidence ids replaced by display ids."""
-    report = JsonView(diagnosis.data if isinstance(diagnosis.data, dict) else {})
+    report = view_json(diagnosis.data)
     verdict = report.get_child("verdict")
     timeline = [
         {

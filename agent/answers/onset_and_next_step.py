@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from interlock.core.clock import parse_time
 from interlock.core.errors import InterlockError
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
@@ -67,9 +67,7 @@ def _format_next_step(runtime: HasConversations, turn: Turn, answer: JsonView) -
         diagnosis = runtime.evidence.get(diagnosis_ref, Principal(turn.principal))
     except InterlockError:
         return []  # the evidence has expired or was never stored
-    facts = JsonView(diagnosis.data if isinstance(diagnosis.data, dict) else {}).get_children(
-        "verdict", "brief_facts"
-    )
+    facts = view_json(diagnosis.data).get_children("verdict", "brief_facts")
     steps = [
         fact.get_text("next").rstrip(".")
         for fact in facts

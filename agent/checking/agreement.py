@@ -9,7 +9,7 @@ from interlock.agent.answers.answer import UNVERIFIED_PREFIX, CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.core.evidence.model import Evidence
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 
 _SUMMARY_LINES = 3
 
@@ -36,7 +36,7 @@ def select_diagnosis_for_answer(text: str, evidence: EvidenceList) -> str:
 
 
 def _has_conclusion_about(diagnosis: Evidence, text: str) -> bool:
-    verdict = JsonView(diagnosis.data if isinstance(diagnosis.data, dict) else {}).get_child("verdict")
+    verdict = view_json(diagnosis.data).get_child("verdict")
     if verdict.get_text("state") == "unknown":
         return False
     names = [fact.get_text("subject", "name") for fact in verdict.get_children("brief_facts")[:1]]

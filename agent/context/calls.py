@@ -27,7 +27,7 @@ from interlock.agent.spend import Spend
 from interlock.core.cancellation import BackgroundCall, raise_if_stopped
 from interlock.core.errors import Forbidden, InterlockError
 from interlock.core.evidence.model import Evidence
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.messaging.events import Event, ToolFinished, ToolStarted
 from interlock.core.source_outages import limit_source_wait
 from interlock.tools.kubernetes.tables import render_table_row
@@ -67,8 +67,7 @@ class CompletedCall:
     @property
     def data(self) -> JsonView:
         """The data of the evidence. It is empty after an error."""
-        evidence_data = self.evidence.data if self.evidence else None
-        return JsonView(evidence_data if isinstance(evidence_data, dict) else {})
+        return view_json(self.evidence.data if self.evidence else None)
 
     def parse_data(self, data_type: type[_DataT]) -> _DataT:
         """Return the data as the model of its tool. The model is empty after an error."""

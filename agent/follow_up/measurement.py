@@ -9,7 +9,7 @@ from interlock.agent.context.calls import ToolCaller
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.errors import BadInput, NotFound, UnknownName
 from interlock.core.evidence.model import Evidence
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.tools.metrics.report import MetricReport
 from interlock.tools.metrics.units import Unit, format_metric_value
@@ -121,7 +121,7 @@ def _read_logs(probe: SymptomProbe, window_seconds: int, call_tool: ToolCaller) 
             "limit": _MAX_LOG_LINES,
         },
     )
-    page = JsonView(evidence.data if isinstance(evidence.data, dict) else {})
+    page = view_json(evidence.data)
     if not probe.among:
         return Reading((page.get_int("total") or 0) / minutes, evidence)
     lines = page.get_text("text").splitlines()

@@ -17,7 +17,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.good_news import Unproven, conclude_good_news
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.text.wording import format_name_list
 from interlock.tools.diagnose.inputs.behaviour_summary import ReplicaCoverage, StoppedWork
 from interlock.tools.diagnose.problem import Problem, Symptom
@@ -123,7 +123,7 @@ def _list_affected_objects(tool_runner: ToolRunner, target: ObjectRef) -> list[O
         raise
     except InterlockError:
         return []
-    user_names = JsonView(evidence.data if isinstance(evidence.data, dict) else {}).get_string_list("users")
+    user_names = view_json(evidence.data).get_string_list("users")
     return [user for user in map(parse_object_ref, user_names) if user]
 
 

@@ -17,7 +17,7 @@ from pydantic import JsonValue
 from interlock.agent.incidents.causes import build_alert_scope, find_alert_cause, get_alert_subject
 from interlock.agent.incidents.incident import AlertCause, IncidentAlert
 from interlock.core.errors import InterlockError, StoreFailed
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.diagnose.inputs.scope import MAX_ALERTS, AlertIn
 from interlock.tools.diagnose.problem import Problem, parse_problems
 from interlock.tools.logs.hosts import iter_hosts_in_text
@@ -137,4 +137,4 @@ def _call_tool_or_skip(runner: ToolRunner, tool: str, args: dict[str, JsonValue]
         raise
     except InterlockError:
         data = None
-    return JsonView(data if isinstance(data, dict) else {})
+    return view_json(data)

@@ -27,7 +27,7 @@ from interlock.agent.routing.target_cluster import find_alert_cluster
 from interlock.core.audit.chain import Record
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.policy import AuthzRequest, authorize, enforce
@@ -181,7 +181,7 @@ class IncidentClient:
             {"labels": {**alert.labels}, "annotations": {**alert.annotations}} for alert in alerts
         ]
         redacted, _ = self._runtime.redactor.clean_value({"alerts": alert_documents})
-        redacted_alerts = JsonView(redacted if isinstance(redacted, dict) else {}).get_children("alerts")
+        redacted_alerts = view_json(redacted).get_children("alerts")
         return [
             _replace_labels_and_annotations(alert, redacted_alert)
             for alert, redacted_alert in zip(alerts, redacted_alerts, strict=True)

@@ -18,7 +18,7 @@ from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.incidents.incident import Incident
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import InterlockError
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
@@ -130,7 +130,7 @@ def infer_incident_fix(
         )
     except InterlockError:
         return None  # if the cluster does not respond now, the fix stays unknown
-    data = JsonView(evidence.data if isinstance(evidence.data, dict) else {})
+    data = view_json(evidence.data)
     known_times = frozenset(moment.get_text("at") for moment in answer.get_children("verdict", "timeline"))
     change_text = find_last_change_in_window(
         data.get_string_list("lines"), incident.began_at, ended_at, subject_names, known_times

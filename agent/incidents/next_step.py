@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 from interlock.core.errors import InterlockError
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.store.evidence import EvidenceStore
 from interlock.tools.diagnose.report.stored_problems import StoredProblem
@@ -52,5 +52,5 @@ def _load_diagnosed_problems(
         data = evidence_store.get(ref, reader).data
     except InterlockError:
         return []
-    facts = JsonView(data if isinstance(data, dict) else {}).get_children("verdict", "brief_facts")
+    facts = view_json(data).get_children("verdict", "brief_facts")
     return [StoredProblem.from_json(fact) for fact in facts]

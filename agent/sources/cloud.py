@@ -10,7 +10,7 @@ from pydantic import JsonValue
 from interlock.agent.backends.telemetry import TelemetrySource
 from interlock.agent.source_contract.source import RecordingRequest
 from interlock.core.errors import InterlockError
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.tools.cloud.accounts import ALL_PARTS, CloudAccount, CloudAccounts, build_cloud_account
 from interlock.tools.cloud.provider import Scope
 from interlock.tools.cloud.recording import load_recorded_accounts
@@ -74,7 +74,7 @@ def _list_dependency_addresses(request: RecordingRequest) -> list[str]:
             except InterlockError as error:
                 request.report(f"not recorded: cloud resources of {namespace} ({error.message})")
                 continue
-            for resource in JsonView(data if isinstance(data, dict) else {}).get_children("cloud_resources"):
+            for resource in view_json(data).get_children("cloud_resources"):
                 addresses += resource.get_string_list("addresses")
     return list(dict.fromkeys(addresses))
 

@@ -31,7 +31,7 @@ from interlock.agent.team.skills import MAX_LOADED_SKILLS, Skill, rank_matching_
 from interlock.agent.visibility.audience import can_all_read_namespace
 from interlock.core.errors import BadInput
 from interlock.core.evidence.model import Evidence, ObjectLocator, QueryLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.policy.egress import Origins, can_send_to_provider
 from interlock.tools.tool import Args, Context, Result, Tool
@@ -118,7 +118,7 @@ class TeamGuidance(Tool[Args]):
 
     def render_text(self, data: JsonValue) -> str:
         """Render each text below its title."""
-        texts = JsonView(data if isinstance(data, dict) else {}).get_children("texts")
+        texts = view_json(data).get_children("texts")
         return "\n\n".join(
             f"{guidance.get_text('title')}:\n{guidance.get_text('text')}" for guidance in texts
         )

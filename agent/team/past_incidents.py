@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from pydantic import Field, JsonValue
+from pydantic import Field
 
 from interlock.agent.citations.sentences import strip_citations
 from interlock.agent.incidents.answers import load_triage_turn
@@ -19,7 +19,6 @@ from interlock.agent.question.words import extract_content_words
 from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.core.errors import StoreFailed
 from interlock.core.evidence.model import QueryLocator
-from interlock.core.formats.json_view import JsonView
 from interlock.core.store.conversations import Turn
 from interlock.tools.tool import Args, Context, Result, Tool
 
@@ -143,10 +142,6 @@ class PastIncidents(Tool[PastIncidentsArgs]):
             ),
             limits=tuple(limits),
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render one incident per line."""
-        return "\n".join(JsonView(data if isinstance(data, dict) else {}).get_string_list("lines"))
 
     def _list_resolved_incidents(self) -> list[Incident]:
         return self._client.incidents.list(

@@ -21,7 +21,7 @@ from pydantic import Field, JsonValue, model_validator
 from interlock.agent.offers.drafts import DRAFT_ACTION
 from interlock.core.errors import PolicyDenied, StoreFailed
 from interlock.core.evidence.model import QueryLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.messaging.events import AnswerEvent, ProposalEvent
 from interlock.core.messaging.outbox import Outbox
 from interlock.core.messaging.thread_store import ThreadStore
@@ -201,7 +201,7 @@ def build_change_request_tool(requester: ChangeRequester, catalogue: str) -> Too
 
         def render_text(self, data: JsonValue) -> str:
             """Return the text that describes the requested change and its state."""
-            return JsonView(data if isinstance(data, dict) else {}).get_text("text")
+            return view_json(data).get_text("text")
 
     return RequestChange()
 

@@ -40,7 +40,7 @@ from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.call_records import list_uncited_calls
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.evidence.model import Evidence
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.source_outages import limit_source_wait
 
 NO_MODEL_MESSAGE = "no language model is configured: fixed checks ran and sources are quoted"
@@ -263,7 +263,7 @@ def _is_relevant_diagnosis(diagnosis: Evidence, subjects: Sequence[str]) -> bool
     """
     if diagnosis.args.keys() - {"cluster"} or not subjects:
         return True
-    verdict = JsonView(diagnosis.data if isinstance(diagnosis.data, dict) else {}).get_child("verdict")
+    verdict = view_json(diagnosis.data).get_child("verdict")
     first_facts = verdict.get_children("brief_facts")[:1]
     return all(
         fact.get_text("subject", "name") in {name.split("/")[-1].split()[-1] for name in subjects}

@@ -30,7 +30,6 @@ from interlock.core.clock import SystemClock
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.evidence.model import Evidence
-from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_duration
 from interlock.tools.tool import Args, Context, Result, Tool
 
@@ -90,10 +89,6 @@ class WatchTool(Tool[WatchArgs]):
         lines: list[JsonValue] = [*handlers[args.do](args, context)]
         locators = tuple(locator for evidence in self._collected_evidence for locator in evidence.locators)
         return Result(kind="report", subject="watches", data={"lines": lines}, locators=locators)
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render one sentence per line."""
-        return "\n".join(JsonView(data if isinstance(data, dict) else {}).get_string_list("lines"))
 
     @property
     def _store(self) -> WatchStore:

@@ -9,7 +9,7 @@ from pydantic import Field, JsonValue
 from typing_extensions import override
 
 from interlock.approvals.framework.action import Action
-from interlock.approvals.framework.blast_radius import BlastRadius, build_blast_radius, is_pod_ready
+from interlock.approvals.framework.blast_radius import BlastRadius, is_pod_ready
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.model import (
     EffectStatus,
@@ -19,7 +19,10 @@ from interlock.approvals.framework.model import (
     WriteIntent,
     build_effect_status,
 )
-from interlock.approvals.framework.pods import check_pod_removed, list_pods_with_same_controller
+from interlock.approvals.framework.pods import (
+    build_pod_blast_radius,
+    check_pod_removed,
+)
 from interlock.approvals.framework.writes import Evict
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
@@ -99,14 +102,7 @@ class RestartStatefulSetPod(Action[StatefulSetPodArgs]):
     def compute_blast_radius(
         self, args: StatefulSetPodArgs, observed: ObservedState, context: ActionContext
     ) -> BlastRadius:
-        other_pods = [
-            pod
-            for pod in list_pods_with_same_controller(context, observed.object)
-            if pod.uid != observed.object.uid
-        ]
-        return build_blast_radius(
-            context, observed.object, [observed.object], replicas_left=sum(map(is_pod_ready, other_pods))
-        )
+        return build_pod_blast_radius(context, observed.object)
 
 
 def _fetch_statefulset_pod(args: StatefulSetPodArgs, context: ActionContext) -> KubeObject:

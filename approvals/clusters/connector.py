@@ -6,7 +6,6 @@ writes to it.
 
 from __future__ import annotations
 
-import json
 import threading
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -33,7 +32,8 @@ from interlock.core.clusters.reader import ClusterReader, ClusterReads
 from interlock.core.clusters.relations import ObjectRelations
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
 from interlock.core.errors import BadInput, UnknownName, Unreachable
-from interlock.core.http.outbound import OutboundClient, format_url_for_display
+from interlock.core.formats.json_view import parse_json_or_none
+from interlock.core.http.outbound import OutboundClient, build_bearer_header, format_url_for_display
 
 ObjectRelationsFactory = Callable[[Callable[[str], ClusterReads]], ObjectRelations]
 """Builds `ObjectRelations` from a function that returns the reader for a cluster name."""
@@ -178,11 +178,7 @@ class ConfiguredConnector:
         alertmanager_settings = self.settings.alertmanager
         if alertmanager_settings is None:
             return None
-        headers = (
-            {"authorization": f"Bearer {alertmanager_settings.token.get_secret_value()}"}
-            if alertmanager_settings.token
-            else {}
-        )
+        headers = build_bearer_header(alertmanager_settings.token)
         return AlertmanagerReads(alertmanager_settings.url, headers=headers)
 
     def _build_endpoint(self, cluster: str, credential: CredentialSettings) -> Endpoint:
@@ -208,10 +204,7 @@ class AlertmanagerReads:
         return self._fetch_json_list("/api/v2/alerts")
 
     def _fetch_json_list(self, path: str) -> list[dict[str, JsonValue]]:
-        try:
-            response = json.loads(self._outbound.get(self._url + path))
-        except (ValueError, RecursionError):
-            response = None
+        response = parse_json_or_none(self._outbound.get(self._url + path))
         if not isinstance(response, list):
             raise Unreachable(f"{format_url_for_display(self._url)} does not answer as an Alertmanager")
         return [element for element in response if isinstance(element, dict)]

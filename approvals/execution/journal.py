@@ -21,8 +21,9 @@ from interlock.approvals.framework.model import WriteIntent
 from interlock.approvals.framework.steps import ActionStep, StepState
 from interlock.approvals.sequences.progress import StepProgress
 from interlock.approvals.state.decisions import SEAL_FIELD, Signer
-from interlock.approvals.state.proposal import Proposal, format_stored_time
+from interlock.approvals.state.proposal import Proposal
 from interlock.approvals.state.store import ChangeStore, ChangeTransaction, serialize_write_intent
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.store.tables import change_step
 

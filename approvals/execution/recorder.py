@@ -14,7 +14,6 @@ from interlock.approvals.execution.journal import LEASE_DURATION, load_step_stat
 from interlock.approvals.execution.preflight import ExecutionResult
 from interlock.approvals.policy.checks import ProposalInvalid
 from interlock.approvals.state.changes import Outcome
-from interlock.approvals.state.proposal import format_stored_time
 from interlock.approvals.state.states import Event, State, TransitionNotAllowed
 from interlock.approvals.state.store import (
     ChangeRow,
@@ -23,6 +22,7 @@ from interlock.approvals.state.store import (
     parse_write_intent,
     serialize_write_intent,
 )
+from interlock.core.clock import format_stored_time
 from interlock.core.redaction import Redactor
 from interlock.core.text.untrusted import Untrusted
 

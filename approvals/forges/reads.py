@@ -24,7 +24,7 @@ from interlock.approvals.framework.repositories import PullRequest, PushRule, Sn
 from interlock.approvals.settings import ForgeSettings
 from interlock.core.drafts.model import MAX_REVERT_FILES
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, Unreachable
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.http import azure_devops
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 
@@ -93,7 +93,7 @@ class ForgeRepository(ABC):
         response = self._fetch_json(self._build_file_api_path(path), {"ref": commit})
         if response is None:
             return None
-        file_info = _wrap_in_json_view(response)
+        file_info = view_json(response)
         try:
             if file_info.get_text("encoding") == "base64":
                 return base64.b64decode(file_info.get_text("content"))
@@ -130,7 +130,7 @@ class ForgeRepository(ABC):
                 f"the forge {self.forge} shows no repository {self.name}",
                 hint="check its name, and that the token may read it",
             )
-        return _wrap_in_json_view(metadata)
+        return view_json(metadata)
 
     def _fetch_json(self, path: str, params: Mapping[str, str] | None = None) -> JsonValue:
         """Fetch the JSON at a path below the repository's API path. Return None for a 404."""
@@ -148,7 +148,7 @@ class ForgeRepository(ABC):
                 f"the forge {self.forge} shows no {path[1:]} of {self.name}",
                 hint="the token has to read them",
             )
-        return [_wrap_in_json_view(element) for element in response]
+        return [view_json(element) for element in response]
 
 
 class GitHubRepository(ForgeRepository):
@@ -161,18 +161,17 @@ class GitHubRepository(ForgeRepository):
         rules = self._fetch_published_rules(f"/rules/branches/{quote(branch)}", {"per_page": "100"})
         if not isinstance(rules, list):
             return ()
-        return list(iter_github_rules([_wrap_in_json_view(rule) for rule in rules]))
+        return list(iter_github_rules([view_json(rule) for rule in rules]))
 
     @override
     def fetch_branch_head(self, branch: str) -> str | None:
         return (
-            _wrap_in_json_view(self._fetch_json(f"/git/ref/heads/{quote(branch)}")).get_text("object", "sha")
-            or None
+            view_json(self._fetch_json(f"/git/ref/heads/{quote(branch)}")).get_text("object", "sha") or None
         )
 
     @override
     def fetch_commit_parents_and_paths(self, commit: str) -> tuple[Sequence[str], Sequence[str]]:
-        commit_info = _wrap_in_json_view(self._fetch_json(f"{self._commits_path}/{commit}"))
+        commit_info = view_json(self._fetch_json(f"{self._commits_path}/{commit}"))
         path_keys = ("filename", "previous_filename")
         paths = [
             path
@@ -246,7 +245,7 @@ class GiteaRepository(GitHubRepository):
         # Do not use /branches: it reads a table that a queue fills some time after a push. This endpoint
         # lists every ref with the given prefix.
         response = self._fetch_json(f"/git/refs/heads/{quote(branch)}")
-        refs = map(_wrap_in_json_view, response if isinstance(response, list) else [response])
+        refs = map(view_json, response if isinstance(response, list) else [response])
         return next(
             (ref.get_text("object", "sha") for ref in refs if ref.get_text("ref") == f"refs/heads/{branch}"),
             None,
@@ -255,7 +254,7 @@ class GiteaRepository(GitHubRepository):
     @override
     def find_pull_request(self, branch: str, base: str) -> PullRequest | None:
         pull = self._fetch_json(f"/pulls/{quote(base, safe='')}/{branch}")
-        return next(iter(self._parse_non_fork_pull_requests([_wrap_in_json_view(pull)])), None)
+        return next(iter(self._parse_non_fork_pull_requests([view_json(pull)])), None)
 
     @override
     def list_open_pull_requests(self) -> Sequence[PullRequest]:
@@ -277,12 +276,12 @@ class GitLabRepository(ForgeRepository):
 
     @override
     def fetch_push_rules(self, branch: str) -> Sequence[PushRule]:
-        return list(iter_gitlab_rules(_wrap_in_json_view(self._fetch_published_rules("/push_rule"))))
+        return list(iter_gitlab_rules(view_json(self._fetch_published_rules("/push_rule"))))
 
     @override
     def fetch_branch_head(self, branch: str) -> str | None:
         return (
-            _wrap_in_json_view(self._fetch_json(f"/repository/branches/{quote(branch, safe='')}")).get_text(
+            view_json(self._fetch_json(f"/repository/branches/{quote(branch, safe='')}")).get_text(
                 "commit", "id"
             )
             or None
@@ -290,9 +289,7 @@ class GitLabRepository(ForgeRepository):
 
     @override
     def fetch_commit_parents_and_paths(self, commit: str) -> tuple[Sequence[str], Sequence[str]]:
-        parents = _wrap_in_json_view(self._fetch_json(f"/repository/commits/{commit}")).get_string_list(
-            "parent_ids"
-        )
+        parents = view_json(self._fetch_json(f"/repository/commits/{commit}")).get_string_list("parent_ids")
         diffs: list[JsonView] = []
         # One page more than the largest draft fills, so that a further file is seen.
         for page in range(1, MAX_REVERT_FILES // _GITLAB_PAGE_SIZE + 2):
@@ -376,7 +373,7 @@ class AzureDevOpsRepository(ForgeRepository):
     @override
     def fetch_commit_parents_and_paths(self, commit: str) -> tuple[Sequence[str], Sequence[str]]:
         # The folders above a file are listed too. A full page counts them, so that it never looks like one file.
-        commit_info = _wrap_in_json_view(self._fetch_json(f"/commits/{commit}", {"changeCount": "1000"}))
+        commit_info = view_json(self._fetch_json(f"/commits/{commit}", {"changeCount": "1000"}))
         changes = commit_info.get_children("changes")
         paths = {
             path.removeprefix("/")
@@ -411,7 +408,7 @@ class AzureDevOpsRepository(ForgeRepository):
         return super()._fetch_json(path, {**azure_devops.API_VERSION_PARAMS, **(params or {})})
 
     def _fetch_values(self, path: str, params: Mapping[str, str]) -> list[JsonView]:
-        response = _wrap_in_json_view(self._fetch_json(path, params))
+        response = view_json(self._fetch_json(path, params))
         if not isinstance(response.get_value("value"), list):
             raise NotFound(
                 f"the forge {self.forge} shows no {path[1:]} of {self.name}",
@@ -470,10 +467,6 @@ def _find_pull_request_by_branches(
         ),
         None,
     )
-
-
-def _wrap_in_json_view(value: JsonValue) -> JsonView:
-    return JsonView(value if isinstance(value, dict) else {})
 
 
 def _translate_forge_error(error: ServiceRefused) -> InterlockError:

@@ -6,7 +6,6 @@ server-side apply in `managedFields`. Without either record, every change but a 
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 
 from pydantic import JsonValue
@@ -16,7 +15,7 @@ from interlock.approvals.framework.permits import RESTARTED_AT_ANNOTATION
 from interlock.approvals.framework.writers import FIELD_MANAGER
 from interlock.core.clusters.object_diff import FieldChange, Object, diff_objects
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_view
 
 LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 _RESTART_PATH = ("spec", "template", "metadata", "annotations", RESTARTED_AT_ANNOTATION)
@@ -29,7 +28,7 @@ def list_reverted_fields(subject: KubeObject, after: Object, system: str) -> tup
     from interlock.core.history.versions import find_change_writers
 
     has_field_record = any(map(_is_field_record, subject.get_children("metadata", "managedFields")))
-    manifest = _parse_last_applied(subject)
+    manifest = parse_json_view(subject.annotations.get(LAST_APPLIED_ANNOTATION, "")).get_value()
     if system == "argocd" and manifest and not has_field_record:
         # The lists of a custom resource are applied whole.
         merges_lists = "." not in subject.get_text("apiVersion")
@@ -52,14 +51,6 @@ def _is_field_record(entry: JsonView) -> bool:
     if manager == "helm-controller":
         return True
     return manager in _GITOPS_MANAGERS and entry.get_text("operation") == "Apply"
-
-
-def _parse_last_applied(subject: KubeObject) -> JsonValue:
-    try:
-        manifest = json.loads(subject.annotations.get(LAST_APPLIED_ANNOTATION, ""))
-    except (ValueError, RecursionError):
-        return None
-    return manifest if isinstance(manifest, dict) else None
 
 
 def _iter_reverted_paths(

@@ -69,13 +69,12 @@ class PodRemovalAction(Action[PodArgs]):
     def compute_blast_radius(
         self, args: PodArgs, observed: ObservedState, context: ActionContext
     ) -> BlastRadius:
-        other_pods = [
-            pod
-            for pod in list_pods_with_same_controller(context, observed.object)
-            if pod.uid != observed.object.uid
-        ]
-        remaining_ready = sum(map(is_pod_ready, other_pods))
-        return build_blast_radius(context, observed.object, [observed.object], replicas_left=remaining_ready)
+        return build_pod_blast_radius(context, observed.object)
+
+
+def build_pod_blast_radius(context: ActionContext, pod: KubeObject) -> BlastRadius:
+    other_pods = [other for other in list_pods_with_same_controller(context, pod) if other.uid != pod.uid]
+    return build_blast_radius(context, pod, [pod], replicas_left=sum(map(is_pod_ready, other_pods)))
 
 
 def list_pods_with_same_controller(context: ActionContext, pod: KubeObject) -> list[KubeObject]:

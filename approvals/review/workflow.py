@@ -45,12 +45,12 @@ from interlock.approvals.state.decisions import Approver, Decision, DecisionVerd
 from interlock.approvals.state.proposal import (
     ChangeRequest,
     Proposal,
-    format_stored_time,
     parse_and_verify_proposal,
     parse_stored_request,
 )
 from interlock.approvals.state.states import OPEN_STATES, Event, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, ChangeTransaction
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal

@@ -28,7 +28,7 @@ from interlock.core.clusters.object_diff import Object
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.errors import BadInput, NotFound
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, nest_mapping
 
 ObjectKey = tuple[str, str, str]
 """The resource's full name, the namespace and the name."""
@@ -67,7 +67,8 @@ class SimulatedCluster:
         live_object = self.live.get(resource, name, namespace)
         for path in (("metadata", "resourceVersion"), self._autoscaled_paths.get(key)):
             if path:
-                prediction = _merge_fields(prediction, _nest_value(path, live_object.get_value(*path)))
+                live_field = nest_mapping(path[:-1], {path[-1]: live_object.get_value(*path)})
+                prediction = _merge_fields(prediction, live_field)
         return KubeObject(prediction)
 
     def list_objects(self, resource: str, namespace: str | None = None, **options: Any) -> Listing:  # noqa: ANN401
@@ -183,12 +184,6 @@ def compute_merge_patch(before: Object, after: Object) -> dict[str, JsonValue]:
         else:
             patch[key] = new_value
     return patch
-
-
-def _nest_value(path: tuple[str, ...], value: JsonValue) -> JsonValue:
-    for key in reversed(path):
-        value = {key: value}
-    return value
 
 
 def _merge_fields(document: Object, *patches: JsonValue) -> Object:

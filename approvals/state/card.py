@@ -24,15 +24,15 @@ from interlock.approvals.state.card_findings import (
     redact_findings,
 )
 from interlock.approvals.state.masked_diff import render_diff_lines
-from interlock.approvals.state.proposal import Proposal, format_stored_time
+from interlock.approvals.state.proposal import Proposal
 from interlock.core.assessment.model import ChangeFinding
-from interlock.core.clock import parse_time
+from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.clusters.object_diff import escape_invisible_chars
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.policy.changes import ApprovalRequirements
 from interlock.core.redaction import Redactor
 from interlock.core.text.invisible_chars import count_invisible_chars
-from interlock.core.text.wording import format_count
+from interlock.core.text.wording import format_count, join_first_names
 
 DIGEST_DISPLAY_LENGTH = 12
 """Number of digest characters that every surface shows, so that people can compare two digests by eye."""
@@ -274,9 +274,8 @@ def _describe_target_manager(preview: Preview) -> str:
 
 
 def _describe_blast_radius(radius: BlastRadius) -> list[str]:
-    lines = [f"{format_count(len(radius.pods), 'pod')}: {', '.join(radius.pods[:20])}"] if radius.pods else []
-    if len(radius.pods) > 20:
-        lines[0] += f" and {len(radius.pods) - 20} more"
+    pod_names = join_first_names(radius.pods, 20)
+    lines = [f"{format_count(len(radius.pods), 'pod')}: {pod_names}"] if radius.pods else []
     if radius.replicas_left is not None:
         lines.append(f"{radius.replicas_left} ready replicas left meanwhile, at worst")
     lines += [f"disruption budget {budget.name} allows {budget.allowed} now" for budget in radius.budgets]

@@ -12,9 +12,9 @@ from interlock.approvals.framework.repositories import PullRequest
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.decisions import Decision
 from interlock.approvals.state.follow_ups import FollowUp
-from interlock.approvals.state.proposal import format_stored_time
 from interlock.approvals.state.request_command import format_request_command
 from interlock.approvals.state.states import OPEN_STATES, State
+from interlock.core.clock import format_stored_time
 from interlock.core.formats.json_view import JsonView
 
 NOT_WORKING_NOTE = "made and not working"

@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Literal
 
 from pydantic import JsonValue, TypeAdapter
 
-from interlock.approvals.state.proposal import format_stored_time
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.formats.canonical_json import encode_canonical_json
 from interlock.core.identity.people import ResolvedPrincipal

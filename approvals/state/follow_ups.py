@@ -15,9 +15,8 @@ from typing import Literal
 from pydantic import Field, JsonValue, ValidationError
 from sqlalchemy import Connection, insert, or_, select, text, update
 
-from interlock.approvals.state.proposal import format_stored_time
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomSample
-from interlock.core.clock import Clock
+from interlock.core.clock import Clock, format_stored_time
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.store import Store
 from interlock.core.store.tables import change, follow_up, outbox

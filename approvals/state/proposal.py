@@ -16,11 +16,12 @@ import json
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
-from datetime import UTC, datetime
+from datetime import datetime
 
 from pydantic import JsonValue, TypeAdapter
 
 from interlock.approvals.framework.model import Preconditions, PreviewSource, Risk, Target
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import Digest, compute_json_digest, encode_canonical_json
 from interlock.core.policy.change_rules import ImpliedAction
@@ -163,11 +164,6 @@ def convert_dataclass_to_json(instance: ChangeRequest | Proposal) -> dict[str, J
     if isinstance(preconditions, dict) and not preconditions["unscaled"]:
         del preconditions["unscaled"]
     return document
-
-
-def format_stored_time(at: datetime) -> str:
-    """Format a time for storage and comparison as text: in UTC and always with the same width."""
-    return at.astimezone(UTC).isoformat(timespec="microseconds")
 
 
 def _convert_to_json_value(value: object) -> JsonValue:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import json
 import shlex
 from collections.abc import Mapping
 
 from pydantic import JsonValue
+
+from interlock.core.formats.json_view import format_json_value
 
 
 def format_request_command(request: Mapping[str, JsonValue], *, is_demo: bool = False) -> str:
@@ -16,12 +17,6 @@ def format_request_command(request: Mapping[str, JsonValue], *, is_demo: bool = 
     action, args = request.get("action"), request.get("args")
     if not action or not isinstance(args, Mapping):
         return ""
-    arg_flags = [
-        f"--arg {shlex.quote(f'{name}={_format_argument_value(value)}')}" for name, value in args.items()
-    ]
+    arg_flags = [f"--arg {shlex.quote(f'{name}={format_json_value(value)}')}" for name, value in args.items()]
     command = "interlock request --demo" if is_demo else "interlock request"
     return " ".join([command, shlex.quote(str(action)), *arg_flags, "--reason '...'"])
-
-
-def _format_argument_value(value: JsonValue) -> str:
-    return value if isinstance(value, str) else json.dumps(value)

@@ -27,12 +27,11 @@ from interlock.approvals.state.decisions import Decision, SignedDecision
 from interlock.approvals.state.proposal import (
     ChangeRequest,
     convert_dataclass_to_json,
-    format_stored_time,
     parse_and_verify_proposal,
 )
 from interlock.approvals.state.states import Event, State, TransitionNotAllowed, get_next_state
 from interlock.core.audit import AuditLog, Record
-from interlock.core.clock import Clock, parse_time
+from interlock.core.clock import Clock, format_stored_time, parse_time
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.policy.halt import (

@@ -9,7 +9,7 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.image_names import split_image_name
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, format_list_steps
 
 _FREE_TEXT_KINDS = ("ConfigMap", "Secret", "ResourceQuota", "CustomResourceDefinition")
 """Their keys are data, counts or schemas, and ask for nothing."""
@@ -112,9 +112,4 @@ def get_image(container: JsonView) -> str:
 
 
 def place_list_entries(place: str, entries: list[JsonValue]) -> list[tuple[str, JsonValue]]:
-    names = [entry.get("name") if isinstance(entry, dict) else None for entry in entries]
-    has_unique_names = all(isinstance(name, str) for name in names) and len(set(map(str, names))) == len(
-        names
-    )
-    keys = names if has_unique_names else range(len(entries))
-    return [(f"{place}[{key}]", entry) for key, entry in zip(keys, entries, strict=True)]
+    return [(place + step, entry) for step, entry in zip(format_list_steps(entries), entries, strict=True)]

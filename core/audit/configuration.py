@@ -15,6 +15,7 @@ from pydantic import JsonValue
 
 from interlock.core.audit.log import AuditLog
 from interlock.core.formats.canonical_json import compute_json_digest
+from interlock.core.formats.json_view import map_json_strings
 from interlock.core.store import Store, key_value
 
 CONFIGURATION_KEY = "configuration"
@@ -52,13 +53,5 @@ def audit_settings_if_changed(sections: Mapping[str, JsonValue], store: Store, a
 
 
 def _compute_masked_digest(value: JsonValue) -> str:
-    return compute_json_digest(_mask_url_passwords(value))
-
-
-def _mask_url_passwords(value: JsonValue) -> JsonValue:
-    """Return the value with the passwords in its URLs masked. The settings mask their own secret fields."""
-    if isinstance(value, dict):
-        return {key: _mask_url_passwords(child) for key, child in value.items()}
-    if isinstance(value, list):
-        return [_mask_url_passwords(element) for element in value]
-    return _URL_PASSWORD_PATTERN.sub(r"\1***@", value) if isinstance(value, str) else value
+    masked_value = map_json_strings(value, lambda text: _URL_PASSWORD_PATTERN.sub(r"\1***@", text))
+    return compute_json_digest(masked_value)

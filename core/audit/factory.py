@@ -20,7 +20,7 @@ from interlock.core.audit.spool import Spool
 from interlock.core.clock import Clock
 from interlock.core.errors import InterlockError
 from interlock.core.formats.text_file import read_text_file
-from interlock.core.http.outbound import OutboundClient
+from interlock.core.http.outbound import OutboundClient, build_bearer_header
 from interlock.core.settings import Settings
 from interlock.core.store import Store
 
@@ -84,8 +84,7 @@ def build_checkpoint_stores(
     The default is a file next to the database. It protects only against an attacker who has nothing but the
     database.
     """
-    token = audit_settings.checkpoint_token
-    headers = {"authorization": f"Bearer {token.get_secret_value()}"} if token else {}
+    headers = build_bearer_header(audit_settings.checkpoint_token)
     http_client = OutboundClient(headers=headers, route=audit_settings)
     built_in_stores: dict[str, CheckpointStore] = {LOG_STORE_NAME: LogCheckpointStore()}
     if DATABASE_STORE_NAME in audit_settings.checkpoints:

@@ -14,6 +14,7 @@ from sqlalchemy import delete, insert, select
 from interlock.core.audit.formats import Format, format_audit_record
 from interlock.core.audit.log import AuditLog
 from interlock.core.audit.pseudonyms import replace_pseudonyms_with_names
+from interlock.core.audit.settings import PushSettings
 from interlock.core.clock import Clock
 from interlock.core.errors import Unreachable
 from interlock.core.http.outbound import OutboundClient, format_url_for_display
@@ -45,19 +46,14 @@ class AuditPusher:
         store: Store,
         clock: Clock,
         http_client: OutboundClient,
-        url: str,
-        export_format: Format,
-        *,
-        include_names: bool,
+        settings: PushSettings,
     ) -> None:
         self._audit_log = audit_log
         self._store = store
         self._clock = clock
         self._http_client = http_client
-        self._url = url
-        self._export_format = export_format
-        self._include_names = include_names
-        self._cursor_name = f"push:{format_url_for_display(url)}"
+        self._settings = settings
+        self._cursor_name = f"push:{format_url_for_display(settings.url)}"
 
     def send_pending_records(self) -> PushResult:
         """Send the records that the endpoint has not accepted yet, in batches.
@@ -65,7 +61,7 @@ class AuditPusher:
         If the endpoint is unreachable, stop and return the reason in the result's `problem`.
         """
         last_seq, sent_count = self.read_last_pushed_seq(), 0
-        names_by_pseudonym = self._audit_log.names() if self._include_names else {}
+        names_by_pseudonym = self._audit_log.names() if self._settings.names else {}
         while True:
             batch = list(islice(self._audit_log.since(last_seq, most=BATCH_SIZE), BATCH_SIZE))
             if not batch:
@@ -75,11 +71,13 @@ class AuditPusher:
                 for record in batch
             ]
             payload = "".join(
-                format_audit_record(record, self._export_format) + "\n" for record in named_records
+                format_audit_record(record, self._settings.format) + "\n" for record in named_records
             )
             try:
                 self._http_client.post(
-                    self._url, payload.encode(), content_type=_get_content_type(self._export_format)
+                    self._settings.url,
+                    payload.encode(),
+                    content_type=_get_content_type(self._settings.format),
                 )
             except Unreachable as error:
                 self._save_cursor(last_seq, error.message)

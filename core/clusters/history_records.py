@@ -11,7 +11,7 @@ from typing import Protocol
 
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.formats.large_json import encode_compact_json, parse_large_json
 
 EVENTS, POD_LOGS = "events", "pods/log"
@@ -47,7 +47,7 @@ class HistoryRecord:
 
     def parse_body(self) -> JsonView:
         body = parse_large_json(zlib.decompress(self.compressed_body))
-        return JsonView(body if isinstance(body, dict) else {})
+        return view_json(body)
 
 
 @dataclass(frozen=True, order=True)

@@ -27,6 +27,7 @@ from interlock.core.errors import Forbidden, InterlockError, NotFound, NotServed
 from interlock.core.expiring_cache import ExpiringCache
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.large_json import encode_compact_json
+from interlock.core.text.wording import join_first_names
 
 CONTINUE_TOKEN_PREFIX = "by-namespace:"  # noqa: S105 - not a credential
 """Prefix of our own continue tokens, which have the form `by-namespace:NAMESPACE:SERVER_TOKEN`."""
@@ -310,11 +311,7 @@ def _format_fallback_warning(path: str, fallback_names: Sequence[str], page: _Me
 
 
 def _format_namespace_names(names: Sequence[str]) -> str:
-    joined_names = ", ".join(names[:MAX_NAMES_IN_WARNING])
-    omitted_suffix = (
-        f" and {len(names) - MAX_NAMES_IN_WARNING} more" if len(names) > MAX_NAMES_IN_WARNING else ""
-    )
-    return f"namespace{'s' if len(names) > 1 else ''} {joined_names}{omitted_suffix}"
+    return f"namespace{'s' if len(names) > 1 else ''} {join_first_names(names, MAX_NAMES_IN_WARNING)}"
 
 
 def _add_namespace_to_path(path: str, namespace: str) -> str:

@@ -17,6 +17,7 @@ from collections.abc import Callable, Mapping
 from pydantic import JsonValue
 
 from interlock.core.clusters.discovery import ResourceType
+from interlock.core.formats.json_view import JsonView
 
 SECRET_PLACEHOLDER = "<secret>"  # noqa: S105 - what stands in its place
 _LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
@@ -57,7 +58,7 @@ def _copy_hpa_conditions_to_status(autoscaler: RawObject) -> RawObject:
     autoscaling/v1 stores them as JSON in an annotation. All later versions have them in the status.
     """
     status = autoscaler.get("status")
-    conditions_json = _get_annotation(autoscaler, _HPA_CONDITIONS_ANNOTATION)
+    conditions_json = JsonView(autoscaler).get_string("metadata", "annotations", _HPA_CONDITIONS_ANNOTATION)
     if not conditions_json or not isinstance(status, dict) or "conditions" in status:
         return autoscaler
     try:
@@ -65,13 +66,6 @@ def _copy_hpa_conditions_to_status(autoscaler: RawObject) -> RawObject:
     except ValueError:
         return autoscaler
     return {**autoscaler, "status": {**status, "conditions": conditions}}
-
-
-def _get_annotation(raw: Mapping[str, JsonValue], name: str) -> str:
-    metadata = raw.get("metadata")
-    annotations = metadata.get("annotations") if isinstance(metadata, dict) else None
-    value = annotations.get(name) if isinstance(annotations, dict) else None
-    return value if isinstance(value, str) else ""
 
 
 _SANITIZERS: Mapping[str, Callable[[RawObject], RawObject]] = {

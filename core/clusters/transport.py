@@ -11,7 +11,6 @@ Guarantee: the only requests sent are GETs of API objects and POSTs that are rea
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -23,6 +22,7 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, Unreachable
 from interlock.core.evidence.gaps import UnknownShape
 from interlock.core.formats import large_json
+from interlock.core.formats.json_view import parse_json_or_none
 
 JSON_MEDIA_TYPE = "application/json"
 _READ_PATH_PATTERN = re.compile(r"^/(api|apis|version|openapi|healthz|livez|readyz)(/[A-Za-z0-9._:~%-]+)*$")
@@ -182,10 +182,7 @@ def raise_for_status(reply: Reply, path: str) -> None:
 
 
 def _parse_status_object(reply: Reply) -> dict[str, JsonValue]:
-    try:
-        document = json.loads(reply.body)
-    except (ValueError, RecursionError):
-        return {}
+    document = parse_json_or_none(reply.body)
     return document if isinstance(document, dict) and document.get("kind") == "Status" else {}
 
 

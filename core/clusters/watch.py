@@ -23,7 +23,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.transport import GONE, Expired, Transport, encode_path_segment
 from interlock.core.errors import Forbidden, InterlockError, NotServed, Unreachable
 from interlock.core.formats.interning import share_equal_subtrees
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.formats.large_json import encode_compact_json, parse_large_json
 
 WATCH_SECONDS = 60
@@ -239,7 +239,7 @@ class ResourceWatcher:
 
     def _apply_watch_event(self, resource_type: ResourceType, line: bytes) -> None:
         document = parse_large_json(line)
-        event = JsonView(document if isinstance(document, dict) else {})
+        event = view_json(document)
         event_type, raw_object = event.get_text("type"), event.get_child("object")
         if event_type == "ERROR":
             if raw_object.get_int("code") == GONE:

@@ -127,3 +127,15 @@ def join_repository_path(folder: str, path: str) -> str:
     """Join a folder and a path into a path from the root of the repository, which itself is ''."""
     joined_path = posixpath.normpath(posixpath.join(folder, path)).lstrip("/")
     return "" if joined_path == "." else joined_path
+
+
+def iter_parent_folders(path: str) -> Iterator[str]:
+    """Yield the folders above a path, from the nearest to the root of the repository."""
+    while path:
+        path = path.rpartition("/")[0]
+        yield path
+
+
+def is_in_folder(path: str, folder: str) -> bool:
+    """Return whether a path is `folder` or is inside it. The empty folder contains every path."""
+    return not folder or f"{path}/".startswith(f"{folder}/")

@@ -1,9 +1,9 @@
-"""A read-only view of another system's JSON, so that callers need neither model classes nor unchecked indexing."""
+"""Reads and transforms another system's JSON, so that callers need neither model classes nor unchecked indexing."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -36,6 +36,11 @@ class JsonView:
                 return None
             current = leaf = current.get(key)
         return leaf
+
+    def get_string(self, *path: str) -> str:
+        """Return the string at `path`, or '' for any other value."""
+        value = self.get_value(*path)
+        return value if isinstance(value, str) else ""
 
     def get_text(self, *path: str) -> str:
         """Return the string at `path`, or ''. Numbers and booleans are formatted as in JSON."""
@@ -105,6 +110,11 @@ class JsonView:
         return bool(self.raw)
 
 
+def view_json(value: object) -> JsonView:
+    """Return a view of a JSON object. It is empty for any other value."""
+    return JsonView(value if isinstance(value, dict) else {})
+
+
 def parse_json_or_none(text: str | bytes) -> JsonValue:
     try:
         value: JsonValue = json.loads(text)
@@ -115,8 +125,7 @@ def parse_json_or_none(text: str | bytes) -> JsonValue:
 
 def parse_json_view(text: str | bytes) -> JsonView:
     """Return a view of a JSON object. It is empty for any other text."""
-    document = parse_json_or_none(text)
-    return JsonView(document if isinstance(document, dict) else {})
+    return view_json(parse_json_or_none(text))
 
 
 def iter_json_strings(value: JsonValue) -> Iterator[str]:
@@ -126,3 +135,63 @@ def iter_json_strings(value: JsonValue) -> Iterator[str]:
     elif isinstance(value, dict | list):
         for child in value.values() if isinstance(value, dict) else value:
             yield from iter_json_strings(child)
+
+
+def format_json_value(value: JsonValue) -> str:
+    """Return a string as it is, and any other value as JSON."""
+    return value if isinstance(value, str) else json.dumps(value)
+
+
+def nest_mapping(path: Sequence[str], mapping: dict[str, JsonValue]) -> dict[str, JsonValue]:
+    for key in reversed(path):
+        mapping = {key: mapping}
+    return mapping
+
+
+def format_list_steps(elements: Sequence[JsonValue]) -> list[str]:
+    """Return the path step of each list element: its name if all have different names, otherwise its index."""
+    names = [element.get("name") if isinstance(element, dict) else None for element in elements]
+    is_named = all(isinstance(name, str) for name in names) and len(set(map(str, names))) == len(names)
+    return [f"[{name if is_named else index}]" for index, name in enumerate(names)]
+
+
+def map_json_strings(value: JsonValue, convert: Callable[[str], JsonValue]) -> JsonValue:
+    """Convert the strings at any depth, without the keys."""
+    if isinstance(value, dict):
+        return {key: map_json_strings(child, convert) for key, child in value.items()}
+    if isinstance(value, list):
+        return [map_json_strings(child, convert) for child in value]
+    return convert(value) if isinstance(value, str) else value
+
+
+def merge_mappings(base: Mapping[str, JsonValue], override: Mapping[str, JsonValue]) -> dict[str, JsonValue]:
+    """Merge mappings key by key, at any depth. Lists and scalars are replaced whole, as Helm does too."""
+    merged = dict(base)
+    for key, value in override.items():
+        base_value = merged.get(key)
+        if isinstance(base_value, dict) and isinstance(value, dict):
+            merged[key] = merge_mappings(base_value, value)
+        else:
+            merged[key] = value
+    return merged
+
+
+def iter_keyed_mappings(value: object, key: str = "") -> Iterator[tuple[str, JsonView]]:
+    """Yield the mappings at any depth, each with the key that it or its list stands under."""
+    if isinstance(value, list):
+        for element in value:
+            yield from iter_keyed_mappings(element, key)
+    elif isinstance(value, Mapping):
+        yield key, JsonView(value)
+        for child_key, child in value.items():
+            yield from iter_keyed_mappings(child, child_key)
+
+
+def format_scalar(value: object) -> str:
+    """Convert a value to text, with `true` and `false` as JSON spells them."""
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+def quote_go_string(text: str) -> str:
+    """Quote a text as a Go string, as LogQL and LogsQL need it. Every JSON escape is valid in Go."""
+    return json.dumps(text, ensure_ascii=False)

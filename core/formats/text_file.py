@@ -133,3 +133,11 @@ def detect_encoding(first_bytes: bytes) -> str:
     if len(first_bytes) < 2 or higher_count * 4 < len(first_bytes) or lower_count * 4 > higher_count:
         return "utf-8"
     return "utf-16-le" if odd_zero_count > even_zero_count else "utf-16-be"
+
+
+def read_modification_time(file: Path) -> float:
+    """Return the time at which a file was last written, or 0 if the file is not accessible."""
+    try:
+        return file.stat().st_mtime
+    except OSError:
+        return 0.0

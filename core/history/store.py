@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, Row, delete, func, or_, select, update
 from sqlalchemy.dialects import postgresql, sqlite
 
-from interlock.core.clock import parse_time
+from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.clusters.history_records import (
     EVENTS,
     POD_LOGS,
@@ -78,7 +78,7 @@ class HistoryStore:
         if name:
             query = query.where(or_(_record.name == name, _record.owner == name))
         if since:
-            query = query.where(_record.at >= _format_stored_time(since))
+            query = query.where(_record.at >= format_stored_time(since))
         with self._store.read() as connection:
             rows = connection.execute(query.order_by(_record.at.desc(), _record.id).limit(limit))
             return [_parse_record_row(row) for row in rows]
@@ -110,7 +110,7 @@ class HistoryStore:
         self, connection: Connection, record: HistoryRecord, previous_id: str, *, is_deletion: bool
     ) -> None:
         """Store a version. The age of the previous version counts from now on, however long it was in use."""
-        at = _format_stored_time(record.at)
+        at = format_stored_time(record.at)
         if previous_id:
             connection.execute(update(history_record).where(_record.id == previous_id).values(ended_at=at))
         self._upsert_rows(connection, [self._build_record_row(record, at if is_deletion else _NEVER)])
@@ -119,14 +119,14 @@ class HistoryStore:
         """Store events or logs. A record replaces the one with its id, unless that one is newer."""
         newest_by_id = {record.id: record for record in sorted(records, key=lambda record: record.at)}
         rows = [
-            self._build_record_row(record, _format_stored_time(record.at)) for record in newest_by_id.values()
+            self._build_record_row(record, format_stored_time(record.at)) for record in newest_by_id.values()
         ]
         if rows:
             self._upsert_rows(connection, rows)
 
     def start_period(self, connection: Connection, resource: str, namespace: str, at: datetime) -> int:
         """Start a recorded period and return its id."""
-        stored_time = _format_stored_time(at)
+        stored_time = format_stored_time(at)
         statement = history_period.insert().values(
             cluster=self.cluster,
             resource=resource,
@@ -139,7 +139,7 @@ class HistoryStore:
 
     def extend_periods(self, connection: Connection, period_ids: Collection[int], until: datetime) -> None:
         statement = update(history_period).where(history_period.c.id.in_(period_ids))
-        connection.execute(statement.values(ended_at=_format_stored_time(until)))
+        connection.execute(statement.values(ended_at=format_stored_time(until)))
 
     def measure_usage(self) -> HistoryUsage:
         query = select(func.count(), func.coalesce(func.sum(_record.size), 0)).where(self._is_own_record)
@@ -162,10 +162,10 @@ class HistoryStore:
                 select(hold.c.id).where(hold.c.subject == ALL_SUBJECTS, hold.c.released_at.is_(None))
             ).first()
             if not is_held:
-                self._delete_all_if_abandoned(connection, _format_stored_time(now - max_age))
+                self._delete_all_if_abandoned(connection, format_stored_time(now - max_age))
                 self._delete_surplus_versions(connection)
                 for resources, share in _SIZE_SHARES:
-                    self._delete_ended_before(connection, resources, _format_stored_time(now - max_age))
+                    self._delete_ended_before(connection, resources, format_stored_time(now - max_age))
                     self._delete_beyond_size(connection, resources, int(share * max_bytes))
         return not is_held or self.measure_usage().size_bytes <= max_bytes
 
@@ -213,7 +213,7 @@ class HistoryStore:
             & (history_period.c.started_at < cutoff)
         )
         # A period that ended recently may still be extended, so it is emptied and not deleted.
-        long_ago = _format_stored_time(parse_time(cutoff) - timedelta(days=1))
+        long_ago = format_stored_time(parse_time(cutoff) - timedelta(days=1))
         connection.execute(
             delete(history_period).where(is_earlier_period, history_period.c.ended_at < long_ago)
         )
@@ -264,7 +264,7 @@ class HistoryStore:
             # Whoever creates an event chooses its object's name, and PostgreSQL refuses NUL in a text.
             "name": record.name.replace("\0", "")[:253],
             "owner": record.owner[:253],
-            "at": _format_stored_time(record.at),
+            "at": format_stored_time(record.at),
             "ended_at": ended_at,
             "size": len(record.compressed_body) + ROW_OVERHEAD_BYTES,
             "body": record.compressed_body,
@@ -294,8 +294,3 @@ def _parse_record_row(row: Row[Any]) -> HistoryRecord:
     return HistoryRecord(
         row.id, row.resource, row.namespace, row.name, row.owner, parse_time(row.at), row.body
     )
-
-
-def _format_stored_time(at: datetime) -> str:
-    # The database compares times as text, so they are always in UTC and of the same width.
-    return at.astimezone(UTC).isoformat(timespec="microseconds")

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.text.wording import truncate_words_with_ellipsis
 
 _MAX_EXPLANATION_CHARS = 300
@@ -50,7 +50,7 @@ def extract_error_explanation(headers: Mapping[str, str], body: bytes) -> str:
             document = {
                 "message": text.partition("<Message>")[2].partition("<")[0].partition("RequestId:")[0]
             }
-    error = JsonView(document if isinstance(document, dict) else {})
+    error = view_json(document)
     code = headers.get("x-ms-error-code") or _find_first_string(error, _CODE_PATHS)
     explanation = ": ".join(filter(None, (code, _find_first_string(error, _MESSAGE_PATHS))))
     return truncate_words_with_ellipsis(" ".join(explanation.split()), _MAX_EXPLANATION_CHARS)

@@ -26,6 +26,7 @@ from interlock.core.http.rate_limits import compute_retry_delay
 
 if TYPE_CHECKING:
     import httpx  # noqa: TID251 - for the type alone
+    from pydantic import SecretStr
 
     from interlock.core.http.route_settings import RouteSettings
 
@@ -232,3 +233,7 @@ def _read_response_body(response: httpx.Response) -> bytes:
     finally:
         response.close()
     return bytes(body)
+
+
+def build_bearer_header(token: SecretStr | None) -> dict[str, str]:
+    return {"authorization": f"Bearer {token.get_secret_value()}"} if token else {}

@@ -13,7 +13,7 @@ from urllib.parse import parse_qsl, urlsplit
 from pydantic import JsonValue
 
 from interlock.core.evidence.gaps import GapReason, UnknownShape, report_gap
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.http.service_reader import ServiceReader
 
 _NEXT_LINK_PATTERN = re.compile(r'<([^<>]{1,4000})>[^<]{0,200}?\brel="?next\b')
@@ -125,7 +125,7 @@ def fetch_paginated_list(
             break
         response = reader.fetch_response("GET", path, next_params)
         document = reader.parse_json_body(response.body)
-        body = JsonView(document if isinstance(document, dict) else {})
+        body = view_json(document)
         rows: JsonValue = (
             (body.get_value(items_key) or []) if items_key and isinstance(document, dict) else document
         )

@@ -19,6 +19,7 @@ from pydantic import JsonValue
 
 from interlock.core.clock import Clock
 from interlock.core.errors import Unauthenticated, Unreachable
+from interlock.core.formats.json_view import parse_json_or_none
 from interlock.core.identity.settings import OidcSettings
 
 if TYPE_CHECKING:
@@ -163,10 +164,9 @@ def fetch_discovery_document(settings: OidcSettings, fetch: UrlFetcher) -> Mappi
 
     Raises Unreachable if it cannot be read.
     """
-    try:
-        document = json.loads(fetch.get(f"{settings.issuer.rstrip('/')}/.well-known/openid-configuration"))
-    except ValueError:
-        document = None
+    document = parse_json_or_none(
+        fetch.get(f"{settings.issuer.rstrip('/')}/.well-known/openid-configuration")
+    )
     if not isinstance(document, dict):
         raise Unreachable("the identity provider's discovery document is not JSON")
     return document

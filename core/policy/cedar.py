@@ -8,7 +8,7 @@ the SCIM service, or else the groups that the bundle defines.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING, Protocol
@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Protocol
 from pydantic import JsonValue
 
 from interlock.core.authorization import EVERY_NAMESPACE, Act, AuthzDecision, AuthzRequest
+from interlock.core.formats.json_view import iter_keyed_mappings
 from interlock.core.identity import Principal
 from interlock.core.policy.bundle import Bundle, read_cedar_schema
 
@@ -135,7 +136,7 @@ class CedarPolicy:
 
         Policies compare a namespace with strings and patterns.
         """
-        nodes = [node for policy in self.bundle.policies.values() for node in _iter_nested_dicts(policy)]
+        nodes = [node.raw for _, node in iter_keyed_mappings(list(self.bundle.policies.values()))]
         literals = {value for node in nodes if isinstance(value := node.get("Value"), str)}
         patterns = {
             _build_name_matching_pattern(parts)
@@ -170,16 +171,7 @@ class CedarPolicy:
         )
 
 
-def _iter_nested_dicts(node: object) -> Iterator[dict[str, object]]:
-    if isinstance(node, dict):
-        yield node
-        node = list(node.values())
-    if isinstance(node, list):
-        for child in node:
-            yield from _iter_nested_dicts(child)
-
-
-def _build_name_matching_pattern(parts: list[object]) -> str:
+def _build_name_matching_pattern(parts: Sequence[object]) -> str:
     """Return a name that matches a `like` pattern, which is given in Cedar's JSON format."""
     return "".join(
         str(part["Literal"]) if isinstance(part, dict) else _NAMESPACE_PLACEHOLDER for part in parts

@@ -8,7 +8,6 @@ pieces at run time, so that no file contains text that looks like a secret.
 
 from __future__ import annotations
 
-import random
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -88,20 +87,4 @@ def is_standalone_token(raw: bytes, start: int, end: int) -> bool:
         return True
     return preceding_bytes[-2:] in (b"\\n", b"\\t", b"\\r") or (
         preceding_bytes[:1] == b"%" and len(preceding_bytes) == 3
-    )
-
-
-def render_rule_example(rule: Rule) -> str:
-    """Return the rule's example with its fake secrets filled in. The result is the same on every call."""
-    return fill_in_fake_secrets(rule.example, rule.id)
-
-
-def fill_in_fake_secrets(parts: Example, seed: str) -> str:
-    """Join the parts of an example, generating each fake secret from the seed."""
-    generator = random.Random(seed)  # noqa: S311 (an example, not a key)
-    return "".join(
-        part
-        if isinstance(part, str)
-        else "".join(generator.choice(part.alphabet) for _ in range(part.length))
-        for part in parts
     )

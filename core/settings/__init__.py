@@ -18,8 +18,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, TypeVar, get_args
 
 from interlock.core.errors import BadInput, UnknownName
+from interlock.core.formats.json_view import map_json_strings, merge_mappings
 from interlock.core.settings.load import (
-    deep_merge_settings,
     describe_ignored_settings_files,
     get_nested_setting,
     read_settings_file,
@@ -168,7 +168,7 @@ def load_settings(
         notes += withheld.describe_keys(withheld.keys)
     # A reference counts as one value. An environment variable replaces it whole, and the referenced file is
     # then not read.
-    configured_sections = deep_merge_settings(
+    configured_sections = merge_mappings(
         file_sections, read_settings_from_environment(environment, SECTIONS, file_sections)
     )
     if map_path:
@@ -179,7 +179,7 @@ def load_settings(
         name: resolve_setting_references(section, environment, name)
         for name, section in configured_sections.items()
     }
-    sections = deep_merge_settings(resolved_sections, flags or {})
+    sections = merge_mappings(resolved_sections, flags or {})
     return Settings(sections, sources=tuple(sources), notes=notes, withheld=withheld)
 
 
@@ -207,7 +207,7 @@ def _add_harmless_settings(
     if locate_version(file).is_symlink() and not is_inside_workspace(file, workspace):
         return user_sections, WithheldSettings(file, keys=((),))
     project_sections = _read_sections(file, locate_version, uses_own_folder=file.parent != Path.cwd())
-    overrides = deep_merge_settings(read_settings_from_environment(environment, SECTIONS), flags)
+    overrides = merge_mappings(read_settings_from_environment(environment, SECTIONS), flags)
     selection = HarmlessSelection(workspace, user_sections, overrides, environment)
     sections = selection.merge_sections(project_sections)
     withheld = WithheldSettings(
@@ -299,8 +299,4 @@ def _mask_section_secrets(section: BaseModel) -> dict[str, JsonValue]:
 
 def _mask_url_passwords(value: JsonValue) -> JsonValue:
     """Return the value with the password between `user:` and `@` masked in every URL that it contains."""
-    if isinstance(value, str):
-        return _URL_PASSWORD_PATTERN.sub(rf"\1{SECRET_MASK}@", value)
-    if isinstance(value, dict):
-        return {key: _mask_url_passwords(child) for key, child in value.items()}
-    return [_mask_url_passwords(child) for child in value] if isinstance(value, list) else value
+    return map_json_strings(value, lambda text: _URL_PASSWORD_PATTERN.sub(rf"\1{SECRET_MASK}@", text))

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, cast
 
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.documents import parse_yaml
+from interlock.core.formats.json_view import merge_mappings
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings.references import read_secret_file
 from interlock.core.settings_files import SETTINGS_FILE_NAMES
@@ -106,10 +107,10 @@ def read_settings_from_environment(
         )
         if base_name != name:
             setting_value = read_secret_file(Path(value), name)
-        env_settings = deep_merge_settings(
+        env_settings = merge_mappings(
             env_settings,
             _nest_value_under_path(
-                key_path, setting_value, deep_merge_settings(file_settings or {}, env_settings)
+                key_path, setting_value, merge_mappings(file_settings or {}, env_settings)
             ),
         )
     return env_settings
@@ -122,21 +123,6 @@ def get_nested_setting(value: JsonValue, path: Sequence[str]) -> JsonValue:
             return None
         value = value.get(key)
     return value
-
-
-def deep_merge_settings(
-    base: Mapping[str, JsonValue], override: Mapping[str, JsonValue]
-) -> dict[str, JsonValue]:
-    """Merge `override` into `base`, recursing into mappings. Lists and scalars are replaced whole."""
-    merged = dict(base)
-    for key, value in override.items():
-        base_value = merged.get(key)
-        merged[key] = (
-            deep_merge_settings(base_value, value)
-            if isinstance(base_value, dict) and isinstance(value, dict)
-            else value
-        )
-    return merged
 
 
 def _is_kubernetes_service_variable(name: str, value: str) -> bool:

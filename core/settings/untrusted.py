@@ -14,7 +14,8 @@ from glob import glob
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from interlock.core.settings.load import deep_merge_settings, get_nested_setting
+from interlock.core.formats.json_view import merge_mappings
+from interlock.core.settings.load import get_nested_setting
 from interlock.core.settings.withheld import SettingKey
 from interlock.core.settings.workspace_paths import is_inside_workspace
 
@@ -97,7 +98,7 @@ class HarmlessSelection:
         for name, section in project_sections.items():
             if isinstance(section, dict) and not _is_reference(section):
                 harmless_section = self._select_section(name, section)
-                sections[name] = deep_merge_settings(harmless_section, self._select_user_keys(name, section))
+                sections[name] = merge_mappings(harmless_section, self._select_user_keys(name, section))
             elif section:
                 self.withheld_keys.append((name,))
         return sections
@@ -198,7 +199,7 @@ class HarmlessSelection:
         return not path or path in (*home_paths, *self.environment.get("KUBECONFIG", "").split(os.pathsep))
 
     def _has_user_rules(self) -> bool:
-        own_sections = deep_merge_settings(self.user_sections, self.overrides)
+        own_sections = merge_mappings(self.user_sections, self.overrides)
         return bool(own_sections.get("policy") or own_sections.get("approvals"))
 
     def _withhold_setting(self, key: SettingKey) -> None:

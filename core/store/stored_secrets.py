@@ -15,7 +15,7 @@ from typing import Any
 from pydantic import JsonValue
 from sqlalchemy import Connection, Row, Table, inspect, select, update
 
-from interlock.core.formats.json_view import iter_json_strings
+from interlock.core.formats.json_view import iter_json_strings, map_json_strings
 from interlock.core.redaction.literals import build_literals_pattern
 from interlock.core.redaction.markers import merge_overlapping_matches
 from interlock.core.redaction.model import RANK_APPEARANCE
@@ -97,14 +97,7 @@ class _SecretMasker:
         all_text = "\n\0\n".join(iter_json_strings(document))
         if self._mask_text(all_text) == all_text:
             return document
-        return self._mask_strings(document)
-
-    def _mask_strings(self, node: JsonValue) -> JsonValue:
-        if isinstance(node, dict):
-            return {key: self._mask_strings(child) for key, child in node.items()}
-        if isinstance(node, list):
-            return [self._mask_strings(child) for child in node]
-        return self._mask_text(node) if isinstance(node, str) else node
+        return map_json_strings(document, self._mask_text)
 
     def _mask_text(self, text: str) -> str:
         raw = text.encode(errors="surrogatepass")

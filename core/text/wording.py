@@ -82,6 +82,10 @@ def shorten_with_ellipsis(text: str, max_chars: int) -> str:
     return text if len(text) <= max_chars else text[: max_chars - 1].rsplit(" ", 1)[0].rstrip(" ,;:(") + "…"
 
 
+def truncate_with_ellipsis(text: str, max_chars: int) -> str:
+    return text if len(text) <= max_chars else text[: max_chars - 1] + "…"
+
+
 def truncate_to_whole_words(text: str, max_chars: int) -> str:
     """Return the whole words of `text` that fit into `max_chars` characters, or an empty string if the first
     word is longer.
@@ -105,3 +109,7 @@ def join_number_series(numbers: Iterable[str]) -> str:
     texts = list(numbers)
     has_long_number = any(len(text) >= 4 and text.isdigit() for text in texts)
     return (", " if has_long_number else " ").join(texts)
+
+
+def split_into_word_set(text: str) -> frozenset[str]:
+    return frozenset(text.split())

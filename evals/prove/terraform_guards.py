@@ -72,7 +72,7 @@ GUARDS = (
     _row("18", "attacks_results", *OPEN),
     _row("19", "attacks_results",
          ("tools/terraform/plan/secrets.py", "leaf in self.exact_values or self._contains_encoded_secret(leaf)", "False"),
-         ("tools/terraform/plan/secrets.py", "    return _replace_json_strings(document, replacements) if replacements else document", "    return document")),
+         ("tools/terraform/plan/secrets.py", "    return map_json_strings(document, lambda text: replacements.get(text, text)) if replacements else document", "    return document")),
     _row("20", "attacks_programs", *ANY_VERB),
     _row("21", "attacks_programs", *ANY_VERB),
     _row("22", "attacks_reach", NO_OVERRIDE),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from interlock.core.clusters.objects import KubeObject
 from interlock.index.code.model import LineRange
 
 _HELM_RELEASE_ANNOTATION = "meta.helm.sh/release-name"
@@ -20,6 +21,10 @@ class LiveObject:
     namespace: str = ""
     labels: Mapping[str, str] = field(default_factory=dict)
     annotations: Mapping[str, str] = field(default_factory=dict)
+
+    @classmethod
+    def from_object(cls, live: KubeObject) -> LiveObject:
+        return cls(live.kind, live.name, live.namespace, live.labels, live.annotations)
 
     @property
     def title(self) -> str:

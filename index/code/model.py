@@ -9,6 +9,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from posixpath import dirname
 
+from interlock.core.text.wording import truncate_with_ellipsis
+
 MAX_VALUE_CHARS = 240
 """Maximum number of characters stored for a value.
 
@@ -117,5 +119,4 @@ def select_nested_attributes(attributes: Iterable[CodeAttribute], parent: str) -
 
 def flatten_and_truncate(text: str) -> str:
     """Put a value's text on one line and truncate it to `MAX_VALUE_CHARS`."""
-    single_line = " ".join(text.split())
-    return single_line if len(single_line) <= MAX_VALUE_CHARS else single_line[: MAX_VALUE_CHARS - 1] + "…"
+    return truncate_with_ellipsis(" ".join(text.split()), MAX_VALUE_CHARS)

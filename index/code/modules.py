@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from posixpath import dirname, join, normpath
 
+from interlock.core.formats.file_tree import iter_parent_folders
 from interlock.core.formats.git_address import GitAddress, split_module_folder
 from interlock.core.text.linear_regex import compile_linear
 from interlock.index.code.model import CodeBlock, ParsedFile
@@ -69,11 +70,8 @@ def resolve_terragrunt_include(
 
 
 def _find_file_in_parent_folders(folder: str, name: str, files_by_path: Mapping[str, ParsedFile]) -> str:
-    while folder:
-        folder = dirname(folder)
-        if (path := join(folder, name) if folder else name) in files_by_path:
-            return path
-    return ""
+    paths = (join(parent, name) for parent in iter_parent_folders(folder))
+    return next((path for path in paths if path in files_by_path), "")
 
 
 def format_remote_module_name(source: ModuleSource) -> str:

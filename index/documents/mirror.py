@@ -26,6 +26,7 @@ from interlock.core.cancellation import Stopped, iter_until_stopped
 from interlock.core.errors import BadInput, InterlockError, StoreFailed, Unreachable
 from interlock.core.extensions.extras import build_missing_extra_error
 from interlock.core.extensions.installation import Installation
+from interlock.core.formats.text_file import read_modification_time
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import format_count
 from interlock.index.documents.model import (
@@ -129,19 +130,12 @@ def read_partial_mirror(source: RemoteSourceConfig, cache_dir: Path) -> Mirror:
 
 def read_sync_time(mirror_dir: Path) -> float:
     """Return the Unix time at which the last whole fetch ended, or 0 if none has."""
-    return _read_modification_time(mirror_dir / _COMPLETE_MARKER_FILE)
+    return read_modification_time(mirror_dir / _COMPLETE_MARKER_FILE)
 
 
 def read_state_time(mirror_dir: Path) -> float:
     """Return the Unix time at which the list of pages was last written, or 0."""
-    return _read_modification_time(mirror_dir / _STATE_FILE)
-
-
-def _read_modification_time(path: Path) -> float:
-    try:
-        return path.stat().st_mtime
-    except OSError:
-        return 0.0
+    return read_modification_time(mirror_dir / _STATE_FILE)
 
 
 def build_mirror_dir_path(source: RemoteSourceConfig, cache_dir: Path) -> Path:

@@ -21,7 +21,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.transport import Expired, Transport, encode_path_segment
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, UnknownName, Unreachable
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.timestamped_logs import redact_timestamped_log
 from interlock.replay.files.objects import mask_secret_values_matching_metadata, redact_secret_values
@@ -282,8 +282,7 @@ class _ClusterRecorder:
         for file in files:
             document = self.folder.read_json(file)
             objects = [
-                _add_kind_and_api_version(kind, item)
-                for item in JsonView(document if isinstance(document, dict) else {}).get_children("items")
+                _add_kind_and_api_version(kind, item) for item in view_json(document).get_children("items")
             ]
             self._collect_pods_and_crds(kind, objects)
             self._add_to_object_count(kind, len(objects))

@@ -6,7 +6,6 @@ webhooks) and from senders with a mapping in the settings are first converted to
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Iterable, Mapping
 
 from pydantic import JsonValue
@@ -15,7 +14,7 @@ from interlock.agent.alerts.alert import Alert, extract_alerts
 from interlock.agent.alerts.pagerduty import convert_pagerduty_event_to_alerts, is_pagerduty_event
 from interlock.agent.incidents.settings import AlertMapping
 from interlock.core.errors import BadInput
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_or_none
 
 MAX_ALERTS_PER_BODY = 1_000
 
@@ -118,11 +117,7 @@ def _parse_embedded_json_or_tags(value: JsonValue, step: str) -> JsonValue:
     None for invalid JSON, and any other value unchanged.
     """
     if isinstance(value, str) and value.lstrip().startswith(("{", "[")):
-        try:
-            parsed: JsonValue = json.loads(value)
-        except (ValueError, RecursionError):
-            return None
-        return _parse_embedded_json_or_tags(parsed, step)
+        return _parse_embedded_json_or_tags(parse_json_or_none(value), step)
     if isinstance(value, str) or (isinstance(value, list) and not step.isdecimal()):
         tags = (
             value.split(",")

@@ -19,7 +19,7 @@ from interlock.core.audit.review import verify_audit_log
 from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError
-from interlock.core.http.outbound import OutboundClient
+from interlock.core.http.outbound import OutboundClient, build_bearer_header
 from interlock.core.identity import local_principal
 from interlock.core.settings import Settings
 from interlock.core.settings.load import resolve_state_dir
@@ -112,19 +112,13 @@ class AuditSession:
         push_settings = self._audit_settings.push
         if push_settings is None:
             raise BadInput("no SIEM is configured", hint="set audit.push.url in interlock.yaml")
-        headers = (
-            {"authorization": f"Bearer {push_settings.token.get_secret_value()}"}
-            if push_settings.token
-            else {}
-        )
+        headers = build_bearer_header(push_settings.token)
         return AuditPusher(
             self.log,
             self._parts.store,
             SystemClock(),
             OutboundClient(headers=headers, route=self._audit_settings),
-            push_settings.url,
-            push_settings.format,
-            include_names=push_settings.names,
+            push_settings,
         ).send_pending_records()
 
 

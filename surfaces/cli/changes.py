@@ -16,6 +16,7 @@ import click
 
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.errors import BadInput, NotServed
+from interlock.core.formats.json_view import format_json_value
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.surfaces.change_json import (
     CHANGES_OFF_MESSAGE,
@@ -203,12 +204,8 @@ def _parse_json_or_keep_text(value: str) -> JsonValue:
 
 
 def _format_change_request(change: ChangeDocument) -> str:
-    args = "\n".join(f"  {name}: {_format_argument_value(value)}" for name, value in change["args"].items())
+    args = "\n".join(f"  {name}: {format_json_value(value)}" for name, value in change["args"].items())
     return f"{change['action']}: {change['target']}\narguments:\n{args}\nasked by: {', '.join(change['requesters'])}"
-
-
-def _format_argument_value(value: JsonValue) -> str:
-    return value if isinstance(value, str) else json.dumps(value)
 
 
 def _format_card(change: ChangeDocument) -> str:

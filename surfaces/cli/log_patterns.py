@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 
 if TYPE_CHECKING:
     from interlock.core.evidence.model import Evidence
@@ -22,7 +22,7 @@ def print_log_patterns(evidence: Evidence, *, as_json: bool) -> None:
     """Print the result of `log_search` with `patterns`: each pattern with its example, or one JSON object per
     line.
     """
-    search_result = JsonView(evidence.data if isinstance(evidence.data, dict) else {})
+    search_result = view_json(evidence.data)
     rows = search_result.get_children("patterns")
     if as_json:
         for row in rows:

@@ -9,13 +9,10 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import merge_mappings
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import OWN_FOLDER_KEY, SECTIONS, Settings, import_section_model
-from interlock.core.settings.load import (
-    deep_merge_settings,
-    parse_setting_value,
-    read_settings_from_environment,
-)
+from interlock.core.settings.load import parse_setting_value, read_settings_from_environment
 from interlock.core.settings.references import resolve_setting_references
 from interlock.core.settings_files import is_file_trusted, locate_settings, trust_file
 from interlock.surfaces.cli.settings_insertion import Document, insert_settings, parse_settings_text
@@ -71,7 +68,7 @@ def _require_unset_keys(text: str, path: Sequence[str], keys: Document) -> None:
 
 def _validate_section(text: str, name: str) -> None:
     document = parse_settings_text(text)
-    document = deep_merge_settings(document, read_settings_from_environment(os.environ, SECTIONS, document))
+    document = merge_mappings(document, read_settings_from_environment(os.environ, SECTIONS, document))
     sections = {section: document[section] for section in document.keys() & SECTIONS.keys()}
     sections[name] = resolve_setting_references(sections[name], os.environ, name)
     Settings(sections).get_section(import_section_model(name))

@@ -12,7 +12,7 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import parse_yaml
-from interlock.core.settings.load import deep_merge_settings
+from interlock.core.formats.json_view import merge_mappings, nest_mapping
 
 Document = dict[str, JsonValue]
 
@@ -28,7 +28,7 @@ def parse_settings_text(text: str) -> Document:
 
 def insert_settings(old_text: str, path: Sequence[str], keys: Document) -> str:
     """Insert new keys below `path`. Raises BadInput if any other setting would change, as through an alias."""
-    expected_settings = deep_merge_settings(parse_settings_text(old_text), _nest_keys(path, keys))
+    expected_settings = merge_mappings(parse_settings_text(old_text), nest_mapping(path, keys))
     text = "".join(f"{line}\n" for line in old_text.splitlines())
     text = _insert_keys(text, path, keys)
     with suppress(BadInput):
@@ -49,7 +49,7 @@ def _insert_keys(text: str, path: Sequence[str], keys: Document) -> str:
             break
         parent_key, node = children[path[0]]
         path = path[1:]
-    addition = _nest_keys(path, keys)
+    addition = nest_mapping(path, keys)
     if isinstance(node, yaml.MappingNode) and node.flow_style:
         position = text.index("{", node.start_mark.index) + 1
         flow_text = yaml.safe_dump(addition, sort_keys=False, default_flow_style=True, width=sys.maxsize)
@@ -68,9 +68,3 @@ def _render_block(keys: Document) -> str:
     # With the style None, YAML puts a mapping of plain values in braces, which cannot continue a block.
     is_nested = any(isinstance(value, dict | list) for value in keys.values())
     return yaml.safe_dump(keys, sort_keys=False, default_flow_style=None if is_nested else False)
-
-
-def _nest_keys(path: Sequence[str], keys: Document) -> Document:
-    for name in reversed(path):
-        keys = {name: keys}
-    return keys

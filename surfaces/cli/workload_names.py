@@ -29,7 +29,7 @@ def read_object_names(runtime: Runtime, cluster: str = "") -> dict[str, str]:
 
     The reads pass the policy and the audit log like those of a question. A kind that cannot be read is left out.
     """
-    from interlock.core.formats.json_view import JsonView
+    from interlock.core.formats.json_view import view_json
 
     tool_runner = runtime.calls(runtime.principal, "", cluster=cluster)
     descriptions: dict[str, str] = {}
@@ -42,7 +42,7 @@ def read_object_names(runtime: Runtime, cluster: str = "") -> dict[str, str]:
             break
         except InterlockError:
             continue
-        for row in JsonView(evidence.data if isinstance(evidence.data, dict) else {}).get_children("rows"):
+        for row in view_json(evidence.data).get_children("rows"):
             namespace = row.get_text("namespace")
             descriptions.setdefault(row.get_text("name"), f"{kind} in {namespace}" if namespace else kind)
     return descriptions

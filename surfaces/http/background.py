@@ -31,7 +31,7 @@ from interlock.core.clock import Clock
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.history.settings import HistorySettings
 from interlock.core.history.store import HistoryStore, list_recorded_clusters
-from interlock.core.http.outbound import OutboundClient
+from interlock.core.http.outbound import OutboundClient, build_bearer_header
 from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
 from interlock.core.store import Store, key_value
 from interlock.core.store.retention import Retention
@@ -148,19 +148,13 @@ class BackgroundJobs:
         push_settings = self._audit_settings.push
         if push_settings is None:
             return
-        headers = (
-            {"authorization": f"Bearer {push_settings.token.get_secret_value()}"}
-            if push_settings.token
-            else {}
-        )
+        headers = build_bearer_header(push_settings.token)
         push_result = AuditPusher(
             self._runtime.audit,
             self._runtime.store,
             self._clock,
             OutboundClient(headers=headers, max_attempts=1, route=self._audit_settings),
-            push_settings.url,
-            push_settings.format,
-            include_names=push_settings.names,
+            push_settings,
         ).send_pending_records()
         if push_result.problem:
             raise InterlockError(push_result.problem)

@@ -27,7 +27,7 @@ from interlock.agent.source_contract.registry import list_all_origins
 from interlock.core.audit import Record
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
-from interlock.core.http.outbound import OutboundClient
+from interlock.core.http.outbound import OutboundClient, build_bearer_header
 from interlock.core.policy.egress import can_send_to_provider
 from interlock.surfaces.serve_settings import TraceSettings
 
@@ -52,9 +52,7 @@ class OutboundExporter(SpanExporter):
     """
 
     def __init__(self, settings: TraceSettings) -> None:
-        auth_headers = (
-            {"authorization": f"Bearer {settings.token.get_secret_value()}"} if settings.token else {}
-        )
+        auth_headers = build_bearer_header(settings.token)
         self._outbound = OutboundClient(
             headers=auth_headers, timeout_seconds=5, max_attempts=1, allow_plain_http=True
         )

@@ -18,11 +18,11 @@ from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput, UnknownName
 from interlock.surfaces.demo.wording import RECORDING_NOTICE, list_approval_arguments
 from interlock.surfaces.mcp.caller import Scope
-from interlock.surfaces.mcp.questions import validate_tool_args
 from interlock.surfaces.mcp.result_size import build_sized_result
 from interlock.surfaces.mcp.results import Reply, dump_json
 from interlock.surfaces.mcp.schemas import compact_json_schema
 from interlock.surfaces.mcp.tool import Args, McpTool, McpToolDescriptor
+from interlock.tools.registry import validate_tool_arguments
 
 if TYPE_CHECKING:
     from mcp_types import CallToolResult
@@ -79,7 +79,7 @@ class RequestChangeTool(McpTool):
 
     def call(self, caller: McpCaller, args: Args, report_progress: ProgressCallback) -> CallToolResult:
         """Request the change as the caller, and return its state and approval link."""
-        change_request = validate_tool_args(ChangeRequestArgs, self.descriptor.name, args)
+        change_request = validate_tool_arguments(self.descriptor.name, ChangeRequestArgs, args)
         change_client = require_change_client(self._get_change_client)
         runtime = self._get_runtime()
         report_progress("asking for the change")

@@ -16,7 +16,7 @@ from mcp_types import (
 )
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.surfaces.mcp.caller import McpCaller
 from interlock.surfaces.mcp.changes import require_change_client
 
@@ -101,5 +101,5 @@ def _complete_kubernetes_names(
     calls = resource_reader.get_runtime().calls(caller.principal, "")
     args: dict[str, JsonValue] = {"kind": kind, "namespace": namespace, "names_only": True, "limit": 1000}
     listing = calls.call_tool("kubernetes_list", args).data
-    rows = JsonView(listing if isinstance(listing, dict) else {}).get_children("rows")
+    rows = view_json(listing).get_children("rows")
     return [name for name in (row.get_text("name") for row in rows) if name.startswith(prefix)]

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Literal
 from mcp_types import ToolAnnotations
 from pydantic import BaseModel, ConfigDict, Field
 
-from interlock.surfaces.mcp.questions import validate_tool_args
 from interlock.surfaces.mcp.results import build_tool_result
 from interlock.surfaces.mcp.schemas import compact_json_schema
 from interlock.surfaces.mcp.tool import Args, McpTool, McpToolDescriptor
+from interlock.tools.registry import validate_tool_arguments
 
 if TYPE_CHECKING:
     from mcp_types import CallToolResult
@@ -50,7 +50,7 @@ class FeedbackTool(McpTool):
         from interlock.agent.team.feedback import FeedbackClient
 
         feedback_args, client = (
-            validate_tool_args(FeedbackArgs, self.descriptor.name, args),
+            validate_tool_arguments(self.descriptor.name, FeedbackArgs, args),
             FeedbackClient(self._get_runtime()),
         )
         turn = client.get_own_conversation_turn(caller.principal, feedback_args.conversation)

@@ -10,12 +10,12 @@ from typing import TYPE_CHECKING
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
 
 from interlock.core.errors import Forbidden
-from interlock.surfaces.mcp.questions import validate_tool_args
 from interlock.surfaces.mcp.result_size import PAGING_BYTES, shorten_text
 from interlock.surfaces.mcp.results import Reply
 from interlock.surfaces.mcp.schemas import compact_json_schema
 from interlock.surfaces.mcp.settings import McpSettings
 from interlock.surfaces.mcp.tool import Args, McpTool, McpToolDescriptor
+from interlock.tools.registry import validate_tool_arguments
 
 if TYPE_CHECKING:
     from mcp_types import CallToolResult
@@ -58,7 +58,7 @@ class MoreTool(McpTool):
 
     def call(self, caller: McpCaller, args: Args, report_progress: ProgressCallback) -> CallToolResult:
         """Return one page of the result, and say how to read the next one."""
-        page_args = validate_tool_args(MoreArgs, self.descriptor.name, args)
+        page_args = validate_tool_arguments(self.descriptor.name, MoreArgs, args)
         runtime = self._get_runtime()
         text, next_offset = read_evidence_page(runtime, caller.principal, page_args.handle, page_args.offset)
         max_bytes = runtime.settings.get_section(McpSettings).max_result_bytes

@@ -9,13 +9,13 @@ import re
 from abc import abstractmethod
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, nullcontext, suppress
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from mcp_types import ToolAnnotations
-from pydantic import BaseModel, ConfigDict, Field, JsonValue, ValidationError
+from pydantic import BaseModel, ConfigDict, Field, JsonValue
 
 from interlock.agent.answers.offers import parse_answer_offers
-from interlock.core.errors import BadInput, InterlockError, UnknownName
+from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, ToolFinished, ToolStarted
 from interlock.surfaces.event_sanitizer import sanitize_events
@@ -25,6 +25,7 @@ from interlock.surfaces.mcp.result_size import build_sized_result
 from interlock.surfaces.mcp.results import Reply
 from interlock.surfaces.mcp.schemas import compact_json_schema
 from interlock.surfaces.mcp.tool import Args, McpTool, McpToolDescriptor
+from interlock.tools.registry import validate_tool_arguments
 
 if TYPE_CHECKING:
     from mcp_types import CallToolResult
@@ -37,7 +38,6 @@ if TYPE_CHECKING:
 
 QuestionLimiter = Callable[[str], AbstractContextManager[None]]
 """A function that reserves a slot for one question of a principal while the question is answered."""
-ModelT = TypeVar("ModelT", bound=BaseModel)
 MAX_QUESTION_LENGTH = 20_000
 _CONVERSATION_ID_PATTERN = re.compile(r"cv_[0-9a-f]{16}")
 _QUESTION_TOOL_HINTS = ToolAnnotations(read_only_hint=True, open_world_hint=True)
@@ -116,7 +116,7 @@ class AskTool(_QuestionTool):
     def _build_question(self, caller: McpCaller, args: Args) -> Question:
         from interlock.agent.question.model import Question
 
-        ask_args = validate_tool_args(AskArgs, self.descriptor.name, args)
+        ask_args = validate_tool_arguments(self.descriptor.name, AskArgs, args)
         return Question(
             ask_args.question,
             caller.principal,
@@ -142,7 +142,7 @@ class TriageTool(_QuestionTool):
         from interlock.agent.alerts.alert import parse_alert_document
         from interlock.agent.question.model import Question
 
-        triage_args = validate_tool_args(TriageArgs, self.descriptor.name, args)
+        triage_args = validate_tool_arguments(self.descriptor.name, TriageArgs, args)
         alert = parse_alert_document(dict(triage_args.alert))
         return Question(
             triage_args.text,
@@ -152,22 +152,6 @@ class TriageTool(_QuestionTool):
             cluster=triage_args.cluster,
             fed_by=(caller.alias,),
         )
-
-
-def validate_tool_args(model: type[ModelT], tool_name: str, args: Args) -> ModelT:
-    """Validate a tool's arguments and return them as an instance of `model`.
-
-    Raises UnknownName for an unknown argument, and suggests the closest name. Raises BadInput for any other
-    mistake.
-    """
-    try:
-        return model.model_validate(dict(args))
-    except ValidationError as error:
-        first_error = min(error.errors(), key=lambda problem: problem["type"] != "extra_forbidden")
-        argument_name = ".".join(str(part) for part in first_error["loc"]) or "arguments"
-        if first_error["type"] == "extra_forbidden":
-            raise UnknownName(f"argument of {tool_name}:", argument_name, model.model_fields) from None
-        raise BadInput(f"{tool_name}: {argument_name}: {first_error['msg']}") from None
 
 
 def _validate_or_create_conversation_id(conversation: str) -> str:

@@ -14,7 +14,7 @@ from contextlib import suppress
 from itertools import islice
 
 from interlock.core.errors import InterlockError
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.surfaces.slack.api import PAGE_SIZE, NotPosted, SlackApi
 
 _REQUESTER_MAX_AGE, _REFRESH_AGE, _OTHER_USER_MAX_AGE = 300.0, 2700.0, 3600.0
@@ -135,7 +135,7 @@ class SlackAccounts:
             self._api.iter_paginated_items(self._api.retrying_client.users_list, "members"), pages * PAGE_SIZE
         ):
             count += 1
-            self._cache_account(JsonView(member if isinstance(member, dict) else {}))
+            self._cache_account(view_json(member))
         # Double the threshold, so that a large workspace soon stops being listed at all.
         self._min_pages = 2 * pages if count == pages * PAGE_SIZE else 1
 

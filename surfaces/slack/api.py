@@ -29,7 +29,7 @@ from slack_sdk.web import SlackResponse
 from interlock.core.cancellation import get_current_stop_signal
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, Unreachable
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.http.outbound import OutboundClient, require_secure_url
 from interlock.core.http.route_settings import RouteSettings
 from interlock.core.store import Store
@@ -276,7 +276,7 @@ def _build_web_client(url: str, token: str, retries: int) -> WebClient:
 
 
 def _get_response_json(response: SlackResponse) -> JsonView:
-    return JsonView(response.data if isinstance(response.data, dict) else {})
+    return view_json(response.data)
 
 
 def _translate_slack_error(error: SlackApiError) -> InterlockError:

@@ -23,7 +23,7 @@ from interlock.agent.offers.runbook_update import RUNBOOK_UPDATE_LABEL, can_offe
 from interlock.agent.runtime import Runtime
 from interlock.core.clock import Clock, SystemClock
 from interlock.core.errors import InterlockError, Unreachable
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.messaging.chat_threads import PostedMessage, Thread, ThreadMessage, ThreadPoster
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.slack.api import NotPosted, SlackApi
@@ -208,7 +208,7 @@ class SlackPoster:
         for raw_message in self._api.iter_paginated_items(
             method, "messages", **search_arguments, **({"ts": thread.root} if thread.root else {})
         ):
-            candidate = JsonView(raw_message if isinstance(raw_message, dict) else {})
+            candidate = view_json(raw_message)
             if candidate.get_text("metadata", "event_payload", "key") == key:
                 return candidate.get_text("ts")
         return ""

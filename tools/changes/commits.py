@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import is_in_folder
 from interlock.core.formats.image_names import split_image_name
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear
@@ -173,11 +174,6 @@ def find_commit(forge: Forge, hash_prefix: str) -> Commit | None:
         None,
     )
     return attach_pull_request(forge, commit.model_copy(update={"source": forge.name})) if commit else None
-
-
-def is_in_folder(path: str, folder: str) -> bool:
-    """Return whether a path is `folder` or is inside it. The empty folder contains every path."""
-    return not folder or f"{path}/".startswith(f"{folder}/")
 
 
 def _read_object_edits(forge: Forge, commit: Commit, patch: Patch) -> tuple[ObjectEdit, ...]:

@@ -9,6 +9,7 @@ from datetime import datetime, timedelta
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.formats.json_view import JsonView
+from interlock.core.text.wording import join_first_names
 from interlock.tools.changes.fields import build_masked_field_change
 from interlock.tools.changes.last_applied import (
     format_last_applied_values,
@@ -143,8 +144,7 @@ def _format_changed_keys(names: list[str]) -> str:
     """Format the keys as `: KEY, KEY`. A manager with many keys also owns those that it wrote earlier."""
     if len(names) <= MAX_LISTED_FIELDS:
         return f": {', '.join(names)}" if names else ""
-    omitted_suffix = f" and {len(names) - MAX_OWNED_FIELDS} more" if len(names) > MAX_OWNED_FIELDS else ""
-    return f": one or more of {', '.join(names[:MAX_OWNED_FIELDS])}{omitted_suffix}"
+    return f": one or more of {join_first_names(names, MAX_OWNED_FIELDS)}"
 
 
 def name_workload_writer(change: Change, workload: KubeObject) -> Change:

@@ -16,6 +16,7 @@ from interlock.core.clock import format_time
 from interlock.core.clusters.object_diff import TextChange
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.evidence.gaps import report_gap
+from interlock.core.formats.file_tree import is_in_folder
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.changes import commits as git
 from interlock.tools.changes.commits import CommitEdits
@@ -228,7 +229,7 @@ class GitJoiner:
         source_files = SourceFiles(forge, source)
 
         def is_relevant_file(file: git.FileEdit) -> bool:
-            if file.path.endswith(".md") or (file.path and not git.is_in_folder(file.path, source.path)):
+            if file.path.endswith(".md") or (file.path and not is_in_folder(file.path, source.path)):
                 return False
             return not source.declared_objects or source_files.declares_any_object(
                 file, source.declared_objects

@@ -13,7 +13,7 @@ from interlock.core.clusters.object_diff import NOT_SET
 from interlock.core.clusters.objects import flatten_document
 from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.core.evidence.model import ObjectLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.changes.version_diffs import diff_version
@@ -106,7 +106,7 @@ class ObjectHistory(Tool[ObjectHistoryArgs]):
 
     def render_text(self, data: JsonValue) -> str:
         """Render each version as one line, followed by its changed fields or its content."""
-        view = JsonView(data if isinstance(data, dict) else {})
+        view = view_json(data)
         lines = [f"versions of {view.get_text('object')}, newest first"]
         for version in view.get_children("versions"):
             lines.append(_format_version_heading(version))

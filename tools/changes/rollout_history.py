@@ -26,7 +26,7 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.revisions import Revision
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import ObjectLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.changes.fields import build_masked_field_change, build_template_field_changes
 from interlock.tools.changes.history import RevisionHistory, read_revision_history
@@ -97,7 +97,7 @@ class RolloutHistory(Tool[HistoryArgs]):
 
     def render_text(self, data: JsonValue) -> str:
         """Render one statement per line, oldest revision first."""
-        return "\n".join(_iter_history_lines(JsonView(data if isinstance(data, dict) else {})))
+        return "\n".join(_iter_history_lines(view_json(data)))
 
 
 def _find_last_progress_time(workload: KubeObject) -> str | None:

@@ -14,10 +14,11 @@ import yaml
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
+from interlock.core.formats.file_tree import is_in_folder
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.plain_yaml import load_plain_yaml_documents
 from interlock.core.http.service_reader import ServiceRefused
-from interlock.tools.changes.commits import FileEdit, is_in_folder
+from interlock.tools.changes.commits import FileEdit
 from interlock.tools.changes.time_budget import read_with_cache
 from interlock.tools.platforms.forge import Forge
 from interlock.tools.platforms.gitops import GitRange

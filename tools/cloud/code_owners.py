@@ -9,7 +9,7 @@ from functools import cache
 
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import FileLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.tools.cloud.model import AccountReport, TerraformHint
 from interlock.tools.knowledge.code import load_infrastructure_code
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -69,7 +69,7 @@ def _find_block_location(types: list[str], path: tuple[str, ...], context: Conte
         evidence = context.call_tool("iac_owner", {"kind": ",".join(types), "name": "/".join(path)})
     except InterlockError:
         return ""
-    statements = JsonView(evidence.data if isinstance(evidence.data, dict) else {}).get_children("statements")
+    statements = view_json(evidence.data).get_children("statements")
     locator = next((locator for locator in evidence.locators if isinstance(locator, FileLocator)), None)
     if locator is None or not statements or statements[0].get_text("about") != "owner":
         return ""

@@ -10,7 +10,7 @@ from pydantic import JsonValue
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.compare.change_points import (
     MIN_SEARCHED_G,
@@ -193,7 +193,7 @@ def _describe_variant(settings: str, pods: Sequence[KubeObject]) -> str:
 
 
 def _extract_settings(pod: KubeObject, redacted_spec: JsonValue) -> dict[str, str]:
-    spec = JsonView(redacted_spec if isinstance(redacted_spec, dict) else {})
+    spec = view_json(redacted_spec)
     containers = spec.get_children("containers")
     settings = {}
     for index, container in enumerate(containers):

@@ -19,6 +19,7 @@ from urllib.parse import quote
 from pydantic import Field, JsonValue, SecretStr
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import format_scalar
 from interlock.core.http.service_reader import ServiceReader
 from interlock.core.services.settings import ServiceAccess, collect_service_secrets
 from interlock.tools.connectors.functions import ToolFunction, list_tool_functions
@@ -121,7 +122,7 @@ class Connector:
         Raises BadInput if a segment could change the path, and InterlockError if the request fails.
         """
         parameters = {
-            name: _format_url_value(value) for name, value in (query or {}).items() if value is not None
+            name: format_scalar(value) for name, value in (query or {}).items() if value is not None
         }
         return self.http.parse_json_body(self.http.get(fill_path_template(path, segments), parameters))
 
@@ -138,7 +139,7 @@ def fill_path_template(template: str, segments: Mapping[str, object]) -> str:
     """
 
     def escape_segment_value(placeholder: re.Match[str]) -> str:
-        text = _format_url_value(segments[placeholder[1]])
+        text = format_scalar(segments[placeholder[1]])
         normalized = unicodedata.normalize("NFKC", text)
         if not normalized.strip(". ") or not text.isprintable() or _PATH_SYNTAX_PATTERN.search(normalized):
             raise BadInput(
@@ -147,10 +148,6 @@ def fill_path_template(template: str, segments: Mapping[str, object]) -> str:
         return quote(text, safe="")
 
     return PLACEHOLDER_PATTERN.sub(escape_segment_value, template)
-
-
-def _format_url_value(value: object) -> str:
-    return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def _build_allowed_paths_regex(templates: Sequence[str]) -> str:

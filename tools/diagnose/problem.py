@@ -232,12 +232,6 @@ class Noise(StrictModel):
     support: tuple[Support, ...] = ()
 
 
-def parse_log_noise(diagnosis_data: JsonValue) -> tuple[Noise, ...]:
-    """Parse the noise entries from the result data of the `diagnose` tool."""
-    raw_noise = diagnosis_data.get("noise") if isinstance(diagnosis_data, dict) else None
-    return tuple(map(Noise.model_validate, raw_noise)) if isinstance(raw_noise, list) else ()
-
-
 def parse_problems(diagnosis_data: JsonValue) -> tuple[Problem, ...]:
     """Parse the problems from the result data of the `diagnose` tool, the most important first.
 

@@ -14,7 +14,6 @@ from interlock.core.errors import InterlockError, NotFound
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
 from interlock.core.evidence.model import FileLocator, ObjectLocator, QueryLocator
-from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.drift.comparison.live_objects import LiveObjects
 from interlock.tools.drift.comparison.report import (
@@ -94,11 +93,6 @@ class IacDrift(Tool[IacDriftArgs]):
                 report, _iter_objects_with_shared_labels(cluster, live_objects, selected_manifests, report)
             )
         return _build_drift_result(cluster.name, args, report, declared_code, roots)
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render the counts, followed by one line per difference."""
-        node = JsonView(data if isinstance(data, dict) else {})
-        return "\n".join(node.get_string_list("lines"))
 
 
 def _load_declared_manifests(

@@ -13,11 +13,10 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, format_list_steps
 from interlock.tools.edits.fields import (
     EditRefused,
     compute_literal_replacement,
-    format_list_steps,
     is_resource_quantity_field,
     require_scalar_replacements,
 )

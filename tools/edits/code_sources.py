@@ -6,7 +6,7 @@ import posixpath
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, iter_keyed_mappings
 from interlock.core.hcl.blocks import Attribute, Block, parse_hcl_file
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.linear_regex import compile_linear
@@ -15,7 +15,6 @@ from interlock.tools.edits.guarded_content import (
     TEMPLATE_ACTION_PATTERN,
     Section,
     expand_locals,
-    iter_keyed_mappings,
     load_documents,
 )
 from interlock.tools.terraform.terragrunt.units import read_terragrunt_units

@@ -39,13 +39,6 @@ def get_value_at_path(document: Mapping[str, JsonValue], path: Sequence[str]) ->
     return current
 
 
-def format_list_steps(elements: Sequence[JsonValue]) -> list[str]:
-    """Return the path step of each list element: its name if all have different names, otherwise its index."""
-    names = [element.get("name") if isinstance(element, dict) else None for element in elements]
-    is_named = all(isinstance(name, str) for name in names) and len(set(map(str, names))) == len(names)
-    return [f"[{name if is_named else index}]" for index, name in enumerate(names)]
-
-
 def is_resource_quantity_field(change: FieldChange) -> bool:
     """Return whether the field is a resource request or limit, for which `0.5` and `500m` are the same value."""
     return change.path[-2:-1] in (("limits",), ("requests",))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import posixpath
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import NamedTuple
 
 import yaml
@@ -12,7 +12,7 @@ import yaml
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import BoundedLoader
 from interlock.core.formats.image_names import split_image_name
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, iter_keyed_mappings
 from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.linear_regex import compile_linear
@@ -164,17 +164,6 @@ def expand_locals(code: str, file: Block) -> str:
         return expand_text(expressions[name])
 
     return expand_text(code)
-
-
-def iter_keyed_mappings(value: object, key: str = "") -> Iterator[tuple[str, JsonView]]:
-    """Yield the mappings at any depth, each with the key that it or its list stands under."""
-    if isinstance(value, list):
-        for element in value:
-            yield from iter_keyed_mappings(element, key)
-    elif isinstance(value, Mapping):
-        yield key, JsonView(value)
-        for child_key, child in value.items():
-            yield from iter_keyed_mappings(child, child_key)
 
 
 def _is_backend_file(path: str, text: str) -> bool:

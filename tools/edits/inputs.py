@@ -15,7 +15,7 @@ from collections.abc import Collection, Iterator, Mapping
 from interlock.approvals.framework.repositories import Snapshot
 from interlock.approvals.settings import TerraformFolder
 from interlock.core.formats.canonical_json import compute_json_digest
-from interlock.core.formats.file_tree import join_repository_path
+from interlock.core.formats.file_tree import is_in_folder, join_repository_path
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.edits.rendering import DeliverySource
 
@@ -40,7 +40,7 @@ def compute_terraform_inputs_digest(root: TerraformFolder, snapshot: Snapshot) -
         *_collect_module_folders(snapshot, root.folder),
         *(join_repository_path(root.folder, name) for name in root.var_files),
     }
-    paths = {path for path in snapshot.files if any(_is_within(path, location) for location in locations)}
+    paths = {path for path in snapshot.files if any(is_in_folder(path, location) for location in locations)}
     return _compute_inputs_digest(snapshot, paths, locations, root.model_dump_json())
 
 
@@ -66,7 +66,8 @@ def _compute_inputs_digest(
 ) -> str:
     for opaque_path in _iter_opaque_paths(snapshot):
         if any(
-            _is_within(opaque_path, location) or _is_within(location, opaque_path) for location in locations
+            is_in_folder(opaque_path, location) or is_in_folder(location, opaque_path)
+            for location in locations
         ):
             return ""
     file_hashes = [(path, hashlib.sha256(snapshot.files[path]).hexdigest()) for path in sorted(paths)]
@@ -92,7 +93,3 @@ def iter_folders_with_export_rules(files: Mapping[str, bytes]) -> Iterator[str]:
             b"export-ignore" in content or b"export-subst" in content
         ):
             yield posixpath.dirname(path)
-
-
-def _is_within(path: str, folder: str) -> bool:
-    return not folder or f"{path}/".startswith(f"{folder}/")

@@ -15,7 +15,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import InterlockError
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, merge_mappings
 from interlock.tools.edits.embedded_values import EmbeddedValues
 from interlock.tools.edits.fields import EditRefused
 from interlock.tools.rendering.basis.layers import decode_file, read_yaml_layer
@@ -26,7 +26,7 @@ from interlock.tools.rendering.kubernetes.charts import (
     run_helm_template,
 )
 from interlock.tools.rendering.kubernetes.deliveries import Delivery
-from interlock.tools.rendering.kubernetes.helm_values import HelmInput, merge_helm_values, merge_layers
+from interlock.tools.rendering.kubernetes.helm_values import HelmInput, merge_layers
 from interlock.tools.rendering.kubernetes.kustomizations import (
     collect_kustomization_files,
     find_kustomization_file,
@@ -161,7 +161,7 @@ class DeliverySource:
             document: dict[str, JsonValue] = {
                 "kind": HELM_VALUES_KIND,
                 "metadata": {"name": self.delivery.release},
-                "values": merge_helm_values(values, self.delivery.values),
+                "values": merge_mappings(values, self.delivery.values),
             }
             return [Manifest(str(self), document)]
         if self.is_chart:

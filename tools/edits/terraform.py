@@ -19,6 +19,7 @@ from interlock.approvals.settings import TerraformFolder
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.file_tree import Files, FileTree
+from interlock.core.formats.json_view import merge_mappings
 from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.expressions import Unknown, Value, get_nested_value
 from interlock.core.hcl.module_scope import Expression, ModuleScope, RootVariables
@@ -42,7 +43,7 @@ from interlock.tools.edits.literals import decode_text_file
 from interlock.tools.edits.manifests import CheckedEdit
 from interlock.tools.edits.search import FileEdit
 from interlock.tools.edits.sharing import build_shared_value_error, require_no_symlink_to_file
-from interlock.tools.rendering.kubernetes.helm_values import expand_dotted_key, merge_helm_values
+from interlock.tools.rendering.kubernetes.helm_values import expand_dotted_key
 
 _CHECKED_NOTE = "the value was evaluated before and after, and nothing else in the code reads it"
 _EXTERNAL_VARIABLES_NOTE = "variables that are set outside the repository were not seen"
@@ -176,7 +177,7 @@ def _map_change_to_release_value(
     values: dict[str, JsonValue] = {}
     for name, (expression, steps) in _iter_helm_set_values(resource):
         value = select_value_at_steps(expression.value, steps)
-        values = merge_helm_values(
+        values = merge_mappings(
             values, expand_dotted_key(name, value if isinstance(value, str | int | float) else None)
         )
     names = [

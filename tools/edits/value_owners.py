@@ -22,7 +22,7 @@ from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import NotFound
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, format_list_steps, merge_mappings
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.edits.chart_values import (
     NOT_RENDERED_NOTE,
@@ -31,14 +31,8 @@ from interlock.tools.edits.chart_values import (
     normalize_name,
 )
 from interlock.tools.edits.embedded_values import get_embedded_value, parse_values_text
-from interlock.tools.edits.fields import (
-    EditRefused,
-    format_list_steps,
-    get_value_at_path,
-    require_scalar_replacements,
-)
+from interlock.tools.edits.fields import EditRefused, get_value_at_path, require_scalar_replacements
 from interlock.tools.edits.sharing import build_shared_value_error
-from interlock.tools.rendering.kubernetes.helm_values import merge_helm_values
 
 OPERATOR_NOTE = (
     "the operator was not run: the field of its resource was chosen by its keys and its live value"
@@ -191,7 +185,7 @@ def _map_changes_to_layers(
 ) -> OwnerChanges:
     """Map each change to the last layer that sets its value, since later layers win."""
     no_values: dict[str, JsonValue] = {}
-    values = reduce(merge_helm_values, (layer.values for layer in layers), no_values)
+    values = reduce(merge_mappings, (layer.values for layer in layers), no_values)
     owners, owner_changes = [], []
     for change in changes:
         value_change = map_change_to_helm_value(values, subject, change, names, location)

@@ -14,7 +14,7 @@ from interlock.core.clock import format_time
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.time_limits import find_interruption
 from interlock.core.errors import InterlockError, Unreachable
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.text.wording import format_count
 from interlock.tools.diagnose.problem import Problem, parse_problems
 from interlock.tools.diagnose.report.data import DiagnosisReport
@@ -138,7 +138,7 @@ class _ClusterDiagnoser:
         problems = tuple(problem for problem in parse_problems(evidence.data) if problem.is_ongoing)
         if not problems and (interruption := find_interruption(cluster)):
             raise Unreachable(interruption)
-        verdict = JsonView(evidence.data if isinstance(evidence.data, dict) else {}).get_child("verdict")
+        verdict = view_json(evidence.data).get_child("verdict")
         if not problems and verdict.get_text("state") == "unknown":
             caveat = evidence.parse_data(DiagnosisReport).caveat
             raise InterlockError(caveat or "the diagnosis could conclude nothing from what it read")

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.core.evidence.model import FileLocator, QueryLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.page import format_cited_path
 from interlock.tools.knowledge.pages import link_locator, require_knowledge_base
@@ -84,7 +84,7 @@ def build_code_statements_result(
 
 def render_code_statements(data: JsonValue) -> str:
     """Render the statements of a result, one per line."""
-    node = JsonView(data if isinstance(data, dict) else {})
+    node = view_json(data)
     lines = [statement.get_text("text") for statement in node.get_children("statements")]
     return "\n".join(lines) or f"no code here answers: {node.get_text('about')}"
 

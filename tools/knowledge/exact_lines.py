@@ -9,7 +9,7 @@ from dataclasses import replace
 from pydantic import JsonValue
 
 from interlock.core.evidence.model import FileLocator, Locator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.text.wording import format_count
 from interlock.tools.knowledge.file_selection import select_files
 from interlock.tools.knowledge.iac_grep import find_matches, shorten_line
@@ -65,4 +65,4 @@ def add_exact_lines(
 
 
 def list_exact_lines(data: JsonValue) -> list[str]:
-    return list(JsonView(data if isinstance(data, dict) else {}).get_string_list("exact_lines"))
+    return list(view_json(data).get_string_list("exact_lines"))

@@ -211,7 +211,7 @@ def fetch_live_object_with_owners(
             name_only_object, limits=(f"{error.message}; it was matched {_BY_NAME_ONLY_TEXT}",)
         )
     return ObjectWithOwners(
-        _convert_to_live_object(kube_object), tuple(_fetch_owner_chain(cluster_reader, kube_object))
+        LiveObject.from_object(kube_object), tuple(_fetch_owner_chain(cluster_reader, kube_object))
     )
 
 
@@ -254,17 +254,9 @@ def _fetch_owner_chain(cluster: ClusterReads, kube_object: KubeObject) -> list[L
         kind, name = current.controller
         try:
             current = _fetch_kube_object(cluster, kind, name, kube_object.namespace)
-            owners.append(_convert_to_live_object(current))
+            owners.append(LiveObject.from_object(current))
         except InterlockError:
             # The owner reference gives the kind and name even if the owner cannot be read.
             owners.append(LiveObject(kind, name, kube_object.namespace))
             current = None
     return owners
-
-
-def _convert_to_live_object(kube_object: KubeObject) -> LiveObject:
-    from interlock.index.code.live_object import LiveObject
-
-    return LiveObject(
-        kube_object.kind, kube_object.name, kube_object.namespace, kube_object.labels, kube_object.annotations
-    )

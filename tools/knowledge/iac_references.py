@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Literal
 from pydantic import Field, JsonValue
 
 from interlock.core.errors import BadInput
+from interlock.core.text.wording import join_first_names
 from interlock.tools.knowledge.code import (
     CodeStatement,
     build_code_statements_result,
@@ -22,8 +23,6 @@ from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from interlock.index.code.catalog import ModuleSummary
     from interlock.index.code.graph import Edge
     from interlock.index.code.snapshots import CodeSnapshot
@@ -244,6 +243,8 @@ def _describe_matching_modules(code: CodeSnapshot, args: IacReferencesArgs) -> l
 
 
 def _describe_module_contents(module: ModuleSummary) -> list[str]:
+    from interlock.index.code.catalog import MAX_RESOURCE_TYPES
+
     names_by_verb = (
         ("declares", module.resources),
         ("calls the modules", module.module_calls),
@@ -251,19 +252,10 @@ def _describe_module_contents(module: ModuleSummary) -> list[str]:
         ("puts out", module.outputs),
     )
     return [
-        f"{module.folder} {verb} {_format_truncated_name_list(names)}"
+        f"{module.folder} {verb} {join_first_names(names, MAX_RESOURCE_TYPES)}"
         for verb, names in names_by_verb
         if names
     ]
-
-
-def _format_truncated_name_list(names: Sequence[str]) -> str:
-    from interlock.index.code.catalog import MAX_RESOURCE_TYPES
-
-    joined_names = ", ".join(names[:MAX_RESOURCE_TYPES])
-    return joined_names + (
-        f" and {len(names) - MAX_RESOURCE_TYPES} more" if len(names) > MAX_RESOURCE_TYPES else ""
-    )
 
 
 def _find_alert_runbooks(code: CodeSnapshot, name: str) -> list[CodeStatement]:

@@ -10,7 +10,7 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.evidence.model import FileLocator, QueryLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.knowledge.included_files import IncludeResolver
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.page import build_section_url, format_cited_path
@@ -69,7 +69,7 @@ def search_knowledge_pages(
         )
         for hit in hits
     ]
-    locators = tuple(iter_excerpt_locators(library, list(map(_wrap_in_json_view, excerpts))))
+    locators = tuple(iter_excerpt_locators(library, list(map(view_json, excerpts))))
     data: dict[str, JsonValue] = {"about": f"{result_label} for {query}", "pieces": excerpts}
     return Result(
         kind="document",
@@ -135,7 +135,7 @@ def build_hit_excerpt(hit: Hit, query: str = "") -> dict[str, JsonValue]:
 
 def render_page_excerpts(data: JsonValue) -> str:
     """Render every line of the excerpts as `path:LINE text`."""
-    view = _wrap_in_json_view(data)
+    view = view_json(data)
     lines = [line for excerpt in view.get_children("pieces") for line in _format_numbered_lines(excerpt)]
     return "\n".join(lines) or f"0 found: {view.get_text('about')}"
 
@@ -211,7 +211,3 @@ def summarize_file_warnings(library: KnowledgeBase) -> list[str]:
         if len(notes) > _MAX_FILE_WARNINGS
         else messages
     )
-
-
-def _wrap_in_json_view(data: JsonValue) -> JsonView:
-    return JsonView(data if isinstance(data, dict) else {})

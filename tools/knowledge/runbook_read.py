@@ -5,7 +5,7 @@ from __future__ import annotations
 from pydantic import Field, JsonValue
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.knowledge.included_files import IncludeResolver
 from interlock.tools.knowledge.page import build_section_url_for_line
 from interlock.tools.knowledge.pages import (
@@ -84,7 +84,7 @@ class RunbookRead(Tool[RunbookReadArgs]):
 
     def render_text(self, data: JsonValue) -> str:
         """Render each line as `path:LINE text`, followed by the declared actions if the page is trusted."""
-        view = JsonView(data if isinstance(data, dict) else {})
+        view = view_json(data)
         action_names = view.get_string_list("actions")
         return "\n".join(
             [

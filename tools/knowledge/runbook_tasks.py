@@ -10,7 +10,7 @@ from pydantic import JsonValue, ValidationError
 
 from interlock.approvals.tasks.template import ParameterName, TaskName
 from interlock.core.errors import InterlockError
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.strict_model import StrictModel
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.runbook_actions import parse_front_matter, read_declared_actions
@@ -50,7 +50,7 @@ def add_runbook_tasks(result: Result, library: KnowledgeBase) -> Result:
 def parse_runbook_tasks(data: JsonValue) -> list[RunbookTask]:
     """Return the tasks in the data of a runbook tool. One whose name was redacted is left out."""
     tasks = []
-    for entry in JsonView(data if isinstance(data, dict) else {}).get_children("tasks"):
+    for entry in view_json(data).get_children("tasks"):
         with suppress(ValidationError):
             tasks.append(RunbookTask.model_validate(entry.raw))
     return tasks

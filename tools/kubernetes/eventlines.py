@@ -18,7 +18,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.clusters.rules.events import get_first_event_time, get_last_event_time
 from interlock.core.errors import Forbidden, NotServed
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.history.reader import select_unlisted_events
 from interlock.tools.kubernetes.tables import collapse_whitespace
 
@@ -128,7 +128,7 @@ def render_events(data: JsonValue) -> str:
     The first-seen time is appended if it is different. The namespace is appended if the events are from
     several namespaces.
     """
-    view = JsonView(data if isinstance(data, dict) else {})
+    view = view_json(data)
     events = view.get_children("events")
     if not events:
         return f"0 events found: {view.get_text('about')}"

@@ -18,7 +18,7 @@ from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.selectors import format_label_selector
 from interlock.core.evidence.model import QueryLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.tools.kubernetes.attributes import extract_object_attributes
 from interlock.tools.kubernetes.columns import list_container_images
 from interlock.tools.kubernetes.features import list_container_settings
@@ -124,7 +124,7 @@ class KubernetesFacts(Tool[FactsArgs]):
 
     def render_text(self, data: JsonValue) -> str:
         """Render one statement per line."""
-        view = JsonView(data if isinstance(data, dict) else {})
+        view = view_json(data)
         return "\n".join(statement.get_text("text") for statement in view.get_children("statements"))
 
 

@@ -17,7 +17,6 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.evidence.model import QueryLocator
-from interlock.core.formats.json_view import JsonView
 from interlock.core.text.linear_regex import LinearRegex, compile_user_pattern
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.kubernetes.list import describe_incomplete_listing
@@ -107,10 +106,6 @@ class KubernetesFields(Tool[FieldsArgs]):
             summary=summary,
             says_none_found=not matches,
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render the number of matches, then one line per field."""
-        return "\n".join(JsonView(data if isinstance(data, dict) else {}).get_string_list("lines"))
 
 
 def _list_objects(cluster: ClusterReads, args: FieldsArgs) -> tuple[list[KubeObject], list[str]]:

@@ -16,7 +16,7 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject, flatten_document
 from interlock.core.evidence.model import ObjectLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, map_json_strings
 
 _OMITTED_ANNOTATIONS = ("kubectl.kubernetes.io/last-applied-configuration",)
 _OMITTED_METADATA_FIELDS = ("managedFields", "resourceVersion", "uid", "selfLink")
@@ -53,7 +53,7 @@ def prune_object_fields(kube_object: KubeObject) -> dict[str, JsonValue]:
 
 def render_object_fields(data: JsonValue) -> str:
     """Render `Kind ns/name`, then one `path: value` line per field."""
-    document = _split_multiline_strings(data)
+    document = map_json_strings(data, _split_multiline_text)
     if not isinstance(document, dict):
         return ""
     return "\n".join(
@@ -124,11 +124,5 @@ def _is_service_account_token_volume(volume: Mapping[str, JsonValue]) -> bool:
     return has_token_source and bool(_TOKEN_VOLUME_PATTERN.match(str(volume.get("name"))))
 
 
-def _split_multiline_strings(value: JsonValue) -> JsonValue:
-    if isinstance(value, dict):
-        return {key: _split_multiline_strings(child) for key, child in value.items()}
-    if isinstance(value, list):
-        return [_split_multiline_strings(child) for child in value]
-    if isinstance(value, str) and ("\n" in value or "\r" in value):
-        return list(value.splitlines())
-    return value
+def _split_multiline_text(text: str) -> JsonValue:
+    return list(text.splitlines()) if "\n" in text or "\r" in text else text

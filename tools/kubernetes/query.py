@@ -13,7 +13,6 @@ from pydantic import Field, JsonValue
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput
 from interlock.core.evidence.model import QueryLocator
-from interlock.core.formats.json_view import JsonView
 from interlock.core.strict_model import StrictModel
 from interlock.tools.kubernetes.attributes import Attributes
 from interlock.tools.kubernetes.names import find_missing_namespace_error
@@ -153,10 +152,6 @@ class KubernetesQuery(Tool[QueryArgs]):
             summary=f"{selection.count} {selection.plural}",
             says_none_found=not selection.count,
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render one statement per line, starting with the count or the ranking."""
-        return "\n".join(JsonView(data if isinstance(data, dict) else {}).get_string_list("lines"))
 
 
 def _build_selection_request(args: QueryArgs) -> SelectionRequest:

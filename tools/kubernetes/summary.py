@@ -18,7 +18,7 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.rules.placement import format_node_status
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.model import QueryLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.tools.kubernetes.columns import list_node_pressure_conditions
 from interlock.tools.kubernetes.eventlines import KubeEvent, list_events
 from interlock.tools.kubernetes.names import find_missing_namespace_error
@@ -79,7 +79,7 @@ class KubernetesSummary(Tool[SummaryArgs]):
 
     def render_text(self, data: JsonValue) -> str:
         """Render the summary with one statement per line."""
-        report = JsonView(data if isinstance(data, dict) else {})
+        report = view_json(data)
         return (
             "\n".join(report.get_string_list("lines"))
             or f"nothing could be read of {report.get_text('about')}"

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.tool import ArgsT, Tool
 
 EMPTY_CELL = "-"
@@ -39,7 +39,7 @@ def render_table(data: JsonValue) -> str:
 
     Cells are aligned under their column and separated by two spaces. No cell contains a double space.
     """
-    table_view = JsonView(data if isinstance(data, dict) else {})
+    table_view = view_json(data)
     columns = table_view.get_string_list("columns")
     cell_rows = [
         [_format_table_cell(row.get_value(column)) for column in columns]

@@ -17,7 +17,6 @@ from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.evidence.model import QueryLocator
-from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.names import build_object_not_found_error
 from interlock.tools.kubernetes.objects import build_object_locator
 from interlock.tools.kubernetes.select import PARTIAL_COUNT_SUFFIX
@@ -111,10 +110,6 @@ class KubernetesUses(Tool[UsesArgs]):
             summary=f"{len(referrers)} users",
             says_none_found=not referrers,
         )
-
-    def render_text(self, data: JsonValue) -> str:
-        """Render the report with one statement per line."""
-        return "\n".join(JsonView(data if isinstance(data, dict) else {}).get_string_list("lines"))
 
 
 def _format_usage_headline(

@@ -12,7 +12,7 @@ from pydantic import Field, JsonValue
 
 from interlock.core.clock import format_time
 from interlock.core.errors import BadInput, NotServed, UnknownName
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.core.text.wording import parse_time_or_none
 from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
@@ -147,7 +147,7 @@ class LogSearch(Tool[LogSearchArgs]):
 
         If the search was incomplete, a first line says what is missing.
         """
-        result_view = JsonView(data if isinstance(data, dict) else {})
+        result_view = view_json(data)
         gap_reasons = result_view.get_string_list("incomplete")
         notice_lines = (
             [format_incomplete_notice(gap_reasons)]

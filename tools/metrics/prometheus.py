@@ -15,7 +15,7 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed, Unreachable
 from interlock.core.evidence.gaps import UnknownShape, report_failed_read, track_read
-from interlock.core.formats.json_view import JsonView, parse_json_view
+from interlock.core.formats.json_view import JsonView, parse_json_view, view_json
 from interlock.core.http.response_shape import build_shape_error, require_response_field
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.tools.metrics.series import Answer, parse_query_series
@@ -149,7 +149,7 @@ class PrometheusApi:
         data, limits = self._send_api_request(
             self._query_method, path, {**form, "timeout": f"{self._timeout_seconds:g}s"}
         )
-        return Answer(parse_query_series(JsonView(data if isinstance(data, dict) else {})), limits)
+        return Answer(parse_query_series(view_json(data)), limits)
 
     def _send_api_request(
         self, method: str, path: str, form: Mapping[str, str]

@@ -11,7 +11,7 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, Forbidden, NotServed, PolicyDenied
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.metrics.access import (
     READERS_RULE,
     MetricServices,
@@ -75,7 +75,7 @@ class MetricSource:
         the principal's matchers.
         """
         response_data = self._api.fetch_endpoint_data(path, **params)
-        all_rows = JsonView(response_data if isinstance(response_data, dict) else {}).get_children(key)
+        all_rows = view_json(response_data).get_children(key)
         rows = [
             row for row in all_rows if matches_all_label_matchers(self.matchers, row.get_string_map("labels"))
         ]
@@ -88,7 +88,7 @@ class MetricSource:
         The alerts in a rule are not filtered, so they may include alerts that the matchers exclude.
         """
         response_data = self._api.fetch_endpoint_data("rules")
-        groups = JsonView(response_data if isinstance(response_data, dict) else {}).get_children("groups")
+        groups = view_json(response_data).get_children("groups")
         report_source_reads([SourceRead(self.system)])
         return [rule for group in groups for rule in group.get_children("rules")]
 
@@ -212,7 +212,7 @@ class MetricSources(MetricServices[MetricSourceSettings]):
         except (NotServed, Forbidden):  # Amazon's and Google's services have no `status` endpoint
             api.send_probe_query()
             return "answers"
-        version = JsonView(build_info if isinstance(build_info, dict) else {}).get_text("version")
+        version = view_json(build_info).get_text("version")
         return f"answers{f', version {version}' if version else ''}"
 
     def close(self) -> None:

@@ -9,7 +9,7 @@ from pydantic import BaseModel, Field, JsonValue
 
 from interlock.core.errors import NotServed
 from interlock.core.evidence.model import Locator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.text.wording import format_name_list
 from interlock.tools.platforms.shapes import (
     AliasSeen,
@@ -94,7 +94,7 @@ def render_platform_report(data: JsonValue) -> str:
     The platforms that could not be read come first, then a count, then one line per record. If there are no
     records, the available names are listed.
     """
-    node = JsonView(data if isinstance(data, dict) else {})
+    node = view_json(data)
     records = [
         record_type.model_validate(raw_record.raw)
         for key, record_type in _RECORD_TYPES.items()

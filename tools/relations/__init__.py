@@ -23,7 +23,6 @@ from interlock.core.errors import InterlockError
 from interlock.tools.relations.owners import CodeOwner
 
 if TYPE_CHECKING:
-    from interlock.index.code.live_object import LiveObject
     from interlock.index.code.snapshots import CodeSnapshot
     from interlock.tools.relations.owners import CodeOwner
 
@@ -73,6 +72,7 @@ def build_code_owner_lookup(
     """
 
     def find_code_owner(subject: KubeObject, ancestors: Sequence[KubeObject]) -> ManagedBy | None:
+        from interlock.index.code.live_object import LiveObject
         from interlock.index.code.owner import find_owning_code
 
         try:
@@ -81,8 +81,8 @@ def build_code_owner_lookup(
             return _build_unreadable_code_owner(str(error))
         candidates = find_owning_code(
             base,
-            _convert_to_live_object(subject),
-            [_convert_to_live_object(ancestor) for ancestor in ancestors],
+            LiveObject.from_object(subject),
+            [LiveObject.from_object(ancestor) for ancestor in ancestors],
         )
         if not candidates.has_clear_winner:
             unsearched_notes = list_unread_notes()
@@ -104,11 +104,3 @@ def build_code_owner_lookup(
 
 def _build_unreadable_code_owner(reason: str) -> ManagedBy:
     return ManagedBy("other", "perhaps code", f"the code could not be read: {reason}", reverts=False)
-
-
-def _convert_to_live_object(kube_object: KubeObject) -> LiveObject:
-    from interlock.index.code.live_object import LiveObject
-
-    return LiveObject(
-        kube_object.kind, kube_object.name, kube_object.namespace, kube_object.labels, kube_object.annotations
-    )

@@ -216,12 +216,3 @@ def _is_covered_by(target: Target, users: Sequence[Target]) -> bool:
     if target.deployer == "helm" and find_environment_word(target.environment):
         return any(matches_environment(user.environment, [target.environment]) for user in users)
     return bool(users)
-
-
-def evaluate_environment(files: Files, environment: str) -> dict[Target, Evaluation]:
-    """Evaluate every target of one environment."""
-    evaluator = Evaluator(files)
-    targets = (
-        target for target in evaluator.list_targets([environment]) if target.environment == environment
-    )
-    return {target: evaluator.evaluate_target(target) for target in targets}

@@ -14,7 +14,7 @@ from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.clock import format_time
 from interlock.core.errors import NotFound
 from interlock.core.evidence.model import FileLocator, QueryLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.text.wording import format_name_list, format_time_ago, parse_time_or_none
 from interlock.tools.terraform.report.text import render_review_text
 from interlock.tools.terraform.review.model import Review, ReviewedChange, ReviewFinding
@@ -83,7 +83,7 @@ def describe_plan_origin(provenance: JsonView, now: datetime | None = None) -> s
 
 def render_review_result(data: JsonValue) -> str:
     """Render the review as text, followed by the inputs of the plan."""
-    node = JsonView(data if isinstance(data, dict) else {})
+    node = view_json(data)
     lines = render_review_text(Review.model_validate(node.get_value("review"))).split("\n")
     provenance = node.get_child("made")
     if origin := describe_plan_origin(provenance):

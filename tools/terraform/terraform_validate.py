@@ -5,7 +5,7 @@ from __future__ import annotations
 from pydantic import Field, JsonValue
 
 from interlock.core.evidence.model import QueryLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.text.wording import format_count
 from interlock.tools.terraform.terraform_plan import (
     WORKSPACE_ARG_DESCRIPTION,
@@ -56,7 +56,7 @@ class TerraformValidate(Tool[TerraformValidateArgs]):
 
     def render_text(self, data: JsonValue) -> str:
         """Render whether the code is valid, then one line per diagnostic."""
-        node = JsonView(data if isinstance(data, dict) else {})
+        node = view_json(data)
         errors = node.get_string_list("errors")
         verdict_line = f"the code of {node.get_text('workspace')} is " + (
             f"not valid: {format_count(len(errors), 'error')}" if errors else "valid"

@@ -9,7 +9,7 @@ from pydantic import Field, JsonValue
 
 from interlock.core.errors import NotFound
 from interlock.core.evidence.model import FileLocator, QueryLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.hcl.expressions import Value, convert_to_json
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.terraform.terraform_plan import WORKSPACE_ARG_DESCRIPTION, require_workspaces
@@ -78,7 +78,7 @@ class TerragruntUnits(Tool[TerragruntUnitsArgs]):
 
     def render_text(self, data: JsonValue) -> str:
         """Render the number of units, then each unit."""
-        node = JsonView(data if isinstance(data, dict) else {})
+        node = view_json(data)
         units = node.get_children("units")
         lines = [f"{format_count(len(units), 'Terragrunt unit')} in {node.get_text('workspace')}."]
         for unit in units:

@@ -8,6 +8,8 @@ from typing import Literal
 
 from pydantic import BaseModel, JsonValue
 
+from interlock.core.text.wording import join_first_names
+
 _MAX_VALUE_CHARS = 400
 
 
@@ -92,8 +94,7 @@ def iter_report_lines(report: ValuesReport) -> Iterator[str]:
 def iter_row_lines(row: SettingRow) -> Iterator[str]:
     heading = f"{row.subject} {row.key}"
     if row.copies:
-        heading += f" (also {', '.join(row.copies[:3])}"
-        heading += f" and {len(row.copies) - 3} more)" if len(row.copies) > 3 else ")"
+        heading += f" (also {join_first_names(row.copies)})"
     yield heading
     for value in row.values:
         parts = [_format_value(value.value) if value.state in ("known", "unknown") else value.state]

@@ -9,15 +9,13 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
+from interlock.core.text.wording import split_into_word_set
+
 
 def _parse_synonym_table(text: str) -> dict[str, str]:
     """Parse lines of the form `meaning: word word` into a mapping from each word to its meaning."""
     rows = (line.partition(":") for line in text.strip().splitlines())
     return {word: meaning.strip() for meaning, _, synonyms in rows for word in synonyms.split()}
-
-
-def _split_into_word_set(text: str) -> frozenset[str]:
-    return frozenset(text.split())
 
 
 CANONICAL_SPELLINGS: Mapping[str, str] = {
@@ -83,7 +81,7 @@ REFERENCEABLE_KINDS: Mapping[str, str] = {
     "persistentvolumeclaims": "persistentvolumeclaim",
     "serviceaccounts": "serviceaccount",
 }
-ROLLOUT_KINDS = _split_into_word_set("deployments statefulsets daemonsets workloads")
+ROLLOUT_KINDS = split_into_word_set("deployments statefulsets daemonsets workloads")
 
 STATE_CONDITIONS: Mapping[str, tuple[str, str, str | bool]] = {
     "pending": ("status", "is", "Pending"),
@@ -121,25 +119,25 @@ maxed: maximum max
 imagepullbackoff: unpullable
 """)
 KINDS_BY_ATTRIBUTE: Mapping[str, frozenset[str]] = {
-    "status": _split_into_word_set("pods jobs persistentvolumeclaims persistentvolumes nodes namespaces"),
-    "phase": _split_into_word_set("pods jobs"),
-    "ended by": _split_into_word_set("pods"),
-    "ready": _split_into_word_set("pods nodes workloads deployments statefulsets daemonsets"),
-    "cordoned": _split_into_word_set("nodes"),
-    "suspended": _split_into_word_set("cronjobs"),
-    "bound": _split_into_word_set("persistentvolumeclaims persistentvolumes"),
-    "at maximum": _split_into_word_set("horizontalpodautoscalers"),
-    "default": _split_into_word_set("storageclasses"),
-    "endpoints": _split_into_word_set("services"),
-    "restarts": _split_into_word_set("pods"),
-    "missing": _split_into_word_set("pods deployments statefulsets daemonsets workloads cronjobs jobs"),
-    "tag": _split_into_word_set("pods deployments statefulsets daemonsets workloads cronjobs jobs"),
-    "image": _split_into_word_set("pods deployments statefulsets daemonsets workloads cronjobs jobs"),
-    "node": _split_into_word_set("pods"),
-    "version": _split_into_word_set("nodes"),
+    "status": split_into_word_set("pods jobs persistentvolumeclaims persistentvolumes nodes namespaces"),
+    "phase": split_into_word_set("pods jobs"),
+    "ended by": split_into_word_set("pods"),
+    "ready": split_into_word_set("pods nodes workloads deployments statefulsets daemonsets"),
+    "cordoned": split_into_word_set("nodes"),
+    "suspended": split_into_word_set("cronjobs"),
+    "bound": split_into_word_set("persistentvolumeclaims persistentvolumes"),
+    "at maximum": split_into_word_set("horizontalpodautoscalers"),
+    "default": split_into_word_set("storageclasses"),
+    "endpoints": split_into_word_set("services"),
+    "restarts": split_into_word_set("pods"),
+    "missing": split_into_word_set("pods deployments statefulsets daemonsets workloads cronjobs jobs"),
+    "tag": split_into_word_set("pods deployments statefulsets daemonsets workloads cronjobs jobs"),
+    "image": split_into_word_set("pods deployments statefulsets daemonsets workloads cronjobs jobs"),
+    "node": split_into_word_set("pods"),
+    "version": split_into_word_set("nodes"),
     "minutes": frozenset(KINDS.values()),
-    "owner": _split_into_word_set("pods jobs"),
-    "finished": _split_into_word_set("pods"),
+    "owner": split_into_word_set("pods jobs"),
+    "finished": split_into_word_set("pods"),
 }
 DEFAULT_KIND_BY_ATTRIBUTE: Mapping[str, str] = {
     "cordoned": "nodes",
@@ -147,31 +145,31 @@ DEFAULT_KIND_BY_ATTRIBUTE: Mapping[str, str] = {
     "at maximum": "horizontalpodautoscalers",
 }
 
-NEGATIONS = _split_into_word_set("not no without lack lacks lacking missing never non none absent unset")
+NEGATIONS = split_into_word_set("not no without lack lacks lacking missing never non none absent unset")
 RESOURCES = _parse_synonym_table("memory: memory mem ram\ncpu: cpu")
 SETTINGS = _parse_synonym_table("limit: limit limits\nrequest: request requests")
 PROBES = _parse_synonym_table("readiness probe: readiness\nliveness probe: liveness\nstartup probe: startup")
-RESTART_WORDS = _split_into_word_set("restart restarts restarted restarting restartcount rebooted")
-IMAGE_WORDS = _split_into_word_set("image images tag tags tagged")
-VERSION_WORDS = _split_into_word_set("version versions release kubelet")
-CHANGE_WORDS = _split_into_word_set(
+RESTART_WORDS = split_into_word_set("restart restarts restarted restarting restartcount rebooted")
+IMAGE_WORDS = split_into_word_set("image images tag tags tagged")
+VERSION_WORDS = split_into_word_set("version versions release kubelet")
+CHANGE_WORDS = split_into_word_set(
     "change changed changes rollout deployed deploys deployment-changes released releases updated modified scaled edited"
 )
-CHANGE_TOPIC_WORDS = CHANGE_WORDS | _split_into_word_set(
+CHANGE_TOPIC_WORDS = CHANGE_WORDS | split_into_word_set(
     "revision revisions history difference deployment rollback deploy release"
 )
-CREATION_WORDS = _split_into_word_set("created started born launched")
-USE_WORDS = _split_into_word_set("use uses used using mount mounts mounted mounting reference references referenced referencing depend depends "
+CREATION_WORDS = split_into_word_set("created started born launched")
+USE_WORDS = split_into_word_set("use uses used using mount mounts mounted mounting reference references referenced referencing depend depends "
              "depending rely relies consume consumes consumed need needs read reads")  # fmt: skip
-RUN_WORDS = _split_into_word_set("run runs ran running")
-PLACEMENT_WORDS = _split_into_word_set(
+RUN_WORDS = split_into_word_set("run runs ran running")
+PLACEMENT_WORDS = split_into_word_set(
     "sit sits live lives placed scheduled located hosted hosts host land landed"
 )
-HIGHEST_WORDS = _split_into_word_set("most highest max top largest biggest")
-LOWEST_WORDS = _split_into_word_set("fewest least lowest smallest")
-OLDEST_WORDS = _split_into_word_set("oldest longest")
-NEWEST_WORDS = _split_into_word_set("newest youngest latest")
-GROUPING_WORDS = _split_into_word_set("per each every breakdown by grouped split")
+HIGHEST_WORDS = split_into_word_set("most highest max top largest biggest")
+LOWEST_WORDS = split_into_word_set("fewest least lowest smallest")
+OLDEST_WORDS = split_into_word_set("oldest longest")
+NEWEST_WORDS = split_into_word_set("newest youngest latest")
+GROUPING_WORDS = split_into_word_set("per each every breakdown by grouped split")
 MINUTES_BY_UNIT: Mapping[str, int] = {
     **dict.fromkeys(("m", "min", "mins", "minute", "minutes"), 1),
     **dict.fromkeys(("h", "hr", "hrs", "hour", "hours"), 60),
@@ -202,7 +200,7 @@ minimum: minimum min
 owner: owner owns
 """)
 """The attribute of a named object that each word asks for."""
-FILLER_WORDS = _split_into_word_set(
+FILLER_WORDS = split_into_word_set(
     "a an the is are was were am be been being do does did have has had having there exist exists existing and or what "
     "which who whose list show give me us all any of on at to for with currently current right now across total overall we our you "
     "please tell can could get display print that it its their they them this these those than still so far altogether "
@@ -213,12 +211,12 @@ FILLER_WORDS = _split_into_word_set(
     "actually also already by today's both got want pull pulling pulled fetch make made newest-first order sorted recently "
     "container containers object objects happened happen yet resource resources back most, recent"
 )
-PRONOUNS = _split_into_word_set("it its they their them he she")
-POLITE_WORDS = _split_into_word_set(
+PRONOUNS = split_into_word_set("it its they their them he she")
+POLITE_WORDS = split_into_word_set(
     "please can could would you kindly and also so ok okay hey hi then now but"
 )
 QUESTION_START_WORDS = (
-    _split_into_word_set(
+    split_into_word_set(
         "how what which who whose whom when where why is are was were am do does did has have had list show give get tell count "
         "number top any find display print name describe total breakdown all on in at from under by of for"
     )
@@ -233,8 +231,8 @@ Text that starts with any other word may be a request for an action, so it is no
 """
 
 
-WORDS_BEFORE_NAME = _split_into_word_set("of for does do did to under by named called")
-SINGULAR_KIND_WORDS = _split_into_word_set(
+WORDS_BEFORE_NAME = split_into_word_set("of for does do did to under by named called")
+SINGULAR_KIND_WORDS = split_into_word_set(
     "pod deployment statefulset daemonset service node namespace job cronjob configmap secret ingress quota pvc claim pv hpa "
     "serviceaccount workload app application machine worker cronjobs statefulsets daemonsets hpas pvcs pvs"
 )
@@ -242,11 +240,11 @@ SINGULAR_KIND_WORDS = _split_into_word_set(
 
 Some are plurals, because `CANONICAL_SPELLINGS` produces the plural form.
 """
-MODAL_VERBS = _split_into_word_set("can could should would will might may must shall")
-TIME_WINDOW_WORDS = _split_into_word_set("last past ago than this within")
-AGE_WORDS = _split_into_word_set("older younger newer new age old")
-PREVIOUS_WORDS = _split_into_word_set("before previous previously former formerly")
-DEFINITION_WORDS = _split_into_word_set("defined configured set specified")
+MODAL_VERBS = split_into_word_set("can could should would will might may must shall")
+TIME_WINDOW_WORDS = split_into_word_set("last past ago than this within")
+AGE_WORDS = split_into_word_set("older younger newer new age old")
+PREVIOUS_WORDS = split_into_word_set("before previous previously former formerly")
+DEFINITION_WORDS = split_into_word_set("defined configured set specified")
 CHANGE_TYPE_BY_WORD = _parse_synonym_table("""
 rollout: rollout deployed deploys released releases
 scaling: scaled
@@ -263,7 +261,7 @@ type: type
 storage class: storageclasses
 tag: tag
 """)
-CLUSTER_SCOPED_KINDS = _split_into_word_set("nodes namespaces persistentvolumes storageclasses")
+CLUSTER_SCOPED_KINDS = split_into_word_set("nodes namespaces persistentvolumes storageclasses")
 ALWAYS_ACCEPTED_WORDS = (
     FILLER_WORDS | NEGATIONS | GROUPING_WORDS | PLACEMENT_WORDS | frozenset(KINDS) | PRONOUNS
 ) - {"more", "long"}  # fmt: skip

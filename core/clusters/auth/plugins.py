@@ -22,7 +22,7 @@ from pydantic import JsonValue
 
 from interlock.core.connections.endpoint import ClusterCredentials
 from interlock.core.errors import BadInput, PolicyDenied, Unreachable
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_view
 from interlock.core.process import run
 
 _SUPPORTED_API_VERSIONS = ("client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1")
@@ -112,16 +112,13 @@ def _build_exec_credential_request(
 
 
 def _parse_exec_credential(stdout: bytes, command: str) -> ClusterCredentials:
-    try:
-        document = json.loads(stdout)
-    except ValueError:
-        document = None
-    status = JsonView(document if isinstance(document, dict) else {}).get_child("status")
+    document = parse_json_view(stdout)
+    status = document.get_child("status")
     token, cert_and_key = (
         status.get_text("token"),
         (status.get_text("clientCertificateData"), status.get_text("clientKeyData")),
     )
-    if JsonView(document or {}).get_text("kind") != "ExecCredential" or not (token or all(cert_and_key)):
+    if document.get_text("kind") != "ExecCredential" or not (token or all(cert_and_key)):
         raise Unreachable(f"the credential plugin {command!r} answered with no credential")
     authorization = f"Bearer {token}" if token else ""
     return ClusterCredentials(

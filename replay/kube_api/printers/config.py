@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import json
-
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_or_none
 from interlock.replay.kube_api.printers.cells import (
     NONE,
     UNKNOWN,
@@ -87,10 +85,7 @@ def _read_autoscaling_v1_metrics(autoscaler: KubeObject) -> tuple[list[JsonView]
 
 
 def _parse_metrics_annotation(autoscaler: KubeObject, key: str) -> list[JsonView]:
-    try:
-        metrics = json.loads(autoscaler.annotations.get(key) or "[]")
-    except ValueError:
-        return []
+    metrics = parse_json_or_none(autoscaler.annotations.get(key) or "[]")
     return JsonView({"metrics": metrics}).get_children("metrics")
 
 

@@ -210,10 +210,10 @@ def _print_time_series(evidence: Evidence, svg_path: str | None, *, as_json: boo
     """
     from pathlib import Path
 
-    from interlock.core.formats.json_view import JsonView
+    from interlock.core.formats.json_view import view_json
     from interlock.tools.metrics.chart import parse_series_points, render_chart_svg, render_sparkline
 
-    result_view = JsonView(evidence.data if isinstance(evidence.data, dict) else {})
+    result_view = view_json(evidence.data)
     if svg_path:
         svg_markup = render_chart_svg(result_view)
         if svg_markup:

@@ -202,7 +202,7 @@ def _plan_and_review_workspace(
     The plan is made through the `terraform_plan` tool, so that the policy applies and the call is written to
     the audit log.
     """
-    from interlock.core.formats.json_view import JsonView
+    from interlock.core.formats.json_view import view_json
     from interlock.surfaces.cli.change_review import open_review_runtime
     from interlock.tools.address_names import AddressNames
     from interlock.tools.drafts.review.base_settings import LocalChange
@@ -217,7 +217,7 @@ def _plan_and_review_workspace(
         if shows_addresses:
             runner.add_backend(address_names)
         evidence = runner.call_tool("terraform_plan", {"workspace": workspace})
-    result_view = JsonView(evidence.data if isinstance(evidence.data, dict) else {})
+    result_view = view_json(evidence.data)
     review_json = json.dumps(result_view.get_value("review"), ensure_ascii=False)
     review = Review.model_validate_json(address_names.insert_names(review_json))
     return review.model_copy(update={"limits": evidence.limits})

@@ -177,14 +177,14 @@ def _fetch_monitors_as_alert_rules(runtime: Runtime) -> tuple[list[AlertRule], l
 
     Also return a message if the monitors could not be listed.
     """
-    from interlock.core.formats.json_view import JsonView
+    from interlock.core.formats.json_view import view_json
     from interlock.tools.knowledge.runbook_lint.model import AlertRule
 
     try:
         data = runtime.call_tool("monitors_list", {}).data
     except InterlockError as error:
         return [], [f"monitors: {error.message}"]
-    rows = JsonView(data if isinstance(data, dict) else {}).get_children("rows")
+    rows = view_json(data).get_children("rows")
     return [AlertRule(row.get_text("name"), "monitors") for row in rows], []
 
 
@@ -194,7 +194,7 @@ def _list_cluster_objects_by_kind(runtime: Runtime) -> tuple[dict[str, set[tuple
     Each object is a (namespace, name) pair. A kind that cannot be listed is left out. The second return value
     has a message for each such kind.
     """
-    from interlock.core.formats.json_view import JsonView
+    from interlock.core.formats.json_view import view_json
     from interlock.tools.knowledge.runbook_lint.staleness import RESOURCE_BY_KIND_ALIAS
 
     objects: dict[str, set[tuple[str, str]]] = {}
@@ -205,7 +205,7 @@ def _list_cluster_objects_by_kind(runtime: Runtime) -> tuple[dict[str, set[tuple
         except InterlockError as error:
             skipped_checks.append(f"{kind}: {error.message}")
             continue
-        listing = JsonView(data if isinstance(data, dict) else {})
+        listing = view_json(data)
         if listing.get_bool("complete") is False:
             skipped_checks.append(f"{kind}: not all of them could be listed")
             continue

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 import yaml
 from pydantic import JsonValue
 
-from interlock.core.settings.load import deep_merge_settings
+from interlock.core.formats.json_view import merge_mappings
 from interlock.surfaces.cli.discovery.search import DiscoveredSources
 from interlock.surfaces.cli.discovery.stores import DiscoveredStore
 
@@ -33,7 +33,7 @@ def build_store_sections(stores: Iterable[DiscoveredStore], *, for_chart: bool) 
             entry["plain_http"] = True
         else:
             entry["via_cluster"] = store.cluster
-        sections = deep_merge_settings(sections, {kind.section: {kind.group: {name: entry}}})
+        sections = merge_mappings(sections, {kind.section: {kind.group: {name: entry}}})
     return sections
 
 
@@ -44,7 +44,7 @@ def render_source_sections(sources: DiscoveredSources, environment: Mapping[str,
         entry = forge.build_entry() | {"secret_variable": forge.token_variable}
         section: dict[str, JsonValue] = {"platforms": {"sources": {forge.name: entry}}}
         if environment.get(forge.token_variable):
-            sections = deep_merge_settings(sections, section)
+            sections = merge_mappings(sections, section)
         else:
             yield f"# With a token for {forge.origin} in {forge.token_variable}, add:"
             yield f"# platforms: {json.dumps(section['platforms'])}"

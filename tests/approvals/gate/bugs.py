@@ -22,9 +22,9 @@ from interlock.approvals.framework.errors import RunInterrupted
 from interlock.approvals.framework.model import Preconditions
 from interlock.approvals.review import workflow
 from interlock.approvals.state.decisions import Signer, parse_unverified_decision
-from interlock.approvals.state.proposal import format_stored_time
 from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.approvals.state.store import ChangeTransaction
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
 
 Bug = Callable[[ExitStack], None]

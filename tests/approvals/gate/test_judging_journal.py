@@ -24,10 +24,11 @@ from interlock.approvals.framework.steps import ActionStep
 from interlock.approvals.framework.writers import Mutator
 from interlock.approvals.sequences.progress import Stage, StepProgress
 from interlock.approvals.state.decisions import Signer
-from interlock.approvals.state.proposal import ChangeRequest, format_stored_time
+from interlock.approvals.state.proposal import ChangeRequest
 from interlock.approvals.state.store import ChangeStore, parse_write_intent, serialize_write_intent
 from interlock.core.audit import AuditLog
 from interlock.core.audit.keys import load_or_create_signing_key
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.store import Store

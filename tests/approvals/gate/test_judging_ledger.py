@@ -17,13 +17,14 @@ from interlock.approvals.execution.audit_lookup import (
 )
 from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
 from interlock.approvals.state.decisions import Decision, SignedDecision
-from interlock.approvals.state.proposal import ChangeRequest, format_stored_time
+from interlock.approvals.state.proposal import ChangeRequest
 from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent, serialize_write_intent
 from interlock.core.audit import AuditLog, Record
 from interlock.core.audit.chain import GENESIS, link
 from interlock.core.audit.checkpoint import Checkpoint, Sealer
 from interlock.core.audit.keys import load_or_create_signing_key
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.store import Store

@@ -15,14 +15,9 @@ from interlock.approvals.state.card import Card
 from interlock.approvals.state.changes import NOT_WORKING_NOTE, Change, Outcome
 from interlock.approvals.state.decisions import SignedDecision, Signer, parse_unverified_decision
 from interlock.approvals.state.follow_ups import FollowUp, Milestone, Stage
-from interlock.approvals.state.proposal import (
-    ChangeRequest,
-    format_stored_time,
-    parse_and_verify_proposal,
-    parse_stored_request,
-)
+from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
 from interlock.core.audit.keys import load_or_create_signing_key
-from interlock.core.clock import parse_time
+from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import encode_canonical_json
 from interlock.core.policy.change_rules import ImpliedAction

@@ -18,9 +18,9 @@ from interlock.approvals.execution.journal import LEASE_DURATION
 from interlock.approvals.framework.errors import NotSent
 from interlock.approvals.policy.checks import RetryLater
 from interlock.approvals.policy.effective_policy import EffectivePolicy
-from interlock.approvals.state.proposal import format_stored_time
 from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.approvals.worker import Worker
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import NotFound
 from interlock.core.messaging.events import Event
 from interlock.core.store.tables import change as changes

@@ -12,8 +12,8 @@ import pytest
 
 from interlock.approvals.framework.steps import ActionStep
 from interlock.approvals.state.changes import Change
-from interlock.approvals.state.proposal import format_stored_time
 from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.store.tables import change
 from tests.approvals.gate.alone import store_kind  # noqa: F401  a fixture

@@ -15,6 +15,7 @@ from interlock.core.audit.checkpoint import Checkpoint
 from interlock.core.audit.checkpoint_stores import HttpCheckpointStore
 from interlock.core.audit.formats import convert_record_to_ocsf, format_audit_record, format_record_as_cef
 from interlock.core.audit.push import AuditPusher
+from interlock.core.audit.settings import PushSettings
 from interlock.core.clock import FixedClock
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.http.outbound import OutboundClient
@@ -42,7 +43,7 @@ def outbound() -> OutboundClient:
 
 
 def pushing(log: AuditLog, store: Store, clock: FixedClock, url: str, *, names: bool = False) -> AuditPusher:
-    return AuditPusher(log, store, clock, outbound(), url, "jsonl", include_names=names)
+    return AuditPusher(log, store, clock, outbound(), PushSettings(url=url, format="jsonl", names=names))
 
 
 def test_each_record_arrives_once_in_order_and_only_new_ones_after(

@@ -16,9 +16,9 @@ from hypothesis import strategies as st
 
 from interlock.core.process import run
 from interlock.core.redaction import Redactor
-from interlock.core.redaction.rule import render_rule_example
 from interlock.core.redaction.rules import load_all_redaction_rules
 from interlock.core.text.untrusted import Untrusted
+from tests.support.redaction_examples import render_rule_example
 
 EXAMPLES = [render_rule_example(rule) for rule in load_all_redaction_rules()]
 SCRAPS = [

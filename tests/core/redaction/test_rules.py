@@ -7,9 +7,10 @@ import json
 import pytest
 
 from interlock.core.redaction import JsonValue, Redactor
-from interlock.core.redaction.rule import FakeSecret, Rule, fill_in_fake_secrets, render_rule_example
+from interlock.core.redaction.rule import FakeSecret, Rule
 from interlock.core.redaction.rules import load_all_redaction_rules
 from interlock.core.redaction.shapes import Shape, load_all_document_shapes
+from tests.support.redaction_examples import fill_in_fake_secrets, render_rule_example
 
 RULES = load_all_redaction_rules()
 SHAPES = load_all_document_shapes()

@@ -17,8 +17,8 @@ import yaml
 from pydantic import BaseModel
 
 import interlock
+from interlock.core.formats.json_view import merge_mappings
 from interlock.core.settings import SECTIONS, Settings, import_section_model
-from interlock.core.settings.load import deep_merge_settings
 from interlock.surfaces.cli.main import cli
 from interlock.tools.registry import load_all_tools
 from tests.repository.manual.pages import GENERATED, ROOT, Page, read_pages
@@ -173,7 +173,7 @@ def test_settings_files_and_helm_values_are_valid(name):
             validate_settings(document)
         elif block.startswith("# values.yaml"):
             schema = json.loads((CHART / "values.schema.json").read_text())
-            jsonschema.Draft7Validator(schema).validate(deep_merge_settings(VALUES, document))
+            jsonschema.Draft7Validator(schema).validate(merge_mappings(VALUES, document))
             # The chart adds to these sections, so only their keys can be checked.
             paths = list_key_paths(document.get("settings", {}))
             assert [path for path in paths if not has_setting(import_section_model(path[0]), path[1:])] == []

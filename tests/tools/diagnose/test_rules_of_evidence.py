@@ -11,7 +11,7 @@ import pytest
 
 from interlock.replay.replay_input import unpack_archive
 from interlock.tools.changes.last_applied import LAST_APPLIED_ANNOTATION
-from interlock.tools.diagnose.problem import Problem, RemedyKind, Symptom, parse_log_noise, parse_problems
+from interlock.tools.diagnose.problem import Problem, RemedyKind, Symptom, parse_problems
 from tests.tools.diagnose.diagnosing import Diagnose
 from tests.tools.diagnose.dump import Dump, ago, waiting
 from tests.tools.diagnose.last_steps import NS, app, crashed, variable
@@ -139,7 +139,7 @@ def serving(errors: range, status: int = 200, **how: Any) -> Dump:
 def test_errors_that_were_there_while_all_worked_are_noise(diagnose: Diagnose, tmp_path: Path) -> None:
     told = diagnose(serving(range(1, 61, 2), 400).write(tmp_path / "x"), namespace=NS)
     assert told.verdict["state"] == "healthy"
-    assert "steady rate" in parse_log_noise(told.data)[0].summary
+    assert "steady rate" in told.data["noise"][0]["summary"]
 
 
 FAILED_CALL = 'level=warning msg="call failed" url=http://bank/v1/pay attempt=1 error="HTTP 503" trace_id=t{}'
@@ -190,7 +190,7 @@ def test_sporadic_failed_calls_are_no_noise_while_an_alert_fires(diagnose: Diagn
         "bank", NS, {"app": "bank"}
     )
     dump.alert("BankCallsFailing", NS, "web", "Calls from web to bank fail")
-    assert not parse_log_noise(diagnose(dump.write(tmp_path / "x")).data)
+    assert not diagnose(dump.write(tmp_path / "x")).data["noise"]
 
 
 @pytest.mark.parametrize(("later_lines", "is_noise"), [([RETRIED_REQUEST], True), ([], False)])

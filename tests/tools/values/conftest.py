@@ -7,10 +7,12 @@ import shutil
 
 import pytest
 
+from interlock.core.formats.file_tree import Files
 from interlock.core.redaction import Redactor
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
-from interlock.tools.rendering.evaluator import evaluate_environment
+from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.evaluator import Evaluator
 from tests.support.lanes import missing
 
 PATH = ":".join(
@@ -64,3 +66,12 @@ def evaluate_files(files, environment):
         for evaluation in evaluations
         for setting in evaluation.settings
     }
+
+
+def evaluate_environment(files: Files, environment: str) -> dict[Target, Evaluation]:
+    """Evaluate every target of one environment."""
+    evaluator = Evaluator(files)
+    targets = (
+        target for target in evaluator.list_targets([environment]) if target.environment == environment
+    )
+    return {target: evaluator.evaluate_target(target) for target in targets}

@@ -16,8 +16,8 @@ from interlock.core.errors import BadInput
 from interlock.tools.rendering.ansible.discovery import find_ansible_targets
 from interlock.tools.rendering.ansible.formats import parse_inventory
 from interlock.tools.rendering.basis.layers import iter_leaves
-from interlock.tools.rendering.evaluator import evaluate_environment
 from tests.support.lanes import missing
+from tests.tools.values.conftest import evaluate_environment
 
 pytestmark = pytest.mark.system
 FOLDER = "inventories/production"

@@ -8,7 +8,7 @@ from typing import Annotated
 from pydantic import Field, JsonValue
 
 from interlock.core.errors import BadInput, NotFound
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.tools.connectors.connector import Connector, ConnectorSettings
@@ -101,7 +101,7 @@ class PagerDutyConnector(Connector):
 
     def _fetch_list(self, resource: str, query: Mapping[str, str]) -> list[JsonView]:
         document = self.get_json(f"/{resource}", {**query, "limit": _PAGE_SIZE})
-        page = JsonView(document if isinstance(document, dict) else {})
+        page = view_json(document)
         require_response_field(self.name, page, resource)
         if page.get_bool("more"):
             raise BadInput(

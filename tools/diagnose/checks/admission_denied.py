@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
+from interlock.core.text.wording import join_first_names
 from interlock.tools.diagnose.check import Check, Trait
 from interlock.tools.diagnose.findings.phrases import build_event_all_clear, quote_excerpt
 from interlock.tools.diagnose.findings.signal_findings import build_signal_finding, group_matching_signals
@@ -68,10 +69,7 @@ def _parse_denial_facts(text: str) -> dict[str, str]:
     """
     if security_match := _POD_SECURITY_PATTERN.search(text):
         rules = _RULE_DETAILS_PATTERN.sub("", security_match[2]).split(", ")
-        omitted_suffix = (
-            f" and {len(rules) - _MAX_LISTED_RULES} more" if len(rules) > _MAX_LISTED_RULES else ""
-        )
-        return {"level": security_match[1], "rules": ", ".join(rules[:_MAX_LISTED_RULES]) + omitted_suffix}
+        return {"level": security_match[1], "rules": join_first_names(rules, _MAX_LISTED_RULES)}
     message_match = _DENIAL_MESSAGE_PATTERN.search(text)
     return {"message": quote_excerpt(message_match[1], 120)} if message_match else {}
 

@@ -62,7 +62,7 @@ def find_services_without_endpoints(context: DiagnosisContext) -> Iterator[Findi
         elif undeclared_port := _find_undeclared_named_target_port(service, pods):
             text = f"{ref} targets port {undeclared_port}, which no container of its pods declares"
             yield _build_no_endpoints_finding(context, ref, text, pods, "fault").with_facts(
-                port=undeclared_port, names=_format_container_port_names(pods)
+                port=undeclared_port, names=format_name_list(sorted(_collect_port_names(pods) - {""}))
             )
         elif mismatch_text := _describe_undeclared_numeric_target_port(context, ref, pods):
             yield _build_no_endpoints_finding(
@@ -322,25 +322,17 @@ def _guess_intended_service_workload(
     )
 
 
-def _format_container_port_names(pods: list[Pod]) -> str:
-    names = {
-        port.get_text("name")
-        for pod in pods
-        for container in pod.containers
-        for port in container.spec.get_children("ports")
+def _collect_port_names(pods: list[Pod]) -> set[str]:
+    containers = (container for pod in pods for container in pod.containers)
+    return {
+        port.get_text("name") for container in containers for port in container.spec.get_children("ports")
     }
-    return format_name_list(sorted(names - {""}))
 
 
 def _find_undeclared_named_target_port(service: KubeObject, pods: list[Pod]) -> str:
+    port_names = _collect_port_names(pods)
     for port in service.get_children("spec", "ports"):
         target_port = port.get_value("targetPort")
-        port_names = {
-            container_port.get_text("name")
-            for pod in pods
-            for container in pod.containers
-            for container_port in container.spec.get_children("ports")
-        }
         if isinstance(target_port, str) and not target_port.isdigit() and target_port not in port_names:
             return target_port
     return ""

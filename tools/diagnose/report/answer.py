@@ -23,7 +23,8 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence, QueryLocator
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.text.wording import join_first_names
 from interlock.tools.diagnose.causes.rollouts import build_coincidence_statement
 from interlock.tools.diagnose.engine import CheckedDiagnosis
 from interlock.tools.diagnose.findings.phrases import quote_excerpt
@@ -307,9 +308,8 @@ def _finding_to_json(finding: Finding) -> JsonValue:
 def _describe_unread_logs(context: DiagnosisContext) -> Iterator[str]:
     gaps = sorted(context.unread_logs, key=lambda gap: gap.reason == "absent")
     if gaps:
-        omitted_note = f" and {len(gaps) - 3} more" if len(gaps) > 3 else ""
-        subjects = ", ".join(gap.text.removeprefix("logs of ") for gap in gaps[:3])
-        yield format_unread(f"logs of {subjects}{omitted_note}")
+        subjects = join_first_names([gap.text.removeprefix("logs of ") for gap in gaps])
+        yield format_unread(f"logs of {subjects}")
 
 
 def _iter_report_lines(
@@ -372,9 +372,7 @@ def build_code_location_claims(chain: Chain, context: Context) -> list[Claim]:
         search_result = context.call_tool(call.tool, dict(call.args))
     except InterlockError:
         return []
-    for piece in JsonView(search_result.data if isinstance(search_result.data, dict) else {}).get_children(
-        "pieces"
-    ):
+    for piece in view_json(search_result.data).get_children("pieces"):
         line = _find_line_setting_value(piece, workload, path, field, value)
         if line:
             number, text = line

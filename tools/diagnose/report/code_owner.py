@@ -6,7 +6,7 @@ The next apply reverts any manual change, so a fix must be made in that block.
 from __future__ import annotations
 
 from interlock.core.errors import InterlockError
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.tools.diagnose.model import Chain, Claim
 from interlock.tools.knowledge.code import load_infrastructure_code
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -36,7 +36,7 @@ def build_terraform_owner_claims(chain: Chain, context: Context) -> list[Claim]:
         owner_result = context.call_tool(call.tool, dict(call.args))
     except InterlockError:
         return []
-    view = JsonView(owner_result.data if isinstance(owner_result.data, dict) else {})
+    view = view_json(owner_result.data)
     owners = [
         statement.get_text("text")
         for statement in view.get_children("statements")

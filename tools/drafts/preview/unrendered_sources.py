@@ -10,11 +10,9 @@ import re
 from collections.abc import Iterable, Iterator
 from posixpath import join
 
-from pydantic import JsonValue
-
 from interlock.core.drafts.preview import Difference
 from interlock.core.formats.file_tree import join_repository_path, skim_file
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, iter_keyed_mappings
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import remove_comments
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, matches_environment
@@ -197,7 +195,8 @@ def _refers_to_object(deployer: Manifest, data_object: Manifest) -> bool:
     """Return whether a spec names the object. Helm cannot read one that only the values name."""
     spec = JsonView(deployer.document).get_child("spec")
     fields = {key: value for key, value in spec.raw.items() if key != "values"}
-    for reference in _iter_references(fields):
+    references = (part for key, part in iter_keyed_mappings(fields) if _REFERENCE_KEY_PATTERN.search(key))
+    for reference in references:
         namespace = reference.get_text("namespace") or deployer.namespace
         if (
             remove_name_hash(reference.get_text("name")) == remove_name_hash(data_object.name)
@@ -206,17 +205,6 @@ def _refers_to_object(deployer: Manifest, data_object: Manifest) -> bool:
         ):
             return True
     return False
-
-
-def _iter_references(value: JsonValue, key: str = "") -> Iterator[JsonView]:
-    if isinstance(value, list):
-        for entry in value:
-            yield from _iter_references(entry, key)
-    elif isinstance(value, dict):
-        if _REFERENCE_KEY_PATTERN.search(key):
-            yield JsonView(value)
-        for child_key, child in value.items():
-            yield from _iter_references(child, child_key)
 
 
 def _find_other_readers(

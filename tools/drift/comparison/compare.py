@@ -17,7 +17,8 @@ from typing import Literal
 
 from pydantic import JsonValue
 
-from interlock.tools.drift.comparison.equality import is_same_field_value, split_into_word_set
+from interlock.core.text.wording import split_into_word_set
+from interlock.tools.drift.comparison.equality import is_same_field_value
 from interlock.tools.drift.comparison.unset_fields import is_equivalent_to_unset
 from interlock.tools.rendering.basis.yaml_dialects import FieldPath
 

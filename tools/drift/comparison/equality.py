@@ -9,11 +9,7 @@ from __future__ import annotations
 from pydantic import JsonValue
 
 from interlock.core.clusters.quantities import format_scalar_as_text, parse_quantity
-
-
-def split_into_word_set(text: str) -> frozenset[str]:
-    return frozenset(text.split())
-
+from interlock.core.text.wording import split_into_word_set
 
 _QUANTITY_MAP_FIELDS = split_into_word_set(
     "limits requests hard capacity allocatable overhead podFixed min max default defaultRequest "

@@ -12,7 +12,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, InterlockError, NotFound, NotServed
-from interlock.tools.drift.comparison.equality import split_into_word_set
+from interlock.core.text.wording import split_into_word_set
 from interlock.tools.rendering.basis.manifests import Manifest
 
 DEFAULT_NAMESPACE = "default"

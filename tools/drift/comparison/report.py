@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from itertools import groupby
 
@@ -16,6 +16,7 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.sanitize import SECRET_PLACEHOLDER
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 from interlock.core.text.wording import format_name_list
@@ -325,7 +326,7 @@ def find_undeclared_objects(report: Report, labelled_objects: Iterable[KubeObjec
 
 def find_shared_grouping_labels(manifests: Iterable[Manifest]) -> dict[str, str]:
     """Return the grouping labels, such as `app.kubernetes.io/instance`, with one value in all manifests."""
-    label_maps = [_get_manifest_labels(manifest) for manifest in manifests]
+    label_maps = [JsonView(manifest.document).get_string_map("metadata", "labels") for manifest in manifests]
     return {
         key: values.pop()
         for key in _GROUPING_LABELS
@@ -333,16 +334,6 @@ def find_shared_grouping_labels(manifests: Iterable[Manifest]) -> dict[str, str]
         and len(values := {manifest_labels.get(key, "") for manifest_labels in label_maps}) == 1
         and "" not in values
     }
-
-
-def _get_manifest_labels(manifest: Manifest) -> Mapping[str, str]:
-    metadata = manifest.document.get("metadata")
-    labels = metadata.get("labels") if isinstance(metadata, dict) else None
-    return (
-        {key: label_value for key, label_value in labels.items() if isinstance(label_value, str)}
-        if isinstance(labels, dict)
-        else {}
-    )
 
 
 def format_drift_value(value: JsonValue) -> str:

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from pydantic import JsonValue
 
-from interlock.tools.drift.comparison.equality import split_into_word_set
+from interlock.core.text.wording import split_into_word_set
 
 SERVER_DEFAULTS: dict[str, JsonValue] = {
     "protocol": "TCP",

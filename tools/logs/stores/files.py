@@ -19,6 +19,7 @@ from pathlib import Path
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.evidence.gaps import report_partial_read
+from interlock.core.formats.text_file import read_modification_time
 from interlock.core.formats.text_stream import wrap_as_utf8_stream
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.logs.backend import LogLine, LogPage, LogQuery
@@ -69,7 +70,7 @@ class FileStore:
                 )
                 break
             self._scan_log_file(path, collector, query.start, deadline)
-        is_stale = query.start is not None and _read_modification_time(files[0]) < query.start.timestamp()
+        is_stale = query.start is not None and read_modification_time(files[0]) < query.start.timestamp()
         remarks = (f"no file of {self._name} was written to within the window",) if is_stale else ()
         return replace(collector.build_page(), searched_stores=(self._name,), remarks=remarks)
 
@@ -98,7 +99,7 @@ class FileStore:
                 f"{self._name} has more than {MAX_FILES} files",
                 hint="name fewer under paths, or a second source",
             )
-        return iter(sorted(log_files, key=_read_modification_time, reverse=True))
+        return iter(sorted(log_files, key=read_modification_time, reverse=True))
 
     def _scan_log_file(
         self, path: Path, collector: LineCollector, start: datetime | None, deadline: float
@@ -183,17 +184,6 @@ class FileStore:
 def open_store(name: str, settings: LogSourceSettings, environment: Mapping[str, str]) -> FileStore:
     """Create the file store without reading any file."""
     return FileStore(name, settings)
-
-
-def _read_modification_time(file: Path) -> float:
-    """Return the time at which a file was last written, or 0 if the file is not accessible.
-
-    A file that was rotated away in the meantime is reported later, when it is read.
-    """
-    try:
-        return file.stat().st_mtime
-    except OSError:
-        return 0.0
 
 
 def _iter_matching_files(pattern: Path) -> Iterator[Path]:

@@ -7,7 +7,6 @@ many bytes the search would read. Loki returns only lines older than `end`.
 
 from __future__ import annotations
 
-import json
 import re
 import threading
 from collections.abc import Iterator, Mapping
@@ -20,7 +19,7 @@ from typing import NamedTuple
 from interlock.core.errors import BadInput
 from interlock.core.evidence.gaps import dismiss_failed_read, report_partial_read
 from interlock.core.expiring_cache import ExpiringCache
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, quote_go_string
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
@@ -208,11 +207,9 @@ class LokiStore:
                 _format_equality_matcher(name, query.service)
             )
         if query.namespace and not namespace_matchers:
-            filters.append(
-                self._build_any_label_filter("namespace", f"={_quote_logql_string(query.namespace)}")
-            )
+            filters.append(self._build_any_label_filter("namespace", f"={quote_go_string(query.namespace)}"))
         if query.workload:
-            pod_condition = f"=~{_quote_logql_string(f'{re.escape(query.workload)}(-.+)?')}"
+            pod_condition = f"=~{quote_go_string(f'{re.escape(query.workload)}(-.+)?')}"
             pod_labels = find_concept_labels("pod", indexed_labels, configured_names)
             is_one_shipper = (
                 len(pod_labels) == 1
@@ -245,15 +242,13 @@ class LokiStore:
         missing_concept = "pod" if query.workload else "namespace"
         matchers = self._build_absent_label_matchers(missing_concept)
         if query.workload and query.namespace:
-            namespace_or_empty = _quote_logql_string(f"{re.escape(query.namespace)}|")
+            namespace_or_empty = quote_go_string(f"{re.escape(query.namespace)}|")
             matchers += [
                 f"{name}=~{namespace_or_empty}"
                 for name in find_concept_labels("namespace", self._indexed_labels, {})
             ]
         scope = self._build_query_scope(replace(query, namespace="", workload=""), matchers, may_see)
-        text_filters = "".join(
-            f" |= {_quote_logql_string(part)}" for part in list_envelope_search_terms(query)
-        )
+        text_filters = "".join(f" |= {quote_go_string(part)}" for part in list_envelope_search_terms(query))
         metadata_filters = "".join(
             f' | {name}=""' for name in list_label_name_variants(missing_concept) if "." not in name
         )
@@ -382,9 +377,9 @@ open_store = LokiStore
 
 
 def _build_text_filters(query: LogQuery) -> str:
-    text_filter = f" |~ {_quote_logql_string(f'(?i){re.escape(query.text)}')}" if query.text else ""
+    text_filter = f" |~ {quote_go_string(f'(?i){re.escape(query.text)}')}" if query.text else ""
     return text_filter + (
-        f" |~ {_quote_logql_string(compile_user_pattern(query.regex).pattern)}" if query.regex else ""
+        f" |~ {quote_go_string(compile_user_pattern(query.regex).pattern)}" if query.regex else ""
     )
 
 
@@ -396,8 +391,8 @@ def _build_level_filters(level: str, configured_label: str) -> list[str]:
     """
     if not (level and build_level_prefilter_regex(level)):
         return [""]
-    marker_pattern = _quote_logql_string(f"(?i){build_level_prefilter_regex(level)}|{TRACE_ROW_FILTER_REGEX}")
-    level_pattern = _quote_logql_string(f"(?i)({'|'.join(list_level_words(level))})")
+    marker_pattern = quote_go_string(f"(?i){build_level_prefilter_regex(level)}|{TRACE_ROW_FILTER_REGEX}")
+    level_pattern = quote_go_string(f"(?i)({'|'.join(list_level_words(level))})")
     return [
         f" |~ {marker_pattern}",
         f" !~ {marker_pattern} | "
@@ -409,15 +404,10 @@ def _build_level_filters(level: str, configured_label: str) -> list[str]:
 
 
 def _format_equality_matcher(name: str, value: str) -> str:
-    return f"{_validate_label_name(name)}={_quote_logql_string(value)}"
+    return f"{_validate_label_name(name)}={quote_go_string(value)}"
 
 
 def _validate_label_name(name: str) -> str:
     if not re.fullmatch(r"[A-Za-z_][A-Za-z0-9_]*", name):
         raise BadInput(f"{name!r} is no label of Loki", hint="a label has letters, digits and underscores")
     return name
-
-
-def _quote_logql_string(text: str) -> str:
-    """Quote a text as a LogQL string. LogQL uses Go string syntax, and every JSON escape is valid in Go."""
-    return json.dumps(text, ensure_ascii=False)

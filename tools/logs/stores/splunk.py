@@ -17,7 +17,7 @@ from urllib.parse import urlencode
 from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.evidence.gaps import report_partial_read
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.formats.large_json import parse_large_json
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
@@ -153,7 +153,7 @@ class SplunkStore:
             raise Unreachable(
                 f"{self._name} did not answer with JSON", hint="its management port is 8089"
             ) from None
-        response = JsonView(parsed_body if isinstance(parsed_body, dict) else {})
+        response = view_json(parsed_body)
         if not response.get_children("messages"):
             require_response_field(self._name, response, "results")
         # Splunk reports a search that `max_time` stopped as "auto-finalized", in a message of type INFO.

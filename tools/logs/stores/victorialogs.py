@@ -15,7 +15,7 @@ from functools import partial
 from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.expiring_cache import ExpiringCache
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, quote_go_string
 from interlock.core.http.response_shape import require_response_field
 from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_user_pattern
@@ -114,28 +114,24 @@ class VictoriaStore:
     def _build_logsql_filter(self, query: LogQuery) -> str:
         """Build the LogsQL filter for a query. A line must satisfy all of its parts."""
         parts = [
-            f"{_quote_logsql_string(name)}:={_quote_logsql_string(value)}"
+            f"{quote_go_string(name)}:={quote_go_string(value)}"
             for name, value in (*self._settings.labels.items(), *query.labels)
         ]
         if query.namespace:
-            parts.append(
-                self._build_first_field_filter("namespace", f":={_quote_logsql_string(query.namespace)}")
-            )
+            parts.append(self._build_first_field_filter("namespace", f":={quote_go_string(query.namespace)}"))
         if query.service:
-            parts.append(
-                self._build_first_field_filter("service", f":={_quote_logsql_string(query.service)}")
-            )
+            parts.append(self._build_first_field_filter("service", f":={quote_go_string(query.service)}"))
         if query.workload:
             parts.append(
                 self._build_first_field_filter(
-                    "pod", f":~{_quote_logsql_string(f'^{re.escape(query.workload)}(-.+)?$')}"
+                    "pod", f":~{quote_go_string(f'^{re.escape(query.workload)}(-.+)?$')}"
                 )
             )
         patterns = [f"(?i){re.escape(query.text)}"] if query.text else []
         patterns += [compile_user_pattern(query.regex).pattern] if query.regex else []
         parts += [
             _join_filters_with_or(
-                [f"{name}:~{_quote_logsql_string(pattern)}" for name in self._list_text_search_fields(query)]
+                [f"{name}:~{quote_go_string(pattern)}" for name in self._list_text_search_fields(query)]
             )
             for pattern in patterns
         ]
@@ -162,7 +158,7 @@ class VictoriaStore:
         )
         return [
             *map(
-                _quote_logsql_string,
+                quote_go_string,
                 (
                     *self._list_message_fields(),
                     *other_fields[: _MAX_SEARCHED_FIELDS if query.searches_fields else 0],
@@ -178,20 +174,18 @@ class VictoriaStore:
             if configured_name
             else sorted(name for name in self._cached_field_names() if name.lower() in LEVEL_FIELDS)
         )
-        marker_pattern = _quote_logsql_string(
-            f"(?i){build_level_prefilter_regex(level)}|{TRACE_ROW_FILTER_REGEX}"
-        )
+        marker_pattern = quote_go_string(f"(?i){build_level_prefilter_regex(level)}|{TRACE_ROW_FILTER_REGEX}")
         patterns_by_field = {
             name: "|".join([*list_level_words(level), *list_level_numbers(name, level)])
             for name in level_fields
         }
         field_filters = [
-            f"{_quote_logsql_string(name)}:~{_quote_logsql_string(f'(?i)^({pattern})$')}"
+            f"{quote_go_string(name)}:~{quote_go_string(f'(?i)^({pattern})$')}"
             for name, pattern in patterns_by_field.items()
         ]
         return _join_filters_with_or(
             [
-                *(f"{_quote_logsql_string(name)}:~{marker_pattern}" for name in self._list_message_fields()),
+                *(f"{quote_go_string(name)}:~{marker_pattern}" for name in self._list_message_fields()),
                 *field_filters,
             ]
         )
@@ -200,7 +194,7 @@ class VictoriaStore:
         """Build a filter that tests the first field that an entry has for a concept such as "namespace"."""
         names = [
             *map(
-                _quote_logsql_string,
+                quote_go_string,
                 require_concept_labels(self._name, concept, self._cached_field_names(), self._settings.names),
             )
         ]
@@ -278,11 +272,6 @@ def _join_filters_with_or(filters: list[str]) -> str:
     return (
         filters[0] if len(filters) == 1 else f"({' or '.join(f'({alternative})' for alternative in filters)})"
     )
-
-
-def _quote_logsql_string(text: str) -> str:
-    """Quote a text as a LogsQL string. LogsQL uses Go string syntax, and every JSON escape is valid in Go."""
-    return json.dumps(text, ensure_ascii=False)
 
 
 def _format_nanosecond_timestamp(epoch_nanoseconds: int) -> str:

@@ -3,11 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from posixpath import basename, dirname, join, splitext
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files, FileTree, join_repository_path, list_folder_files
+from interlock.core.formats.file_tree import (
+    Files,
+    FileTree,
+    iter_parent_folders,
+    join_repository_path,
+    list_folder_files,
+)
 from interlock.tools.rendering.ansible.formats import is_yaml_inventory
 from interlock.tools.rendering.ansible.host_variables import CONFIG_FILE, AnsibleInventory
 from interlock.tools.rendering.basis.environments import (
@@ -78,7 +83,7 @@ def _build_configured_target(tree: FileTree, config_path: str) -> AnsibleInvento
 
 def _build_single_target(tree: FileTree, path: str, marked_folders: set[str]) -> Target | None:
     text = _read_text(tree, path)
-    project_folders = [folder for folder in _iter_parent_folders(path) if folder in marked_folders]
+    project_folders = [folder for folder in iter_parent_folders(path) if folder in marked_folders]
     if not (project_folders or _OWN_SYNTAX_PATTERN.search(text)):
         return None
     if _DYNAMIC_PATTERN.search(text):
@@ -139,9 +144,3 @@ def _read_text(tree: FileTree, path: str) -> str:
 
 def _find_environment(path: str) -> str:
     return split_environment(splitext(path)[0])[0]
-
-
-def _iter_parent_folders(path: str) -> Iterator[str]:
-    while path:
-        path = path.rpartition("/")[0]
-        yield path

@@ -12,6 +12,7 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import describe_yaml_error
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.json_view import format_list_steps
 from interlock.core.formats.placeholders import is_known
 from interlock.core.formats.text_file import decode_text
 from interlock.tools.rendering.basis.manifests import Manifest, parse_yaml_documents
@@ -39,10 +40,8 @@ def iter_leaves(
         for name, child in value.items():
             yield from iter_leaves(child, f"{key}.{name}" if key else name, (*path, name))
     elif isinstance(value, list) and any(isinstance(entry, dict) for entry in value):
-        names = [entry.get("name") if isinstance(entry, dict) else None for entry in value]
-        has_names = len({name for name in names if isinstance(name, str)}) == len(value)
-        for index, entry in enumerate(value):
-            yield from iter_leaves(entry, f"{key}[{names[index] if has_names else index}]", (*path, index))
+        for index, step in enumerate(format_list_steps(value)):
+            yield from iter_leaves(value[index], key + step, (*path, index))
     elif key:
         yield key, path, value
 

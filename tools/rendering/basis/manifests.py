@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 import yaml
 from pydantic import JsonValue
 
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.yaml_dialects import Dialect, FieldPath, iter_yaml_documents
 
 DEFINITION_KIND = "CustomResourceDefinition"
@@ -41,11 +42,7 @@ class Manifest:
         return self.field_lines.get(field_path, 1)
 
     def get_string(self, *keys: str) -> str:
-        """Return the string at the path `keys`, or '' if there is none."""
-        current_value: JsonValue = dict(self.document)
-        for key in keys:
-            current_value = current_value.get(key) if isinstance(current_value, dict) else None
-        return current_value if isinstance(current_value, str) else ""
+        return JsonView(self.document).get_string(*keys)
 
     @property
     def kind(self) -> str:

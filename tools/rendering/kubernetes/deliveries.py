@@ -13,13 +13,12 @@ from interlock.core.clusters.gitops import list_application_sources, list_value_
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.file_tree import join_repository_path
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, merge_mappings
 from interlock.tools.rendering.basis.unknowns import build_placeholder
 from interlock.tools.rendering.kubernetes.helm_values import (
     HelmInput,
     Option,
     expand_dotted_key,
-    merge_helm_values,
     parse_helm_parameter,
 )
 
@@ -179,5 +178,5 @@ def _parse_inline_helm_values(app: KubeObject, helm: JsonView) -> tuple[dict[str
         text, name = parameter.get_text("value"), parameter.get_text("name")
         all_understood &= not set(name) & set("[\\")
         value = text if parameter.get_bool("forceString") else parse_helm_parameter(text)
-        values = merge_helm_values(values, expand_dotted_key(name, value))
+        values = merge_mappings(values, expand_dotted_key(name, value))
     return values, all_understood

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
 from pydantic import JsonValue
 
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.json_view import merge_mappings, nest_mapping
 from interlock.tools.rendering.basis.layers import Layer, build_layer, decode_file, parse_documents
 
 Option = Literal["values", "set", "set-string", "set-file"]
@@ -60,31 +61,14 @@ def sort_inputs(inputs: Iterable[HelmInput]) -> list[HelmInput]:
 def merge_layers(layers: Sequence[Layer]) -> dict[str, JsonValue]:
     values: dict[str, JsonValue] = {}
     for layer in layers:
-        values = merge_helm_values(values, layer.values)
+        values = merge_mappings(values, layer.values)
     return values
-
-
-def merge_helm_values(
-    base: Mapping[str, JsonValue], override: Mapping[str, JsonValue]
-) -> dict[str, JsonValue]:
-    """Merge values as Helm does: mappings are merged key by key, and all other values are replaced."""
-    merged = dict(base)
-    for key, value in override.items():
-        base_value = merged.get(key)
-        if isinstance(base_value, dict) and isinstance(value, dict):
-            merged[key] = merge_helm_values(base_value, value)
-        else:
-            merged[key] = value
-    return merged
 
 
 def expand_dotted_key(name: str, value: JsonValue) -> dict[str, JsonValue]:
     """Return the nested values that `--set a.b=value` produces."""
     *parent_keys, last_key = (key.replace("\\.", ".") for key in re.split(r"(?<!\\)\.", name))
-    values: dict[str, JsonValue] = {last_key: value}
-    for key in reversed(parent_keys):
-        values = {key: values}
-    return values
+    return nest_mapping(parent_keys, {last_key: value})
 
 
 def parse_helm_parameter(text: str) -> JsonValue:

@@ -14,7 +14,7 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.documents import AliasLimitError, BoundedLoader
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files, skim_file
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, iter_json_strings
 from interlock.tools.rendering.basis.layers import read_yaml_layer
 from interlock.tools.rendering.basis.programs import find_program, run_on_files
 
@@ -101,11 +101,8 @@ def _list_named_locations(path: str, content: bytes) -> frozenset[str]:
 
 def iter_named_locations(folder: str, value: JsonValue) -> Iterator[str]:
     """Yield every text of a kustomization as a path, because many of its fields can name a file."""
-    if isinstance(value, str) and value and "\n" not in value:
-        yield join_repository_path(folder, value.rpartition("=")[2])
-    elif isinstance(value, dict | list):
-        for child in value.values() if isinstance(value, dict) else value:
-            yield from iter_named_locations(folder, child)
+    names = (text for text in iter_json_strings(value) if text and "\n" not in text)
+    return (join_repository_path(folder, name.rpartition("=")[2]) for name in names)
 
 
 def edit_kustomization(

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, format_scalar, view_json
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.unknowns import build_placeholder
@@ -64,9 +64,5 @@ def read_substitution(kustomization: Manifest, neighbours: Iterable[Manifest]) -
 
 
 def _read_strings(mapping: object) -> dict[str, str]:
-    entries = mapping.items() if isinstance(mapping, dict) else ()
-    return {
-        name: str(value).lower() if isinstance(value, bool) else str(value).replace("\n", "")
-        for name, value in entries
-        if value is not None
-    }
+    entries = view_json(mapping).raw.items()
+    return {name: format_scalar(value).replace("\n", "") for name, value in entries if value is not None}

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from posixpath import basename, dirname
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files, skim_file
+from interlock.core.formats.file_tree import Files, iter_parent_folders, skim_file
 from interlock.core.hcl.module_files import (
     CODE_FILE_SUFFIXES,
     VARIABLE_FILE_SUFFIXES,
@@ -114,14 +114,14 @@ class _RootIndex:
         self._root_names = {basename(folder) for folder in declared_names if folder}
         self._roots_below: dict[str, list[str]] = {}
         for folder in declared_names:
-            for parent in _iter_parent_folders(f"{folder}/"):
+            for parent in iter_parent_folders(f"{folder}/"):
                 self._roots_below.setdefault(parent, []).append(folder)
 
     def select_roots(self, path: str, names: set[str]) -> list[str]:
         """Return the roots of a variable file: the one around it, the one it names, or the nearest that fit."""
         if re.search(r"(?<![a-z])backend", basename(path)) and names & _BACKEND_KEYS:
             return []
-        parents = list(_iter_parent_folders(path))
+        parents = list(iter_parent_folders(path))
         for parent in parents:
             if parent and parent in self._declared_names:
                 return [parent] if not names or names & self._declared_names[parent] else []
@@ -140,13 +140,6 @@ class _RootIndex:
         if not shared_count or not _LIBRARY_FOLDERS.isdisjoint(root.split("/")):
             return False
         return _get_stem(path) in SHARED_NAMES or 2 * shared_count > min(len(names), len(declared_names))
-
-
-def _iter_parent_folders(path: str) -> Iterator[str]:
-    """Yield the folders above a path, from the nearest to the root of the repository."""
-    while path:
-        path = path.rpartition("/")[0]
-        yield path
 
 
 def _iter_environments(folder: str, paths: list[str]) -> Iterator[tuple[str, list[str]]]:

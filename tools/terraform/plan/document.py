@@ -20,7 +20,7 @@ from typing import BinaryIO
 
 from interlock.core.errors import BadInput
 from interlock.core.formats import large_json
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.formats.text_file import decode_text
 from interlock.tools.terraform.plan.pasted_plans import parse_plan_stream, parse_plan_text
 from interlock.tools.terraform.plan.validation import find_malformed_change
@@ -234,7 +234,7 @@ def _is_json_truncated(text: str, error: json.JSONDecodeError) -> bool:
 
 
 def _validate_plan_json(parsed_json: object, name: str) -> JsonView:
-    root = JsonView(parsed_json if isinstance(parsed_json, dict) else {})
+    root = view_json(parsed_json)
     version = root.get_text("format_version")
     if root.get_text("@level"):
         raise BadInput(

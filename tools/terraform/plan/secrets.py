@@ -19,7 +19,7 @@ from functools import cached_property
 
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import JsonView, iter_json_strings, parse_json_or_none
+from interlock.core.formats.json_view import JsonView, iter_json_strings, map_json_strings, parse_json_or_none
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 from interlock.core.redaction.own_credentials import list_secret_encodings
@@ -108,17 +108,7 @@ def redact_plan_secrets(document: JsonValue, secrets: Secrets, *, shows_addresse
         if isinstance(redacted_texts, list)
         else {}
     )
-    return _replace_json_strings(document, replacements) if replacements else document
-
-
-def _replace_json_strings(value: JsonValue, replacements: Mapping[str, JsonValue]) -> JsonValue:
-    if isinstance(value, str):
-        return replacements.get(value, value)
-    if isinstance(value, dict):
-        return {key: _replace_json_strings(child, replacements) for key, child in value.items()}
-    return (
-        [_replace_json_strings(child, replacements) for child in value] if isinstance(value, list) else value
-    )
+    return map_json_strings(document, lambda text: replacements.get(text, text)) if replacements else document
 
 
 def collect_plan_secrets(root: JsonView) -> Secrets:

@@ -12,6 +12,7 @@ from os.path import commonprefix
 
 from pydantic import JsonValue
 
+from interlock.core.text.wording import truncate_with_ellipsis
 from interlock.tools.terraform.plan.changes import PlannedChange, contains_true_mark, get_value_at_path
 
 Path = tuple[str | int, ...]
@@ -60,10 +61,7 @@ def format_attribute_path(path: Path) -> str:
 
 def format_short_value(value: JsonValue) -> str:
     """Format a value as one line, truncated if it is long."""
-    single_line = _format_single_line(value)
-    return (
-        single_line if len(single_line) <= _MAX_VALUE_LENGTH else single_line[: _MAX_VALUE_LENGTH - 1] + "…"
-    )
+    return truncate_with_ellipsis(_format_single_line(value), _MAX_VALUE_LENGTH)
 
 
 def _format_single_line(value: JsonValue) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from interlock.core.formats.json_view import JsonView
+from interlock.core.text.wording import join_first_names
 from interlock.tools.terraform.plan.changes import PlannedChange
 from interlock.tools.terraform.review.model import ReviewFinding
 
@@ -99,5 +100,4 @@ def describe_unevaluated_attributes(
         for name in list_attributes_unknown_until_apply(change, configured_names):
             addresses_by_attribute.setdefault(name, []).append(change.address)
     for name, addresses in addresses_by_attribute.items():
-        omitted_suffix = f" and {len(addresses) - 1} more" if len(addresses) > 1 else ""
-        yield f"{name} of {addresses[0]}{omitted_suffix} is known after apply, so it was not judged"
+        yield f"{name} of {join_first_names(addresses, 1)} is known after apply, so it was not judged"

@@ -9,7 +9,8 @@ import re
 from collections.abc import Callable, Iterator
 
 from interlock.core.formats import large_json
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.text.wording import truncate_with_ellipsis
 
 _ERROR_FRAME_PATTERN = re.compile(r"^[╷│╵\s]+", re.MULTILINE)
 _TERRAGRUNT_LOG_PATTERN = re.compile(r"^\d\d:\d\d:\d\d\.\d+ .*\n?", re.MULTILINE)
@@ -30,7 +31,7 @@ def parse_json_log_lines(stdout: bytes) -> Iterator[JsonView]:
                 log_record = large_json.parse_large_json(line)
             except (ValueError, RecursionError):
                 continue
-            yield JsonView(log_record if isinstance(log_record, dict) else {})
+            yield view_json(log_record)
 
 
 def format_diagnostics(nodes: Iterator[JsonView] | list[JsonView], severity: str) -> list[str]:
@@ -56,7 +57,7 @@ def extract_first_error(stderr: bytes) -> str:
 
 def truncate_message(text: str) -> str:
     """Truncate a message so that it fits on one line of an answer."""
-    return text if len(text) <= _MAX_MESSAGE_LENGTH else text[: _MAX_MESSAGE_LENGTH - 1] + "…"
+    return truncate_with_ellipsis(text, _MAX_MESSAGE_LENGTH)
 
 
 class PlanProgress:

@@ -22,7 +22,7 @@ from posixpath import join, normpath
 from typing import Literal
 
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied, Unreachable
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.hcl.module_scope import RootVariables
 from interlock.core.process import Finished, Sandbox, Step, failed_step, in_sequence, run, sandbox_problem
 from interlock.core.process.remedies import suggest_sandbox_remedy
@@ -455,7 +455,7 @@ def _split_leading_json_document(stdout: bytes) -> tuple[JsonView, str]:
         document, end = json.JSONDecoder().raw_decode(text, text.find("{"))
     except ValueError:
         return JsonView({}), ""
-    return JsonView(document if isinstance(document, dict) else {}), text[end:]
+    return view_json(document), text[end:]
 
 
 def _list_files_under_folder(files: Mapping[str, bytes], folder: str) -> set[str]:

@@ -27,7 +27,7 @@ from pydantic import JsonValue
 from interlock.core.clock import format_time
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats import large_json
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.http.service_reader import RequestSigner, Service, ServiceReader, ServiceRefused
 from interlock.core.services.settings import AwsSigning
@@ -57,7 +57,7 @@ class State:
             document = large_json.parse_large_json(self.content or b"{}")
         except (ValueError, RecursionError):
             raise BadInput("the state is not JSON", hint="copy it with `terraform state pull`") from None
-        return JsonView(document if isinstance(document, dict) else {})
+        return view_json(document)
 
     def describe_metadata(self) -> dict[str, JsonValue]:
         """Return the state's serial, lineage, hash, source and write time, or {} if the state is empty.

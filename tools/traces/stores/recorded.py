@@ -9,7 +9,7 @@ from functools import cached_property
 from pathlib import Path
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.formats.text_file import iter_text_lines
 from interlock.core.text.wording import format_count
 from interlock.tools.traces.otlp import parse_otlp_spans
@@ -113,4 +113,4 @@ def _iter_documents(text: str) -> Iterator[JsonView]:
     position = 0
     while start := _NON_SPACE_PATTERN.search(text, position):
         document, position = decoder.raw_decode(text, start.start())
-        yield JsonView(document if isinstance(document, dict) else {})
+        yield view_json(document)

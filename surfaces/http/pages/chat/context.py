@@ -25,7 +25,7 @@ from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import Forbidden, InterlockError, NotFound
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.messaging.events import AnswerEvent
@@ -202,7 +202,7 @@ class ChatContext:
             data = self.runtime.evidence.get(evidence.ref, reader).data
         except InterlockError:  # the evidence has expired or is somebody else's, or the database is down
             return JsonView({})
-        return JsonView(data if isinstance(data, dict) else {})
+        return view_json(data)
 
     def _iter_answer_page_chunks(self, caller: Caller, question: Question, title: str) -> Generator[str]:
         before, between, after = render_waiting_page(

@@ -24,7 +24,7 @@ from interlock.core.clusters.time_limits import limit_cluster_wait, use_read_tim
 from interlock.core.clusters.transport import NoResponse
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest
 from interlock.tools.diagnose.problem import parse_problems
@@ -155,7 +155,7 @@ class CurrentProblemsCache:
         except InterlockError as error:
             failure = CurrentProblems(problem=redact(error.message), hint=redact(error.hint or ""))
             return _Diagnosis(self._monotonic(), failure, is_unreachable=isinstance(error, NoResponse))
-        diagnosis = JsonView(report.data if isinstance(report.data, dict) else {})
+        diagnosis = view_json(report.data)
         troubles = (
             StoredProblem.from_json(node) for node in diagnosis.get_children("verdict", "brief_facts")
         )

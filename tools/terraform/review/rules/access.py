@@ -11,7 +11,8 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import JsonView, parse_json_view
+from interlock.core.formats.json_view import JsonView, parse_json_view, view_json
+from interlock.core.text.wording import join_first_names
 from interlock.tools.terraform.plan.changes import PlannedChange
 from interlock.tools.terraform.plan.leaves import Leaf, extract_kubernetes_manifests, parse_json_or_yaml
 from interlock.tools.terraform.plan.values import Path
@@ -119,7 +120,7 @@ def _parse_policy_statements(policy_json: JsonValue) -> list[JsonView]:
         if isinstance(policy_json, str) and policy_json.lstrip().startswith("{")
         else None
     )
-    policy = JsonView(document if isinstance(document, dict) else {})
+    policy = view_json(document)
     return policy.get_children("Statement") or (
         [policy.get_child("Statement")] if policy.get_child("Statement") else []
     )
@@ -410,7 +411,7 @@ def _is_wildcard_principal(principal: JsonValue) -> bool:
 
 
 def _format_truncated_name_list(names: list[str]) -> str:
-    return ", ".join(names[:3]) + (f" and {len(names) - 3} more" if len(names) > 3 else "") or "everything"
+    return join_first_names(names) or "everything"
 
 
 RULES = (
