@@ -290,6 +290,20 @@ def test_a_draft_cannot_change_a_hook_that_is_not_rendered(obstacle, hook, is_re
     assert bool(list_refusals(files, {"web/values.yaml": "verb: drop\n"})) == is_refused
 
 
+def test_a_draft_cannot_change_a_hook_through_an_application_that_is_not_rendered():
+    application = """apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: web}
+spec:
+  source: {path: web, helm: {valuesObject: {verb: %s}}}
+"""
+    chart = CHART | {"web/templates/job.yaml": HOOK % "pre-upgrade", "web/.argocd-source.yaml": "helm: {}\n"}
+    refusals = list_refusals(
+        chart | {"apps/web.yaml": application % "up"}, {"apps/web.yaml": application % "drop"}
+    )
+    assert "may change a hook" in refusals[0]
+
+
 def test_naming_a_resource_in_a_secret_generator_does_not_hide_it():
     files = {"kustomization.yaml": "resources: [job.yaml]\n", "job.yaml": HOOK % "pre-upgrade"}
     changes = {

@@ -91,4 +91,5 @@ def _iter_children(
             paths=frozenset(iter_application_inputs(files, owner)),
             reason=error.message,
             is_unsupported=isinstance(error, Unsupported),
+            definition=owner.spec.raw,
         )
