@@ -9,7 +9,10 @@ from __future__ import annotations
 import re
 from functools import cache
 
-from interlock.core.text.wording import split_into_word_set
+
+def _split_into_word_set(text: str) -> frozenset[str]:
+    return frozenset(text.split())
+
 
 # concept: (words that affirm it, words that deny it)
 PREDICATES: dict[str, tuple[str, str]] = {
@@ -80,11 +83,11 @@ PREDICATES: dict[str, tuple[str, str]] = {
 }
 # Concepts that either happened or did not, so a count above zero affirms them. A count does not decide the
 # other concepts, which are states.
-EVENT_CONCEPTS = split_into_word_set(
+EVENT_CONCEPTS = _split_into_word_set(
     "fail error kill evict refuse timeout restart terminate crash exhaust success throttle add start"
 )
 # A field path that only contains one of these words does not affirm the state.
-STATE_CONCEPTS = split_into_word_set("ready healthy available reachable schedule run recover exist firing")
+STATE_CONCEPTS = _split_into_word_set("ready healthy available reachable schedule run recover exist firing")
 SYNONYMS: dict[str, str] = {
     "replica": "replica replicas",
     "use": "used use usage uses using",
@@ -124,13 +127,13 @@ KIND_WORDS = frozenset(
         "volume",
     ]
 )
-NEGATORS = split_into_word_set(
+NEGATORS = _split_into_word_set(
     "not no never none neither nor without zero cannot lack lacks absence non ruledout nothing"
 )
-CLAUSE_BREAK_WORDS = split_into_word_set(
+CLAUSE_BREAK_WORDS = _split_into_word_set(
     "and with but while although whereas because since as so then versus vs when if that which who by"
 )
-MODAL_WORDS = split_into_word_set(
+MODAL_WORDS = _split_into_word_set(
     "if when whenever unless may might could should would can whether must maybe perhaps possibly"
 )
 _FILLER_TEXT = """
@@ -181,7 +184,7 @@ def _build_concept_table() -> dict[str, tuple[str, int, bool]]:
 
 
 _CONCEPTS_BY_WORD = _build_concept_table()
-_FILLER_WORDS = split_into_word_set(_FILLER_TEXT)
+_FILLER_WORDS = _split_into_word_set(_FILLER_TEXT)
 
 
 @cache

@@ -20,7 +20,6 @@ from interlock.agent.citations.values import (
     format_month_and_day,
     format_time_of_day,
 )
-from interlock.core.text.excerpts import has_fragments_in_order
 
 MAX_LINES = 4_000
 """The maximum number of lines of one text that are ranked or counted."""
@@ -101,7 +100,7 @@ class IndexedText:
         if not all(fragment in self.folded_text for fragment in fragments):
             return False
         return len(fragments) == 1 or any(
-            has_fragments_in_order(line, fragments) for line in self.folded_text.split("\n")
+            _has_fragments_in_order(line, fragments) for line in self.folded_text.split("\n")
         )
 
     def _has_line_range(self, location: str) -> bool:
@@ -202,3 +201,13 @@ def select_related_lines(statement: str, source: IndexedText, limit: int) -> lis
         if not any(value in values_by_line[index] for index in selected_indexes):
             selected_indexes += [index for index in ranking if value in values_by_line[index]][:1]
     return [source.lines[index].text for index in sorted(selected_indexes)]
+
+
+def _has_fragments_in_order(line: str, fragments: Sequence[str]) -> bool:
+    position = 0
+    for fragment in fragments:
+        position = line.find(fragment, position)
+        if position < 0:
+            return False
+        position += len(fragment)
+    return True

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 from difflib import SequenceMatcher
 from os.path import commonprefix
 
@@ -61,13 +60,3 @@ def _shorten_equal_words(old_text: str, new_text: str) -> tuple[str, str]:
 
 def _count_common_start(first_text: str, second_text: str) -> int:
     return len(commonprefix([first_text, second_text]))  # noqa: RUF071 - these are no paths
-
-
-def has_fragments_in_order(line: str, fragments: Sequence[str]) -> bool:
-    position = 0
-    for fragment in fragments:
-        position = line.find(fragment, position)
-        if position < 0:
-            return False
-        position += len(fragment)
-    return True

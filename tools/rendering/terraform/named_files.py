@@ -12,7 +12,6 @@ from functools import lru_cache
 from posixpath import dirname, join
 
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files, skim_file
-from interlock.core.text.excerpts import has_fragments_in_order
 from interlock.tools.rendering.basis.model import Target
 
 HCL_SUFFIXES = (".tf", ".tofu", ".tfvars", ".hcl")
@@ -136,9 +135,13 @@ def _matches_pattern(path: str, pattern: str) -> bool:
     first_part, *middle_parts, last_part = pattern.split("*")
     if not (path.startswith(first_part) and path.endswith(last_part)):
         return False
-    middle_end = len(path) - len(last_part)
-    middle = path[len(first_part) : middle_end]
-    return len(first_part) <= middle_end and has_fragments_in_order(middle, middle_parts)
+    position = len(first_part)
+    for part in middle_parts:
+        position = path.find(part, position)
+        if position < 0:
+            return False
+        position += len(part)
+    return position <= len(path) - len(last_part)
 
 
 def _matches_code(files: Files, pattern: str) -> bool:
