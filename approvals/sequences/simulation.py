@@ -28,7 +28,8 @@ from interlock.core.clusters.object_diff import Object
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.errors import BadInput, NotFound
-from interlock.core.formats.json_view import JsonView, nest_mapping
+from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.mappings import nest_mapping
 
 ObjectKey = tuple[str, str, str]
 """The resource's full name, the namespace and the name."""

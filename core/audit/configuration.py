@@ -15,7 +15,7 @@ from pydantic import JsonValue
 
 from interlock.core.audit.log import AuditLog
 from interlock.core.formats.canonical_json import compute_json_digest
-from interlock.core.formats.json_view import map_json_strings
+from interlock.core.formats.mappings import map_json_strings
 from interlock.core.store import Store, key_value
 
 CONFIGURATION_KEY = "configuration"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -142,38 +142,11 @@ def format_json_value(value: JsonValue) -> str:
     return value if isinstance(value, str) else json.dumps(value)
 
 
-def nest_mapping(path: Sequence[str], mapping: dict[str, JsonValue]) -> dict[str, JsonValue]:
-    for key in reversed(path):
-        mapping = {key: mapping}
-    return mapping
-
-
 def format_list_steps(elements: Sequence[JsonValue]) -> list[str]:
     """Return the path step of each list element: its name if all have different names, otherwise its index."""
     names = [element.get("name") if isinstance(element, dict) else None for element in elements]
     is_named = all(isinstance(name, str) for name in names) and len(set(map(str, names))) == len(names)
     return [f"[{name if is_named else index}]" for index, name in enumerate(names)]
-
-
-def map_json_strings(value: JsonValue, convert: Callable[[str], JsonValue]) -> JsonValue:
-    """Convert the strings at any depth, without the keys."""
-    if isinstance(value, dict):
-        return {key: map_json_strings(child, convert) for key, child in value.items()}
-    if isinstance(value, list):
-        return [map_json_strings(child, convert) for child in value]
-    return convert(value) if isinstance(value, str) else value
-
-
-def merge_mappings(base: Mapping[str, JsonValue], override: Mapping[str, JsonValue]) -> dict[str, JsonValue]:
-    """Merge mappings key by key, at any depth. Lists and scalars are replaced whole, as Helm does too."""
-    merged = dict(base)
-    for key, value in override.items():
-        base_value = merged.get(key)
-        if isinstance(base_value, dict) and isinstance(value, dict):
-            merged[key] = merge_mappings(base_value, value)
-        else:
-            merged[key] = value
-    return merged
 
 
 def iter_keyed_mappings(value: object, key: str = "") -> Iterator[tuple[str, JsonView]]:

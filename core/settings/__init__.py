@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, TypeVar, get_args
 
 from interlock.core.errors import BadInput, UnknownName
-from interlock.core.formats.json_view import map_json_strings, merge_mappings
+from interlock.core.formats.mappings import map_json_strings, merge_mappings
 from interlock.core.settings.load import (
     describe_ignored_settings_files,
     get_nested_setting,

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, cast
 
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.documents import parse_yaml
-from interlock.core.formats.json_view import merge_mappings
+from interlock.core.formats.mappings import merge_mappings
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings.references import read_secret_file
 from interlock.core.settings_files import SETTINGS_FILE_NAMES

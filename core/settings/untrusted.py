@@ -14,7 +14,7 @@ from glob import glob
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from interlock.core.formats.json_view import merge_mappings
+from interlock.core.formats.mappings import merge_mappings
 from interlock.core.settings.load import get_nested_setting
 from interlock.core.settings.withheld import SettingKey
 from interlock.core.settings.workspace_paths import is_inside_workspace

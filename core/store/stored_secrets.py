@@ -15,7 +15,8 @@ from typing import Any
 from pydantic import JsonValue
 from sqlalchemy import Connection, Row, Table, inspect, select, update
 
-from interlock.core.formats.json_view import iter_json_strings, map_json_strings
+from interlock.core.formats.json_view import iter_json_strings
+from interlock.core.formats.mappings import map_json_strings
 from interlock.core.redaction.literals import build_literals_pattern
 from interlock.core.redaction.markers import merge_overlapping_matches
 from interlock.core.redaction.model import RANK_APPEARANCE

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.json_view import merge_mappings
+from interlock.core.formats.mappings import merge_mappings
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.settings import OWN_FOLDER_KEY, SECTIONS, Settings, import_section_model
 from interlock.core.settings.load import parse_setting_value, read_settings_from_environment

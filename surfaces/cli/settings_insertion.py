@@ -12,7 +12,7 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.documents import parse_yaml
-from interlock.core.formats.json_view import merge_mappings, nest_mapping
+from interlock.core.formats.mappings import merge_mappings, nest_mapping
 
 Document = dict[str, JsonValue]
 

@@ -15,7 +15,8 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import InterlockError
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.formats.file_tree import Files, join_repository_path, list_folder_files
-from interlock.core.formats.json_view import JsonView, merge_mappings
+from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.mappings import merge_mappings
 from interlock.tools.edits.embedded_values import EmbeddedValues
 from interlock.tools.edits.fields import EditRefused
 from interlock.tools.rendering.basis.layers import decode_file, read_yaml_layer

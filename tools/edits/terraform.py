@@ -19,7 +19,7 @@ from interlock.approvals.settings import TerraformFolder
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.file_tree import Files, FileTree
-from interlock.core.formats.json_view import merge_mappings
+from interlock.core.formats.mappings import merge_mappings
 from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.expressions import Unknown, Value, get_nested_value
 from interlock.core.hcl.module_scope import Expression, ModuleScope, RootVariables

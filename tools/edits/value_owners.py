@@ -22,7 +22,8 @@ from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import NotFound
-from interlock.core.formats.json_view import JsonView, format_list_steps, merge_mappings
+from interlock.core.formats.json_view import JsonView, format_list_steps
+from interlock.core.formats.mappings import merge_mappings
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.edits.chart_values import (
     NOT_RENDERED_NOTE,

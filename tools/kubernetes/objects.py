@@ -16,7 +16,8 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject, flatten_document
 from interlock.core.evidence.model import ObjectLocator
-from interlock.core.formats.json_view import JsonView, map_json_strings
+from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.mappings import map_json_strings
 
 _OMITTED_ANNOTATIONS = ("kubectl.kubernetes.io/last-applied-configuration",)
 _OMITTED_METADATA_FIELDS = ("managedFields", "resourceVersion", "uid", "selfLink")

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 import yaml
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import merge_mappings
+from interlock.core.formats.mappings import merge_mappings
 from interlock.surfaces.cli.discovery.search import DiscoveredSources
 from interlock.surfaces.cli.discovery.stores import DiscoveredStore
 

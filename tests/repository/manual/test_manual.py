@@ -17,7 +17,7 @@ import yaml
 from pydantic import BaseModel
 
 import interlock
-from interlock.core.formats.json_view import merge_mappings
+from interlock.core.formats.mappings import merge_mappings
 from interlock.core.settings import SECTIONS, Settings, import_section_model
 from interlock.surfaces.cli.main import cli
 from interlock.tools.registry import load_all_tools

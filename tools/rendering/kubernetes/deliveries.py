@@ -13,7 +13,8 @@ from interlock.core.clusters.gitops import list_application_sources, list_value_
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.file_tree import join_repository_path
-from interlock.core.formats.json_view import JsonView, merge_mappings
+from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.mappings import merge_mappings
 from interlock.tools.rendering.basis.unknowns import build_placeholder
 from interlock.tools.rendering.kubernetes.helm_values import (
     HelmInput,

@@ -11,7 +11,7 @@ from typing import Literal
 from pydantic import JsonValue
 
 from interlock.core.formats.file_tree import Files
-from interlock.core.formats.json_view import merge_mappings, nest_mapping
+from interlock.core.formats.mappings import merge_mappings, nest_mapping
 from interlock.tools.rendering.basis.layers import Layer, build_layer, decode_file, parse_documents
 
 Option = Literal["values", "set", "set-string", "set-file"]

@@ -19,7 +19,8 @@ from functools import cached_property
 
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import JsonView, iter_json_strings, map_json_strings, parse_json_or_none
+from interlock.core.formats.json_view import JsonView, iter_json_strings, parse_json_or_none
+from interlock.core.formats.mappings import map_json_strings
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 from interlock.core.redaction.own_credentials import list_secret_encodings
