@@ -58,7 +58,6 @@ OTHER = {
     "tools/diagnose/checks/registry.py": "the table of log checks that we ship",
     "tools/drafts/editing/repository.py": "exact bytes, which a draft must keep",
     "tools/drafts/review/trees.py": "bytes to compare with Git, which the preview decodes",
-    "tools/knowledge/runbook_lint/manuals.py": "our own cache",
     "tools/knowledge/git_locations.py": "bytes to compare with Git",
     "tools/platforms/kinds/delta.py": "the log of a table, which its writer keeps in UTF-8",
     "tools/terraform/code/code_reader.py": "bytes for the parser of HCL, which Terraform reads as UTF-8 alone",

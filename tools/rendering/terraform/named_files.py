@@ -17,9 +17,9 @@ from interlock.tools.rendering.basis.model import Target
 HCL_SUFFIXES = (".tf", ".tofu", ".tfvars", ".hcl")
 DOCUMENT_SUFFIXES = (".md", ".markdown", ".rst", ".adoc")
 _COMMENT_PATTERN = re.compile(r"(?:#(?<!\S#)|//(?<!\S//)).*")
-_READ_PATTERN = re.compile(r'(file\w*|read_terragrunt_config|find_in_parent_folders)\(\s*"([^"\n]*+)"')
+_READ_PATTERN = re.compile(r'(file\w{0,16}+|read_terragrunt_config|find_in_parent_folders)\(\s*"([^"\n]*+)"')
 _OPEN_READ_PATTERN = re.compile(
-    rb'fileset\(|(?:file\w*|read_terragrunt_config)\(\s*+(?!find_in_parent_folders\(|"(?:\$\{path\.\w+\}/)?[\w./-])'
+    rb'fileset\(|(?:file\w{0,16}+|read_terragrunt_config)\(\s*+(?!find_in_parent_folders\(|"(?:\$\{path\.\w+\}/)?[\w./-])'
 )
 """A call that reads a file whose path starts with something computed."""
 _PATH_LITERAL_PATTERN = re.compile(r'"([^"\s./]*+[./][^"\s]*+)(?=")')
