@@ -54,7 +54,11 @@ def test_a_unit_that_needs_more_than_its_half_runs_alone():
 
 
 def test_the_limit_can_be_raised(monkeypatch):
-    files = build_chart("large", MAP + '{{ $text := repeat 500000000 "x" }}')
+    # Linux lets the allocation that crosses the limit pass in Go, and refuses the next. So there are many.
+    loop = (
+        '{{ $texts := list }}{{ range until 60 }}{{ $texts = append $texts (repeat 10000000 "x") }}{{ end }}'
+    )
+    files = build_chart("large", MAP + loop)
     assert not evaluate_units(files)["large"].is_complete
     monkeypatch.setenv(MEMORY_VARIABLE, "900")
     assert evaluate_units(files)["large"].is_complete
