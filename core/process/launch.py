@@ -12,17 +12,23 @@ import io
 import os
 import subprocess  # noqa: TID251 - this is the one room that may
 import threading
-from collections.abc import Callable, Mapping, Sequence
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import cast
 
 from interlock.core.cancellation import get_current_stop_signal, raise_if_stopped
-from interlock.core.errors import InterlockError, Unreachable
+from interlock.core.errors import InterlockError, NotServed, Unreachable
 from interlock.core.vendor_calls import OPT_OUT_VARIABLES
 
 DEFAULT_SECONDS = 30.0
 DEFAULT_BYTES = 4_000_000
+_MEMORY_CHECK_SECONDS = 0.01
+
+
+class MemoryExceeded(NotServed):
+    """A program and its children used more memory than they may, and were killed."""
 
 
 @dataclass(frozen=True)
@@ -52,13 +58,14 @@ class LaunchSpec:
     stdin_bytes: bytes
     descriptors: tuple[int, ...] = ()
     on_output: Callable[[bytes], None] | None = None
+    max_memory_bytes: int | None = None
 
 
 def run_program(spec: LaunchSpec) -> Finished:
     """Run a program to completion and return its exit code and output.
 
     Raises InterlockError if it cannot be started. Kills it and raises Unreachable if it times out. Kills it
-    and raises Stopped if the calling work is cancelled.
+    and raises Stopped if the calling work is cancelled, and MemoryExceeded if it uses too much memory.
     """
     try:
         process = subprocess.Popen(  # noqa: S603 - argv list, no shell
@@ -101,7 +108,7 @@ def _wait_and_collect_output(process: subprocess.Popen[bytes], spec: LaunchSpec)
             if stop
             else contextlib.nullcontext()
         ):
-            exit_code = process.wait(timeout=spec.timeout_seconds)
+            exit_code = _wait_within_limits(process, spec)
         raise_if_stopped()
     except subprocess.TimeoutExpired:
         raise Unreachable(f"{spec.name} did not finish within {spec.timeout_seconds:g} s") from None
@@ -113,6 +120,28 @@ def _wait_and_collect_output(process: subprocess.Popen[bytes], spec: LaunchSpec)
     return Finished(
         exit_code, bytes(stdout[: spec.max_output_bytes]), bytes(stderr[: spec.max_output_bytes]), truncated
     )
+
+
+def _wait_within_limits(process: subprocess.Popen[bytes], spec: LaunchSpec) -> int:
+    """Watch the memory too: the kernel's limit is for one process, and lets one large allocation of Go pass."""
+    deadline = time.monotonic() + spec.timeout_seconds
+    while spec.max_memory_bytes and time.monotonic() < deadline:
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            return process.wait(timeout=_MEMORY_CHECK_SECONDS)
+        # A set, because a child reports its parent's memory until it starts its own program.
+        if sum(set(_iter_memory_sizes(process.pid))) > spec.max_memory_bytes:
+            raise MemoryExceeded(f"{spec.name} needs more than {spec.max_memory_bytes // 10**6} MB")
+    return process.wait(timeout=deadline - time.monotonic())
+
+
+def _iter_memory_sizes(pid: int) -> Iterator[int]:
+    """Yield the bytes that a process and each descendant have written to. Only Linux tells."""
+    with contextlib.suppress(OSError):  # the process has ended
+        _, resident_pages, shared_pages, *_ = Path(f"/proc/{pid}/statm").read_bytes().split()
+        yield (int(resident_pages) - int(shared_pages)) * os.sysconf("SC_PAGE_SIZE")
+        for children_file in Path(f"/proc/{pid}/task").glob("*/children"):
+            for child_pid in children_file.read_bytes().split():
+                yield from _iter_memory_sizes(int(child_pid))
 
 
 def _kill_and_reap_process(process: subprocess.Popen[bytes]) -> None:

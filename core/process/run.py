@@ -93,6 +93,7 @@ def run(
         limit,
         given,
         on_output=follow,
+        max_memory_bytes=sandbox.used_memory,
     )
     if seatbelt_program := find_seatbelt_program():
         if problem := find_seatbelt_problem(seatbelt_program):

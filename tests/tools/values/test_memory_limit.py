@@ -36,10 +36,11 @@ def evaluate_units(files):
             build_chart("big", '{{ range until 100000000 }}{{ repeat 1000 "x" }}{{ end }}'),
             "helm needs more than 450 MB",
         ),
+        (build_chart("big", '{{ $text := repeat 1000000000 "x" }}'), "helm needs more than 450 MB"),
         ({"big/main.tf": f'locals {{\n  l0 = "xxxxxxxxxxxxxxxx"\n{DOUBLINGS}}}\n'}, "needs more than 450 MB"),
         ({"big/kustomization.yaml": "resources: [a.yaml]\n", "big/a.yaml": MAP + ALIASES}, "aliases expand"),
     ],
-    ids=["Helm loop", "Terraform locals", "Kustomize aliases"],
+    ids=["Helm loop", "Helm allocation", "Terraform locals", "Kustomize aliases"],
 )
 def test_one_unit_is_refused(files, reason):
     evaluations = evaluate_units(files | build_chart("small", MAP))
@@ -54,11 +55,7 @@ def test_a_unit_that_needs_more_than_its_half_runs_alone():
 
 
 def test_the_limit_can_be_raised(monkeypatch):
-    # Linux lets the allocation that crosses the limit pass in Go, and refuses the next. So there are many.
-    loop = (
-        '{{ $texts := list }}{{ range until 60 }}{{ $texts = append $texts (repeat 10000000 "x") }}{{ end }}'
-    )
-    files = build_chart("large", MAP + loop)
+    files = build_chart("large", MAP + '{{ $text := repeat 500000000 "x" }}')
     assert not evaluate_units(files)["large"].is_complete
     monkeypatch.setenv(MEMORY_VARIABLE, "900")
     assert evaluate_units(files)["large"].is_complete

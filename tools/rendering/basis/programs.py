@@ -13,7 +13,7 @@ import shutil
 import tempfile
 import threading
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass
 from pathlib import Path
@@ -21,6 +21,7 @@ from pathlib import Path
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.formats.file_tree import Files
 from interlock.core.process import Finished, Sandbox, run
+from interlock.core.process.launch import MemoryExceeded
 from interlock.core.process.sandbox import resolve_program_path
 from interlock.core.process.scratch import move_to_scratch, open_scratch_folder
 from interlock.core.slots import SlotPool
@@ -147,10 +148,10 @@ def _run_job(job: _Job, error_marker: str) -> bytes:
     budget_mb = _read_memory_budget()
     with copy_to_temp_directory(job.files) as root:
         for slot_count in range(1, _SLOTS.capacity + 1):
-            with _hold_slots(slot_count):
+            with _hold_slots(slot_count), suppress(MemoryExceeded):
                 process = _run_in_sandbox(job, root, budget_mb * slot_count // _SLOTS.capacity)
-            if not (process.code and _OUT_OF_MEMORY_PATTERN.search(process.err)):
-                break
+                if not (process.code and _OUT_OF_MEMORY_PATTERN.search(process.err)):
+                    break
         else:
             raise NotServed(f"{name} needs more than {budget_mb} MB, the limit that {MEMORY_VARIABLE} sets")
     stderr = process.err.decode(errors="replace").replace(f"{root}/", "")
