@@ -19,6 +19,7 @@ ROOT = Path(__file__).resolve().parent.parent
 pytest_plugins = [
     "tests.support.properties",
     "tests.support.lanes",
+    "tests.support.confinements",
     "tests.support.browser.plugin",
     "tests.support.cluster.plugin",
     "tests.support.database.plugin",

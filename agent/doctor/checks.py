@@ -23,9 +23,8 @@ from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy.settings import PolicySettings
-from interlock.core.process import sandbox_problem
-from interlock.core.process.remedies import suggest_sandbox_remedy
-from interlock.core.process.run import find_landlock_problem
+from interlock.core.process import describe_confinement, sandbox_problem
+from interlock.core.process.remedies import LANDLOCK_REMEDY, suggest_sandbox_remedy
 from interlock.core.store.settings import StoreSettings
 from interlock.tools.knowledge.settings import KnowledgeSettings
 from interlock.tools.terraform.settings import TerraformSettings
@@ -296,13 +295,15 @@ def _has_locally_planned_workspaces(settings: Settings) -> bool:
 def check_sandbox_health(settings: Settings) -> Health:
     """Check whether programs can run in a sandbox.
 
-    If they cannot, the finding lists the disabled features and the workarounds. A pod without user namespaces
-    is healthy if Landlock confines the renderers and the settings need nothing else.
+    If they cannot, the finding lists the disabled features and the workarounds. A pod that can only confine the
+    renderers is healthy if the settings need nothing else.
     """
     problem = sandbox_problem()
     if not problem:
-        return Health("sandbox", "ok", "programs that read other people's files run in isolation")
-    can_render, is_in_pod = not find_landlock_problem(), "KUBERNETES_SERVICE_HOST" in os.environ
+        detail = f"programs that read other people's files run in isolation, under {describe_confinement()}"
+        return Health("sandbox", "ok", detail)
+    can_render = not sandbox_problem(only_reads=True)
+    is_in_pod = "KUBERNETES_SERVICE_HOST" in os.environ
     if can_render and is_in_pod and not is_sandbox_required(settings):
         return Health(
             "sandbox",
@@ -315,9 +316,9 @@ def check_sandbox_health(settings: Settings) -> Health:
         else "history of code and rendering of charts and kustomizations are"
     )
     consequences = [f"{problem}: {refused_features} refused"]
-    workarounds = ["allow user namespaces in the pod" if is_in_pod else suggest_sandbox_remedy(problem)]
-    if is_in_pod and not can_render:
-        workarounds.append("or use nodes whose kernel has Landlock, which is enough for rendering")
+    workarounds = [suggest_sandbox_remedy(problem)]
+    if is_in_pod:
+        workarounds = [f"on the nodes, {LANDLOCK_REMEDY}", "or allow user namespaces in the pod"]
     if any(source.git for source in settings.get_section(KnowledgeSettings).sources):
         consequences.append("Git sources are not fetched")
         workarounds.append("or let git-sync fill a folder, and name it under knowledge.folders")

@@ -9,7 +9,7 @@ from interlock.core.process.destinations import HOST_PATTERN, Destinations
 from interlock.core.process.interactive import Talk, talk
 from interlock.core.process.launch import DEFAULT_BYTES, DEFAULT_SECONDS, Finished
 from interlock.core.process.remedies import REMEDY
-from interlock.core.process.run import run, sandbox_problem
+from interlock.core.process.run import describe_confinement, run, sandbox_problem
 from interlock.core.process.sandbox import Sandbox
 from interlock.core.process.sequence import Step, failed_step, in_sequence
 
@@ -25,6 +25,7 @@ __all__ = [
     "Sandbox",
     "Step",
     "Talk",
+    "describe_confinement",
     "failed_step",
     "in_sequence",
     "open_in_browser",

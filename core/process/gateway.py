@@ -23,14 +23,14 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from interlock.core.process.connect_proxy import ConnectProxy
+from interlock.core.process.supervisor.job import PROXY_PORT
 
-_PROXY_PORT = 3128
-_PROXY_ENVIRONMENT = {"HTTPS_PROXY": f"http://127.0.0.1:{_PROXY_PORT}"}
+PROXY_ENVIRONMENT = {"HTTPS_PROXY": f"http://127.0.0.1:{PROXY_PORT}"}
 """No proxy is set for plain HTTP. Requests for cloud metadata use HTTP, so they have no route at all."""
 _PASS_LISTENER_SCRIPT = f"""
 import os, socket, sys
 channel = socket.socket(fileno=int(sys.argv[1]))
-listener = socket.create_server(("127.0.0.1", {_PROXY_PORT}), backlog=128)
+listener = socket.create_server(("127.0.0.1", {PROXY_PORT}), backlog=128)
 socket.send_fds(channel, [b"x"], [listener.fileno()])
 channel.close()
 listener.close()
@@ -69,7 +69,7 @@ def open_proxy_gateway(proxy: ConnectProxy, program: Path, arguments: Sequence[s
         *arguments,
     )
     try:
-        yield Gateway(wrapper_argv, tuple(read_only_paths), (sandbox_socket.fileno(),), _PROXY_ENVIRONMENT)
+        yield Gateway(wrapper_argv, tuple(read_only_paths), (sandbox_socket.fileno(),), PROXY_ENVIRONMENT)
     finally:
         # The shutdown wakes the thread, wherever it is waiting.
         with contextlib.suppress(OSError):
@@ -82,14 +82,30 @@ def open_proxy_gateway(proxy: ConnectProxy, program: Path, arguments: Sequence[s
 @contextmanager
 def serve_proxy_on_loopback(proxy: ConnectProxy) -> Iterator[int]:
     """Serve `proxy` to a sandbox that shares this machine's network, and yield the port."""
+    with socket.create_server(("127.0.0.1", 0), backlog=128) as listener, _serve_proxy(proxy, listener):
+        yield listener.getsockname()[1]
+
+
+@contextmanager
+def serve_proxy_on_socket_file(proxy: ConnectProxy, path: str) -> Iterator[None]:
+    """Serve `proxy` at a Unix socket, to which a supervisor connects for its sandbox."""
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(path)
+        listener.listen(128)
+        with _serve_proxy(proxy, listener):
+            yield
+
+
+@contextmanager
+def _serve_proxy(proxy: ConnectProxy, listener: socket.socket) -> Iterator[None]:
     end_receiver, end_sender = socket.socketpair()
-    with end_receiver, socket.create_server(("127.0.0.1", 0), backlog=128) as listener:
+    with end_receiver:
         thread = threading.Thread(
             target=asyncio.run, args=(proxy.serve(listener, end_receiver),), daemon=True
         )
         thread.start()
         try:
-            yield listener.getsockname()[1]
+            yield
         finally:
             end_sender.close()
             thread.join(timeout=2)

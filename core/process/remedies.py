@@ -5,6 +5,9 @@ from __future__ import annotations
 from interlock.core.process.scratch import find_seatbelt_program
 
 REMEDY = "install the packages bubblewrap (0.8 or newer) and util-linux, and allow user namespaces"
+LANDLOCK_REMEDY = (
+    "use Linux 5.13 or newer with Landlock switched on, and with kernel.yama.ptrace_scope below 2"
+)
 _APPARMOR_ERRORS = ("Failed RTM_NEWADDR", "setting up uid map")
 """What bubblewrap prints where AppArmor restricts user namespaces, as Ubuntu does since 23.10."""
 _APPARMOR_REMEDY = (
@@ -23,4 +26,4 @@ def suggest_sandbox_remedy(problem: str) -> str:
         return _SEATBELT_REMEDY
     if any(error in problem for error in _APPARMOR_ERRORS):
         return _APPARMOR_REMEDY
-    return REMEDY
+    return f"{REMEDY}; or {LANDLOCK_REMEDY}"

@@ -5,7 +5,7 @@ code.
 
 Mechanism: only argument lists are accepted. The program gets an allow-listed environment, a timeout, an
 output limit, and no standard input unless the caller provides it. With a `Sandbox`, all guarantees of
-`core.process.sandbox` also apply, or those of `core.process.landlock` if the sandbox allows that. On macOS,
+`core.process.sandbox` also apply, or those of `core.process.landlock` where bubblewrap cannot run. On macOS,
 those of `core.process.seatbelt` apply.
 
 Guarantee: a program that requires a sandbox never runs without one.
@@ -14,32 +14,28 @@ Guarantee: a program that requires a sandbox never runs without one.
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import ExitStack
-from dataclasses import replace
-from functools import cache
 from pathlib import Path
 
 from interlock.core.errors import InterlockError, PolicyDenied
-from interlock.core.process.gateway import open_proxy_gateway
-from interlock.core.process.landlock import can_enforce_with_landlock, wrap_command_in_landlock
+from interlock.core.process.bubblewrap import (
+    find_bubblewrap_problem,
+    get_first_stderr_line,
+    run_with_bubblewrap,
+)
+from interlock.core.process.landlock import run_with_landlock
+from interlock.core.process.landlock_self_test import find_landlock_problem
 from interlock.core.process.launch import DEFAULT_BYTES, DEFAULT_SECONDS, Finished, LaunchSpec, run_program
 from interlock.core.process.remedies import suggest_sandbox_remedy
 from interlock.core.process.sandbox import (
     SANDBOX_ENVIRONMENT,
     SANDBOX_RULE,
     Sandbox,
-    SandboxPrograms,
-    find_sandbox_programs,
-    resolve_program_path,
-    wrap_command_in_sandbox,
 )
 from interlock.core.process.scratch import find_seatbelt_program
 from interlock.core.process.seatbelt import find_seatbelt_problem, run_with_seatbelt
 
 INHERITED_ENV_VARIABLES = ("PATH", "HOME", "LANG", "LC_ALL", "TZ", "SSL_CERT_FILE", "SSL_CERT_DIR")
-_PROBE = LaunchSpec("the sandbox", ["/usr/bin/true"], SANDBOX_ENVIRONMENT, None, 10.0, 10_000, b"")
 
 
 def run(
@@ -95,90 +91,40 @@ def run(
         on_output=follow,
         max_memory_bytes=sandbox.used_memory,
     )
-    if seatbelt_program := find_seatbelt_program():
-        if problem := find_seatbelt_problem(seatbelt_program):
-            raise _build_sandbox_unavailable_error(problem)
-        return run_with_seatbelt(seatbelt_program, spec, sandbox)
-    tools = find_sandbox_programs(os.environ.get("PATH", os.defpath))
-    if problem := _probe_sandbox_support(tools):
-        if can_enforce_with_landlock(sandbox) and not find_landlock_problem():
-            return _run_with_landlock(spec, sandbox)
-        raise _build_sandbox_unavailable_error(problem)
-    finished = _run_in_sandbox(tools, spec, sandbox)
-    if finished.code != 0 and finished.err.startswith(b"bwrap: "):
-        raise _build_sandbox_unavailable_error(_get_first_stderr_line(finished))
-    return finished
+    return _run_confined(spec, sandbox)
 
 
-def sandbox_problem() -> str:
-    """Return the reason why a sandbox cannot run on this machine, or '' if it can."""
+def sandbox_problem(*, only_reads: bool = False) -> str:
+    """Return the reason why a sandbox cannot run on this machine, or '' if it can.
+
+    With `only_reads`, the answer is for a `Sandbox` with that field, which needs less.
+    """
     if seatbelt_program := find_seatbelt_program():
         return find_seatbelt_problem(seatbelt_program)
-    return _probe_sandbox_support(find_sandbox_programs(os.environ.get("PATH", os.defpath)))
+    bubblewrap_problem = find_bubblewrap_problem()
+    if bubblewrap_problem and (landlock_problem := find_landlock_problem(only_reads=only_reads)):
+        return f"{bubblewrap_problem}, and {landlock_problem}"
+    return ""
 
 
-@cache
-def find_landlock_problem() -> str:
-    """Return the reason why Landlock and seccomp cannot confine a program here, or '' if they can."""
-    if sys.platform != "linux":
-        return "Landlock needs Linux"
-    try:
-        finished = _run_with_landlock(_PROBE, Sandbox())
-    except InterlockError as error:
-        return error.message
-    return (
-        ""
-        if finished.code == 0
-        else f"the kernel does not offer Landlock and seccomp ({_get_first_stderr_line(finished)})"
-    )
+def describe_confinement() -> str:
+    """Name what confines programs on this machine. `sandbox_problem` says whether it works."""
+    if find_seatbelt_program():
+        return "Seatbelt"
+    return "Landlock and seccomp" if find_bubblewrap_problem() else "bubblewrap"
 
 
-def _run_with_landlock(spec: LaunchSpec, sandbox: Sandbox) -> Finished:
-    argv = wrap_command_in_landlock(spec.argv, sandbox, spec.timeout_seconds)
-    # Nothing in HOME or /tmp is readable, and programs take a missing settings file better than a forbidden one.
-    environment = {**spec.environment, "HOME": "/nonexistent"}
-    return run_program(replace(spec, argv=argv, environment=environment, cwd=spec.cwd or Path("/")))
-
-
-def _run_in_sandbox(tools: SandboxPrograms, spec: LaunchSpec, sandbox: Sandbox) -> Finished:
-    with ExitStack() as stack:
-        if sandbox.proxy:
-            proxy_gateway = stack.enter_context(
-                open_proxy_gateway(sandbox.proxy, resolve_program_path(spec.argv[0]), spec.argv[1:])
-            )
-            sandbox = replace(sandbox, read_only=(*sandbox.read_only, *proxy_gateway.read_only), proxy=None)
-            environment = {**spec.environment, **proxy_gateway.environment}
-            spec = replace(
-                spec, argv=proxy_gateway.argv, environment=environment, descriptors=proxy_gateway.descriptors
-            )
-        sandbox_command = stack.enter_context(
-            wrap_command_in_sandbox(tools, spec.argv, sandbox, spec.cwd, spec.timeout_seconds)
-        )
-        descriptors = (*spec.descriptors, *sandbox_command.descriptors)
-        return run_program(replace(spec, argv=sandbox_command.argv, cwd=Path("/"), descriptors=descriptors))
-
-
-@cache
-def _probe_sandbox_support(tools: SandboxPrograms) -> str:
-    """Try to set up a sandbox. Return the reason for the failure, or '' if it works."""
-    if not tools.bwrap:
-        return "bubblewrap is not installed"
-    if not (tools.prlimit and tools.setpriv):
-        return "prlimit or setpriv is not installed"
-    try:
-        finished = _run_in_sandbox(tools, _PROBE, Sandbox())
-    except InterlockError as error:
-        return error.message
-    if finished.code == 0:
-        return ""
-    reason = _get_first_stderr_line(finished).removeprefix("bwrap: ")
-    if "namespace" in reason:
-        return "user namespaces are not allowed here"
-    return f"bubblewrap cannot set up its mounts ({reason or finished.code})"
-
-
-def _get_first_stderr_line(finished: Finished) -> str:
-    return finished.err.decode(errors="replace").strip().partition("\n")[0]
+def _run_confined(spec: LaunchSpec, sandbox: Sandbox) -> Finished:
+    if problem := sandbox_problem(only_reads=sandbox.only_reads):
+        raise _build_sandbox_unavailable_error(problem)
+    if seatbelt_program := find_seatbelt_program():
+        return run_with_seatbelt(seatbelt_program, spec, sandbox)
+    if find_bubblewrap_problem():
+        return run_with_landlock(spec, sandbox)
+    finished = run_with_bubblewrap(spec, sandbox)
+    if finished.code != 0 and finished.err.startswith(b"bwrap: "):
+        raise _build_sandbox_unavailable_error(get_first_stderr_line(finished))
+    return finished
 
 
 def _build_sandbox_unavailable_error(problem: str) -> PolicyDenied:

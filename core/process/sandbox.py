@@ -58,9 +58,8 @@ class Sandbox:
     `used_memory` the part that it can write to, and `bytes` the size of /tmp and of each file. `proxy` serves
     connections to HTTPS_PROXY and is the only network access. Without it, there is no network.
 
-    `only_reads` says that the program writes no file and starts no process. Where bubblewrap cannot run, it
-    may then be confined by `core.process.landlock`. A caller that passes paths in /tmp sets `scratch`; see
-    `core.process.scratch`.
+    `only_reads` says that the program writes no file and starts no process. Landlock and Seatbelt then allow it
+    less. A caller that passes paths in /tmp sets `scratch`; see `core.process.scratch`.
     """
 
     read_only: tuple[Path, ...] = ()

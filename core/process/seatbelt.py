@@ -14,11 +14,9 @@ from __future__ import annotations
 
 import math
 import os
-import shutil
 import socket
 import sys
 import tempfile
-from collections.abc import Mapping
 from contextlib import ExitStack
 from dataclasses import replace
 from functools import cache
@@ -33,10 +31,13 @@ from interlock.core.process.sandbox import (
     require_input_path,
     resolve_program_path,
 )
-from interlock.core.process.scratch import MOUNTED_SCRATCH, open_scratch_folder
+from interlock.core.process.scratch import (
+    move_launch_to_scratch,
+    rename_scratch_in_output,
+    use_scratch_on_disk,
+)
 from interlock.core.process.seatbelt_profile import DEVELOPER_FOLDERS, build_profile_arguments
 
-_MAX_COPIED_BYTES = 4_096
 _SET_LIMITS_SCRIPT = """
 import os, resource, sys
 for name, limit in zip(("FSIZE", "NOFILE", "CPU", "CORE"), map(int, sys.argv[1:5])):
@@ -64,10 +65,11 @@ def run_with_seatbelt(seatbelt_program: str, spec: LaunchSpec, sandbox: Sandbox)
         require_input_path(path)
     program = _resolve_developer_program(resolve_program_path(spec.argv[0]))
     with ExitStack() as stack:
-        scratch = sandbox.scratch or stack.enter_context(open_scratch_folder())
-        environment = _redirect_covered_files(spec.environment, sandbox.covered, scratch)
+        scratch = stack.enter_context(use_scratch_on_disk(sandbox))
+        spec = move_launch_to_scratch(spec, sandbox.covered, scratch)
+        environment = dict(spec.environment)
         search_folders = [*(f"{folder}/usr/bin" for folder in DEVELOPER_FOLDERS), environment["PATH"]]
-        environment |= {"HOME": str(scratch), "TMPDIR": str(scratch), "PATH": os.pathsep.join(search_folders)}
+        environment["PATH"] = os.pathsep.join(search_folders)
         proxy_port = 0
         if sandbox.proxy:
             proxy_port = stack.enter_context(serve_proxy_on_loopback(sandbox.proxy))
@@ -78,9 +80,8 @@ def run_with_seatbelt(seatbelt_program: str, spec: LaunchSpec, sandbox: Sandbox)
             *(seatbelt_program, *build_profile_arguments(sandbox, program, scratch, proxy_port)),
             *("--", str(program), *spec.argv[1:]),
         ]
-        finished = run_program(replace(spec, argv=argv, environment=environment, cwd=spec.cwd or scratch))
-    renaming = (bytes(scratch), bytes(MOUNTED_SCRATCH))
-    return replace(finished, out=finished.out.replace(*renaming), err=finished.err.replace(*renaming))
+        finished = run_program(replace(spec, argv=argv, environment=environment))
+    return rename_scratch_in_output(finished, scratch)
 
 
 @cache
@@ -126,34 +127,3 @@ def _resolve_developer_program(program: Path) -> Path:
     """Return the program behind a launcher such as /usr/bin/git, which needs the user's cache folder."""
     candidates = (Path(f"{folder}{program}") for folder in DEVELOPER_FOLDERS)
     return next((candidate for candidate in candidates if candidate.is_file()), program)
-
-
-def _redirect_covered_files(
-    environment: Mapping[str, str], covered: Mapping[Path, bytes], scratch: Path
-) -> dict[str, str]:
-    """Write each cover to `scratch`, and point there the variables that name the file or its folder."""
-    new_paths: dict[str, str] = {}
-    for number, (path, content) in enumerate(covered.items()):
-        if not content:
-            continue
-        view = scratch / f"cover-{number}"
-        view.mkdir()
-        (view / path.name).write_bytes(content)
-        new_paths[str(path)] = str(view / path.name)
-        if path.parent != MOUNTED_SCRATCH:
-            _mirror_folder(path.parent, view, covered)
-            new_paths[str(path.parent)] = str(view)
-    return {name: new_paths.get(value, value) for name, value in environment.items()}
-
-
-def _mirror_folder(folder: Path, view: Path, covered: Mapping[Path, bytes]) -> None:
-    """Link the entries that are not covered. Small files are copied, because Git refuses a link as HEAD."""
-    for entry in folder.iterdir():
-        mirrored_entry = view / entry.name
-        # The disk may ignore case, and `CONFIG` must not replace the cover of `config`.
-        if entry in covered or mirrored_entry.exists():
-            continue
-        if entry.is_file() and not entry.is_symlink() and entry.stat().st_size <= _MAX_COPIED_BYTES:
-            shutil.copyfile(entry, mirrored_entry)
-        else:
-            mirrored_entry.symlink_to(entry)

@@ -29,6 +29,7 @@ RESERVED_ENV_NAMES = {
     "INTERLOCK_CA_FILE",
     "INTERLOCK_SHARED",
     "INTERLOCK_KUBE_BIN",
+    "INTERLOCK_LANDLOCK_MAX_VERSION",
     "INTERLOCK_RENDER_MEMORY_MB",
     "INTERLOCK_TOKEN",  # MCP clients read a service token from this variable (docs/guides/coding-agents.md); Interlock does not
 }

@@ -17,7 +17,7 @@ from interlock.core.process import sandbox_problem
 SERVER_FIXTURES = frozenset(
     {"chroma_server", "chromium", "kube_programs", "official_suite", "postgres", "prometheus"}
 )
-SANDBOX_FIXTURES = frozenset({"engine"})
+SANDBOX_FIXTURES = frozenset({"confinement", "engine", "landlock"})
 SYSTEM_MARKERS = ("cluster", "sandbox")
 QUICK_CPU_SECONDS = 2.0
 SHOWN = 20

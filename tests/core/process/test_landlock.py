@@ -12,7 +12,7 @@ import pytest
 from interlock.agent.doctor.checks import check_sandbox_health
 from interlock.core.errors import PolicyDenied
 from interlock.core.process import Sandbox, run
-from interlock.core.process.run import find_landlock_problem
+from interlock.core.process.landlock_self_test import find_landlock_problem
 from interlock.core.settings import Settings
 from interlock.tools.rendering.kubernetes.kustomizations import run_kustomize
 from tests.support.lanes import missing
