@@ -101,7 +101,7 @@ GUARDS = (
     Gone("own: listed modules", "tests/tools/terraform/test_modules.py", "is_not_listed",
          (("tools/terraform/modules/sources.py", "if address_segments[: len(_split_source_url(source))] == _split_source_url(source)", ""),)),
     Gone("own: programs of a unit", "tests/tools/terraform/test_unit_plans.py", "could_start_a_program",
-         (("tools/terraform/workspaces.py", "find_program_execution_points(job.inputs.files, job.folder)", "[]"),)),
+         (("tools/terraform/terragrunt/programs.py", "find_program_execution_points(files, folder)", "[]"),)),
     Gone("own: linked folders", "tests/tools/terraform/test_layouts.py", "no_ref_holds",
          (("tools/terraform/run/protected_code.py", "for name in inputs.links:", "for name in ():"),)),
     Gone("own: lock file", "tests/tools/terraform/test_setup.py", "lists_no_other_package",

@@ -57,6 +57,7 @@ _GC_THRESHOLDS_BY_COMMAND = {
     "serve": 2_000,
     "slack": 2_000,
     "mcp": 2_000,
+    "planner": 2_000,
 }
 """Higher thresholds for commands that exit soon and use nearly everything that they load until then.
 

@@ -18,6 +18,7 @@ from interlock.core.formats.file_tree import join_repository_path
 from interlock.tools.edits.manifests import CheckedEdit
 from interlock.tools.terraform.loaded_workspace import Workspace
 from interlock.tools.terraform.plan.document import read_plan
+from interlock.tools.terraform.planner.errors import PlannerUnavailable
 from interlock.tools.terraform.review.assemble import review_plan
 from interlock.tools.terraform.review.effects import list_plan_harms
 from interlock.tools.terraform.review.model import Review
@@ -49,6 +50,8 @@ def attach_plan_review(
         plan_review = review_plan(
             read_plan(io.BytesIO(plan_output.document), "the plan"), rules_folder=workspaces.rules_folder
         )
+    except PlannerUnavailable as error:
+        return _attach_missing_plan_reason(checked_edit, error.message)
     except InterlockError:  # the error message may quote the state
         return _attach_missing_plan_reason(
             checked_edit, f"{name} cannot be planned without a network; ask for its plan to see why"

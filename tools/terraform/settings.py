@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Annotated, Literal, Self
+from urllib.parse import urlsplit
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StringConstraints, model_validator
 
@@ -200,9 +201,51 @@ class WorkspaceSettings(BaseModel):
         return self.workspace or cloud_name or "default"
 
     @property
+    def is_refreshed(self) -> bool:
+        """Whether a plan compares the state with the cloud."""
+        return self.network is not None if self.refresh is None else self.refresh
+
+    @property
     def is_planned_by_pipeline(self) -> bool:
         """Whether questions are answered from plans that a pipeline makes."""
         return bool(self.plan or self.posted_by)
+
+
+class PlannerSettings(BaseModel):
+    """The planner, a separate process that holds the cloud identity and runs Terraform.
+
+    Both sides need the same key of at least 32 random characters, in `secret_variable` or `secret_file`.
+    """
+
+    model_config = ConfigDict(extra="forbid")
+
+    url: str = Field(
+        "",
+        pattern=r"^(http://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:]+\])(:\d{1,5})?/?)?$",
+        description="`http://HOST:PORT`; plans are spread over the host's addresses; empty: plan on this machine",
+    )
+    secret_variable: str = ""
+    secret_file: str = ""
+    concurrency: int = Field(1, ge=1, le=64, description="plans that one planner runs at once")
+    queue_length: int = Field(20, ge=0, le=200, description="plans that may wait in one planner")
+    silence_seconds: float = Field(
+        20.0, ge=2, le=300, description="a plan ends if the other side is silent for this long"
+    )
+
+    @model_validator(mode="after")
+    def _validate_port_and_key(self) -> Self:
+        if urlsplit(self.url).port == 0:
+            raise ValueError("the planner's url needs a port other than 0")
+        if self.secret_variable and self.secret_file:
+            raise ValueError("the key is in secret_variable or in secret_file, not in both")
+        if self.url and not (self.secret_variable or self.secret_file):
+            raise ValueError("the planner's url needs its key, in secret_variable or secret_file")
+        return self
+
+    @property
+    def access(self) -> ServiceAccess:
+        """The place of the shared key."""
+        return ServiceAccess.model_validate(self.model_dump(include={"secret_variable", "secret_file"}))
 
 
 class TerraformSettings(BaseModel):
@@ -229,6 +272,7 @@ class TerraformSettings(BaseModel):
     disk_mb: int = Field(2000, ge=50)
     output_mb: int = Field(200, ge=1, le=2000)
     valid_minutes: int = Field(60, ge=1)
+    planner: PlannerSettings = Field(default_factory=lambda: PlannerSettings.model_validate({}))
 
 
 def locate_default_mirror(environment: Mapping[str, str]) -> Path:
@@ -236,14 +280,13 @@ def locate_default_mirror(environment: Mapping[str, str]) -> Path:
 
 
 def collect_terraform_secrets(settings: TerraformSettings, environment: Mapping[str, str]) -> list[str]:
-    """Return the credentials in `network.credentials`, and those used to read states and modules.
+    """Return the credentials in `network.credentials`, those that read states and modules, and the planner's key.
 
     The secrets of `network.credential_files` and `network.aws_profile` are not included.
     """
     logins = [workspace.backend for workspace in settings.workspaces.values() if workspace.backend]
-    read_secrets = collect_service_secrets(
-        [*logins, *(source.access for source in settings.module_sources)], environment
-    )
+    module_logins = [source.access for source in settings.module_sources]
+    read_secrets = collect_service_secrets([*logins, *module_logins, settings.planner.access], environment)
     networks = [workspace.network for workspace in settings.workspaces.values() if workspace.network]
     sandbox_secrets = [
         environment[name] for network in networks for name in network.credentials if name in environment

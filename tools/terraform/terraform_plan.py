@@ -27,7 +27,7 @@ from interlock.tools.terraform.workspaces import Workspaces
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:  # listing the tools must not import the runner
-    from interlock.tools.terraform.run.network import PlanNetwork
+    from interlock.tools.terraform.run.network import NetworkGrant
     from interlock.tools.terraform.run.runner import PlanResult
 
 ABOUT_ARG_DESCRIPTION = (
@@ -213,7 +213,7 @@ def _summarize_plan_inputs(workspace: Workspace, clock: Clock, valid_minutes: in
     }
 
 
-def _summarize_network_connections(network: PlanNetwork) -> dict[str, JsonValue]:
+def _summarize_network_connections(network: NetworkGrant) -> dict[str, JsonValue]:
     return {
         "code": network.protected_ref,
         "hosts": {**network.log.reached_counts},

@@ -7,13 +7,12 @@ reports it and never passes.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
-from posixpath import join, normpath, relpath
+from posixpath import join, normpath
+from typing import Protocol
 
-from interlock.core.formats.json_view import iter_json_strings
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
 from interlock.core.hcl.terraform_files import format_hcl_string
 from interlock.core.text.wording import format_name_list
@@ -24,26 +23,38 @@ from interlock.tools.terraform.modules.fetcher import ModuleFetcher
 from interlock.tools.terraform.run.inputs import is_plan_input_file
 from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings
 from interlock.tools.terraform.state.backend_declarations import DeclaredBackend, find_declared_backend
-from interlock.tools.terraform.state.backends import State, read_workspace_state
+from interlock.tools.terraform.state.backends import State
+from interlock.tools.terraform.state.state_files import (
+    VARIABLES_FILE,
+    add_dependency_outputs,
+    add_input_files,
+    list_variables_file,
+    name_outputs_file,
+)
 from interlock.tools.terraform.terragrunt.dependencies import (
     list_unit_dependencies,
     rewrite_unit_without_backends,
 )
 from interlock.tools.terraform.terragrunt.units import read_terragrunt_unit
 
-_VARIABLES_FILE = f"{FETCHED_FOLDER}/workspace.tfvars"
 _DEFAULT_WORKSPACE_REMARK = (
     "the code reads terraform.workspace, which is `default` here: the workspace's `workspace` sets it"
 )
 
 
+class StateReader(Protocol):
+    """Reads the state of a workspace, or asks a planner for its summary. None means that none is configured."""
+
+    def __call__(self, name: str, *, needs_outputs: bool) -> State | None: ...
+
+
 def load_workspace_state(
-    workspace: Workspace, workspace_settings: WorkspaceSettings, environment: Mapping[str, str]
+    workspace: Workspace, workspace_settings: WorkspaceSettings, read_state: StateReader
 ) -> Workspace:
     """Return the workspace with its Terraform state, or with the reason why it has no state."""
     job = workspace.job
     code_backend = find_declared_backend(job.inputs.files, job.folder)
-    state = read_workspace_state(workspace_settings, environment)
+    state = read_state(workspace.name, needs_outputs=False)
     code_files = (content for name, content in job.inputs.files.items() if name.endswith(CODE_FILE_SUFFIXES))
     if (
         job.workspace == "default"
@@ -65,7 +76,7 @@ def load_workspace_state(
     missing_state_reason = "" if state.content else f"{state.source} holds no state"
     workspace = replace(
         workspace,
-        job=replace(job, state=state.content),
+        job=replace(job, state=state.content, state_digest=state.digest),
         state=state.describe_metadata(),
         missing_state_reason=missing_state_reason,
     )
@@ -76,7 +87,7 @@ def load_dependency_outputs(
     workspace: Workspace,
     workspace_settings: WorkspaceSettings,
     settings: TerraformSettings,
-    environment: Mapping[str, str],
+    read_state: StateReader,
     permit: Permit,
 ) -> Workspace:
     """Return the workspace with the outputs of its Terragrunt unit's dependencies.
@@ -87,25 +98,21 @@ def load_dependency_outputs(
     unit = read_terragrunt_unit(workspace.job.inputs.files, workspace.job.folder)
     if unit is None:
         return workspace
-    files: dict[str, bytes] = {}
+    job = workspace.job
     expressions: dict[str, str] = {}
-    gaps, sensitive_values = [*workspace.gaps], [*workspace.job.secrets_to_mask]
+    gaps = [*workspace.gaps]
     for number, dependency in enumerate(
         candidate for candidate in list_unit_dependencies(unit) if candidate.reads_state
     ):
-        state = _read_dependency_state(
-            workspace.root / dependency.folder, workspace_settings, settings, environment, permit
-        )
+        name = _find_dependency_workspace(workspace.root / dependency.folder, workspace_settings, settings)
+        state = None
+        if name:
+            permit(name)
+            state = read_state(name, needs_outputs=True)
         if state and state.content:
-            outputs = {
-                name: state.root.get_child("outputs", name) for name in state.root.get_child("outputs").raw
-            }
-            values = {name: output.get_value("value") for name, output in outputs.items()}
-            files[f"{FETCHED_FOLDER}/outputs-{number}.json"] = json.dumps(values).encode()
-            expressions[dependency.name] = f'jsondecode(file("{FETCHED_SANDBOX_PATH}/outputs-{number}.json"))'
-            sensitive_values += iter_json_strings(
-                [values[name] for name, output in outputs.items() if output.get_bool("sensitive")]
-            )
+            job = add_dependency_outputs(job, name, state, number)
+            outputs_path = f"{FETCHED_SANDBOX_PATH}/{name_outputs_file(number)}"
+            expressions[dependency.name] = f'jsondecode(file("{outputs_path}"))'
         elif dependency.has_mocks:
             expressions[dependency.name] = ""
             gaps.append(
@@ -113,11 +120,8 @@ def load_dependency_outputs(
             )
         else:
             return workspace  # the runner rejects the unit and lists everything that is missing
-    files |= rewrite_unit_without_backends(workspace.job.inputs.files, unit, expressions)
-    return _add_input_files(
-        replace(workspace, job=replace(workspace.job, secrets_to_mask=sensitive_values), gaps=tuple(gaps)),
-        files,
-    )
+    rewritten_files = rewrite_unit_without_backends(job.inputs.files, unit, expressions)
+    return replace(workspace, job=add_input_files(job, rewritten_files), gaps=tuple(gaps))
 
 
 def fetch_workspace_modules(
@@ -130,7 +134,7 @@ def fetch_workspace_modules(
     fetcher = ModuleFetcher({**inputs.files}, inputs.links, sources, environment)
     fetcher.fetch_all_modules(workspace.job.folder)
     workspace = replace(workspace, gaps=(*workspace.gaps, *fetcher.gaps), modules=tuple(fetcher.fetched))
-    return _add_input_files(workspace, fetcher.files)
+    return replace(workspace, job=add_input_files(workspace.job, fetcher.files))
 
 
 def add_gaps_for_unseen_files(workspace: Workspace) -> Workspace:
@@ -197,21 +201,17 @@ def _add_hcp_terraform_variables(workspace: Workspace, state: State) -> Workspac
     ]
     if not lines:
         return workspace
-    job = replace(job, var_files=[relpath(f"/{_VARIABLES_FILE}", join("/", job.folder)), *job.var_files])
-    return _add_input_files(replace(workspace, job=job), {_VARIABLES_FILE: "".join(lines).encode()})
+    job = add_input_files(job, {VARIABLES_FILE: "".join(lines).encode()})
+    return replace(workspace, job=list_variables_file(job))
 
 
-def _read_dependency_state(
-    folder: Path,
-    dependent_settings: WorkspaceSettings,
-    settings: TerraformSettings,
-    environment: Mapping[str, str],
-    permit: Permit,
-) -> State | None:
-    """Read the state of the configured workspace that plans `folder`, after `permit` allows it.
+def _find_dependency_workspace(
+    folder: Path, dependent_settings: WorkspaceSettings, settings: TerraformSettings
+) -> str:
+    """Return the name of the configured workspace that plans `folder`.
 
     That workspace must have the same `workspace` setting as `dependent_settings`, and a `backend` or `state`.
-    Return None if there is no such workspace.
+    Return '' if there is no such workspace.
     """
     for name, workspace_settings in settings.workspaces.items():
         is_same_folder = (
@@ -222,12 +222,5 @@ def _read_dependency_state(
             and workspace_settings.workspace == dependent_settings.workspace
             and (workspace_settings.backend or workspace_settings.state)
         ):
-            permit(name)
-            return read_workspace_state(workspace_settings, environment)
-    return None
-
-
-def _add_input_files(workspace: Workspace, files: Mapping[str, bytes]) -> Workspace:
-    """Return the workspace with extra input files. The manifest still lists only the repository's files."""
-    inputs = replace(workspace.job.inputs, files={**workspace.job.inputs.files, **files})
-    return replace(workspace, job=replace(workspace.job, inputs=inputs))
+            return name
+    return ""

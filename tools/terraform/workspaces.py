@@ -12,14 +12,14 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, NotServed, StoreFailed, UnknownName
-from interlock.core.text.wording import format_name_list
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
-from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings, locate_default_mirror
+from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings
 
 if TYPE_CHECKING:
     from interlock.core.store import Store
     from interlock.tools.terraform.review.posted_plans import PostedPlan
-    from interlock.tools.terraform.run.runner import TerraformRunner
+    from interlock.tools.terraform.run.runner import Runner
+    from interlock.tools.terraform.state.backends import State
 
 
 @dataclass(frozen=True)
@@ -28,6 +28,8 @@ class Workspaces:
 
     `environment` is Interlock's own environment, used for credentials. `report_progress` receives the
     progress messages of a running plan. `store` holds the posted plans.
+
+    With `terraform.planner.url`, the planner reads the states, holds the credentials and runs Terraform.
     """
 
     settings: TerraformSettings
@@ -77,12 +79,17 @@ class Workspaces:
         """The folder of the team's own Rego rules, or None."""
         return Path(self.settings.rules) if self.settings.rules else None
 
-    def create_runner(self) -> TerraformRunner:
-        """Create the runner that makes plans."""
-        from interlock.tools.terraform.run.runner import TerraformRunner
+    def create_runner(self, *, is_draft: bool = False) -> Runner:
+        """Create the runner that makes plans. Set `is_draft` for code that nobody has approved."""
+        from interlock.tools.terraform.run.runner import TerraformRunner, derive_run_settings
 
-        mirror = self.settings.mirror or str(locate_default_mirror(self.environment))
-        settings = self.settings.model_copy(update={"mirror": mirror})
+        if self.settings.planner.url:
+            from interlock.tools.terraform.planner.client import PlannerClient
+
+            return PlannerClient(self.settings, self.environment, self.report_progress, is_draft=is_draft)
+        settings = derive_run_settings(self.settings, self.environment, is_draft=is_draft)
+        if is_draft:  # progress messages can quote the state
+            return TerraformRunner(settings)
         return TerraformRunner(settings, self.report_progress)
 
     def read_posted_plan(self, name: str, pull_request: int) -> PostedPlan | None:
@@ -156,29 +163,24 @@ class Workspaces:
         Raises PolicyDenied if no protected ref contains the code. Raises BadInput in the same cases as
         `open_workspace`, and if a credential is missing.
         """
-        from interlock.tools.terraform.run.network import build_plan_network
+        from interlock.tools.terraform.run.network import ConnectionLog, NetworkGrant, build_plan_network
         from interlock.tools.terraform.run.protected_code import require_code_matches_protected_ref
-        from interlock.tools.terraform.terragrunt.programs import find_program_execution_points
+        from interlock.tools.terraform.terragrunt.programs import require_unit_without_programs
 
         network = self._get_workspace_settings(name).network
         if network is None:
             raise NotServed(f"the workspace {name} names no hosts under `network`")
         workspace = self.load_local_files(name, with_modules=False)
         job = workspace.job
-        if job.uses_terragrunt and not network.terragrunt:
-            raise BadInput(
-                f"{name} is a unit of Terragrunt, whose hooks could run any program with the credentials",
-                hint="`network.terragrunt: true` allows a unit that starts no program; or let your pipeline make the plan",
-            )
-        if job.uses_terragrunt and (programs := find_program_execution_points(job.inputs.files, job.folder)):
-            raise BadInput(
-                f"{name} could run any program with the credentials: {format_name_list(programs)}",
-                hint="let your pipeline make the plan, and name its JSON in the workspace's `plan`",
-            )
+        if job.uses_terragrunt:
+            require_unit_without_programs(name, job.inputs.files, job.folder, is_allowed=network.terragrunt)
         protected_code = require_code_matches_protected_ref(workspace.root, job.inputs, network.refs)
         workspace = self._load_state_outputs_and_modules(workspace, permit)
-        plan_network = build_plan_network(network, self.environment, record_connection, protected_code)
-        return replace(workspace, job=replace(workspace.job, network=plan_network))
+        if self.settings.planner.url:
+            grant = NetworkGrant(ConnectionLog(record_connection), protected_code)
+        else:
+            grant = build_plan_network(network, self.environment, record_connection, protected_code)
+        return replace(workspace, job=replace(workspace.job, network=grant))
 
     def open_workspace(
         self, name: str, *, with_state: bool = True, permit: Permit = lambda _: None
@@ -223,20 +225,8 @@ class Workspaces:
                 f"terraform.workspaces.{name}.var_files names {missing_var_files[0]}, which is not in {root}",
                 hint="it is named from `path`, and has to be below `root`",
             )
-        refresh = (
-            workspace_settings.network is not None
-            if workspace_settings.refresh is None
-            else workspace_settings.refresh
-        )
-        job = TerraformRun(
-            inputs,
-            relative_folder,
-            b"",
-            workspace_settings.var_files,
-            workspace_settings.environment,
-            refresh,
-            workspace=workspace_settings.selected_workspace,
-            binary=workspace_settings.binary,
+        job = TerraformRun.from_settings(
+            self.resolve_workspace_name(name), workspace_settings, inputs, relative_folder
         )
         return Workspace(name, root, folder, job)
 
@@ -251,14 +241,24 @@ class Workspaces:
         )
 
         workspace_settings = self._get_workspace_settings(workspace.name)
-        workspace = (
-            load_workspace_state(workspace, workspace_settings, self.environment) if with_state else workspace
-        )
+        if with_state:
+            workspace = load_workspace_state(workspace, workspace_settings, self._read_state)
         workspace = load_dependency_outputs(
-            workspace, workspace_settings, self.settings, self.environment, permit
+            workspace, workspace_settings, self.settings, self._read_state, permit
         )
         workspace = fetch_workspace_modules(workspace, self.settings, self.environment)
         return add_gaps_for_unseen_files(workspace)
+
+    def _read_state(self, name: str, *, needs_outputs: bool) -> State | None:
+        from interlock.tools.terraform.state.backends import read_workspace_state
+
+        workspace_settings = self._get_workspace_settings(name)
+        if self.settings.planner.url and (workspace_settings.state or workspace_settings.backend):
+            from interlock.tools.terraform.planner.client import PlannerClient
+
+            client = PlannerClient(self.settings, self.environment)
+            return client.read_state_summary(self.resolve_workspace_name(name), needs_outputs=needs_outputs)
+        return read_workspace_state(workspace_settings, self.environment)
 
     def _get_workspace_settings(self, name: str) -> WorkspaceSettings:
         return self.settings.workspaces[self.resolve_workspace_name(name)]

@@ -34,13 +34,13 @@ from interlock.tools.rendering.terraform.terragrunt import TerragruntUnit
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
 from interlock.tools.terraform.plan.document import read_plan
+from interlock.tools.terraform.planner.errors import PlannerUnavailable
 from interlock.tools.terraform.review.assemble import review_plan
 from interlock.tools.terraform.review.effects import list_plan_harms
 from interlock.tools.terraform.run.inputs import Inputs
-from interlock.tools.terraform.run.runner import TerraformRun, TerraformRunner
+from interlock.tools.terraform.run.runner import Runner, TerraformRun
 from interlock.tools.terraform.workspaces import Workspaces
 
-_MAX_SECONDS = 120
 _MAX_REASON_CHARS = 200
 _OFFLINE_AWS_ARGUMENTS = """
   access_key = "none"
@@ -87,15 +87,14 @@ class TerraformChecker:
         if workspace:
             try:
                 return self._plan_workspace(workspace, after)
+            except PlannerUnavailable as error:
+                notes.append(f"no plan: {error.message}")
             except InterlockError:  # the message can quote the state
                 notes.append(f"no plan: {workspace.name} cannot be planned without network and credentials")
         return TerraformCheck(is_valid=True, notes=tuple(notes))
 
-    def _create_runner(self) -> TerraformRunner:
-        settings = self.workspaces.settings
-        return TerraformRunner(
-            settings.model_copy(update={"seconds": min(settings.seconds, _MAX_SECONDS), "readable": []})
-        )
+    def _create_runner(self) -> Runner:
+        return self.workspaces.create_runner(is_draft=True)
 
     def _open_workspace(self, target: Target) -> Workspace | None:
         folder = _get_run_folder(target)
@@ -163,7 +162,8 @@ class TerraformChecker:
             for name, content in job.inputs.files.items()
             if name in readable_names or {FETCHED_FOLDER, ".terraform"} & set(name.split("/"))
         }
-        return replace(job, inputs=replace(job.inputs, files=files), state=b"", environment=None)
+        inputs = replace(job.inputs, files=files)
+        return replace(job, inputs=inputs, state=b"", state_digest="", dependency_states=(), environment=None)
 
     def _apply_changes(self, job: TerraformRun, folder: str) -> TerraformRun:
         files = dict(job.inputs.files)

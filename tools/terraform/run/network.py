@@ -56,14 +56,23 @@ class ConnectionLog:
 
 
 @dataclass(frozen=True)
-class PlanNetwork:
-    """The network access of one plan. `protected_ref` names the Git ref that contains the plan's code."""
+class NetworkGrant:
+    """The permission of one plan to use its workspace's network. It holds no credential.
+
+    `protected_ref` names the Git ref that contains the plan's code.
+    """
+
+    log: ConnectionLog
+    protected_ref: str
+
+
+@dataclass(frozen=True)
+class PlanNetwork(NetworkGrant):
+    """The network access of one plan, in the process that runs it."""
 
     proxy: ConnectProxy
-    log: ConnectionLog
     credentials: Mapping[str, str]
     certificates: bytes
-    protected_ref: str
 
     def run(
         self,
@@ -166,7 +175,11 @@ def build_plan_network(
     credentials = {name: _require_credential(name, environment) for name in settings.credentials}
     credentials |= _load_short_lived_credentials(settings, environment)
     return PlanNetwork(
-        ConnectProxy(destinations, log), log, credentials, _read_trusted_ca_bundle(environment), protected_ref
+        log=log,
+        protected_ref=protected_ref,
+        proxy=ConnectProxy(destinations, log),
+        credentials=credentials,
+        certificates=_read_trusted_ca_bundle(environment),
     )
 
 

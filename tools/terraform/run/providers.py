@@ -9,19 +9,45 @@ from __future__ import annotations
 import hashlib
 import shlex
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.process.scratch import MOUNTED_SCRATCH
 from interlock.tools.terraform.run.adapter import PLAN_ONLY_RULE
 
 
 @dataclass(frozen=True)
 class Providers:
-    """The verified provider packages, and a Terraform CLI configuration that allows only those providers."""
+    """The verified provider packages in a mirror, and the names of their providers."""
 
     packages: tuple[Path, ...]
-    configuration: bytes
+    mirror: Path
+    names: tuple[str, ...]
+
+    @property
+    def configuration(self) -> bytes:
+        """A Terraform CLI configuration that allows only these providers."""
+        include_list = ", ".join(f'"{name}"' for name in self.names)
+        # Without `direct` nothing is downloaded; an empty list would mean every provider.
+        path = str(self.mirror).replace("\\", "\\\\").replace('"', '\\"')
+        mirror_block = f'  filesystem_mirror {{\n    path = "{path}"\n    include = [{include_list}]\n  }}\n'
+        empty_mirror_block = '  filesystem_mirror {\n    path = "/nonexistent"\n  }\n'
+        return f"provider_installation {{\n{mirror_block if self.names else empty_mirror_block}}}\n".encode()
+
+    def link_into_scratch(self, scratch: Path) -> Providers:
+        """Return these providers in a mirror that the sandbox can list.
+
+        Bubblewrap shows only the packages of the real mirror. A sandbox that cannot mount gets a mirror of links.
+        """
+        if scratch == MOUNTED_SCRATCH:
+            return self
+        linked_mirror = scratch / "mirror"
+        for package in self.packages:
+            link = linked_mirror / package.relative_to(self.mirror)
+            link.parent.mkdir(parents=True, exist_ok=True)
+            link.symlink_to(package)
+        return replace(self, mirror=linked_mirror)
 
 
 def load_verified_providers(mirror: str, allowed_digests: Mapping[str, str | list[str]]) -> Providers:
@@ -36,14 +62,7 @@ def load_verified_providers(mirror: str, allowed_digests: Mapping[str, str | lis
         for package in _find_verified_packages(folder, address, digests)
     )
     names = sorted({address.rpartition("/")[0] for address in allowed_digests})
-    include_list = ", ".join(f'"{name}"' for name in names)
-    # Without `direct` nothing is downloaded; an empty list would mean every provider.
-    path = str(folder).replace("\\", "\\\\").replace('"', '\\"')
-    mirror_block = f'  filesystem_mirror {{\n    path = "{path}"\n    include = [{include_list}]\n  }}\n'
-    empty_mirror_block = '  filesystem_mirror {\n    path = "/nonexistent"\n  }\n'
-    return Providers(
-        packages, f"provider_installation {{\n{mirror_block if names else empty_mirror_block}}}\n".encode()
-    )
+    return Providers(packages, mirror=folder, names=tuple(names))
 
 
 def _find_verified_packages(mirror: Path, address: str, digests: str | list[str]) -> list[Path]:

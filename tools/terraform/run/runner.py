@@ -19,12 +19,13 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from posixpath import join, normpath
-from typing import Literal
+from typing import Literal, Protocol
 
 from interlock.core.errors import InterlockError, NotFound, PolicyDenied, Unreachable
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.hcl.module_scope import RootVariables
 from interlock.core.process import Finished, Sandbox, Step, failed_step, in_sequence, run, sandbox_problem
+from interlock.core.process.launch import MemoryExceeded
 from interlock.core.process.remedies import suggest_sandbox_remedy
 from interlock.core.process.scratch import move_to_scratch, open_scratch_folder
 from interlock.core.text.wording import format_count
@@ -40,12 +41,13 @@ from interlock.tools.terraform.run.messages import (
     truncate_message,
 )
 from interlock.tools.terraform.run.network import (
+    NetworkGrant,
     PlanNetwork,
     list_secret_encodings_to_mask,
     mask_secrets_in_output,
 )
 from interlock.tools.terraform.run.providers import load_verified_providers
-from interlock.tools.terraform.settings import TerraformSettings
+from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings, locate_default_mirror
 from interlock.tools.terraform.terragrunt.configs import UNIT_FILE
 from interlock.tools.terraform.terragrunt.needs import (
     find_unit_source_folder,
@@ -84,7 +86,13 @@ plan {
 """
 _UNENCRYPTED_WARNING = "Unencrypted method configured"
 _WRONG_PROGRAM_PATTERN = re.compile(r"Unsupported \w+ Core version|does not support (?:Terraform|OpenTofu) v")
+_OUT_OF_MEMORY_PATTERN = re.compile(
+    rb"^fatal error: (?:runtime: )?(?:out of|cannot allocate) memory", re.MULTILINE
+)
 _MEGABYTE = 1_000_000
+_ADDRESS_BYTES = 4_000 * _MEGABYTE
+"""Go programs reserve far more addresses than they use."""
+_MAX_DRAFT_SECONDS = 120
 _MAX_LISTED_REASONS = 4
 """Maximum number of reasons in one error message."""
 _TERRAGRUNT_HINT = "the workspace is a unit of Terragrunt: set terraform.terragrunt; the tool terragrunt_units reads units without it"
@@ -96,11 +104,21 @@ Threads count as processes, and a Go program with eight providers has hundreds.
 
 
 @dataclass(frozen=True)
+class DependencyState:
+    """The state of another workspace whose outputs a Terragrunt unit reads from the file with this `number`."""
+
+    workspace: str
+    digest: str
+    number: int
+
+
+@dataclass(frozen=True)
 class TerraformRun:
     """The input of one Terraform run: the files, the folder to plan, a copy of the state, and the workspace's
     settings.
 
     `secrets_to_mask` are secrets from other states that the files contain. They are masked in the output.
+    A planner loads the settings and states itself, by `configured_name`, `state_digest` and `dependency_states`.
     """
 
     inputs: Inputs
@@ -109,10 +127,29 @@ class TerraformRun:
     var_files: Sequence[str] = ()
     environment: Mapping[str, str] | None = None
     refresh: bool = False
-    network: PlanNetwork | None = None
+    network: NetworkGrant | None = None
     workspace: str = "default"
     secrets_to_mask: Sequence[str] = ()
     binary: str = ""
+    configured_name: str = ""
+    state_digest: str = ""
+    dependency_states: Sequence[DependencyState] = ()
+
+    @classmethod
+    def from_settings(
+        cls, name: str, settings: WorkspaceSettings, inputs: Inputs, folder: str
+    ) -> TerraformRun:
+        """Create the run of a configured workspace, without its state and its network."""
+        return cls(
+            inputs,
+            folder,
+            var_files=settings.var_files,
+            environment=settings.environment,
+            refresh=settings.is_refreshed,
+            workspace=settings.selected_workspace,
+            binary=settings.binary,
+            configured_name=name,
+        )
 
     @property
     def variables(self) -> RootVariables:
@@ -155,12 +192,40 @@ class ValidationResult:
     unformatted_files: tuple[str, ...]
 
 
+class Runner(Protocol):
+    """Runs Terraform on this machine or in a planner."""
+
+    def make_plan(self, job: TerraformRun) -> PlanResult: ...
+
+    def validate_configuration(self, job: TerraformRun) -> ValidationResult: ...
+
+
+def derive_run_settings(
+    settings: TerraformSettings, environment: Mapping[str, str], *, is_draft: bool
+) -> TerraformSettings:
+    """Return the settings of one run. Drafted code gets less time, and none of the `readable` files."""
+    mirror = settings.mirror or str(locate_default_mirror(environment))
+    settings = settings.model_copy(update={"mirror": mirror})
+    if not is_draft:
+        return settings
+    return settings.model_copy(update={"seconds": min(settings.seconds, _MAX_DRAFT_SECONDS), "readable": []})
+
+
 class TerraformRunner:
-    """Makes plans and validates configurations by running Terraform in a sandbox."""
+    """Makes plans and validates configurations by running Terraform in a sandbox.
+
+    `terraform.memory_mb` limits the addresses of each process. With `limits_total_memory`, it limits what all
+    processes of a run use together, and a run above that raises MemoryExceeded.
+    """
 
     def __init__(
-        self, settings: TerraformSettings, report_progress: Callable[[str], None] = lambda _: None
+        self,
+        settings: TerraformSettings,
+        report_progress: Callable[[str], None] = lambda _: None,
+        *,
+        limits_total_memory: bool = False,
     ) -> None:
+        self._limits_total_memory = limits_total_memory
         self._settings = settings
         self._report_progress = report_progress
 
@@ -237,6 +302,26 @@ class TerraformRunner:
             tuple(unformatted),
         )
 
+    def read_program_version(self) -> tuple[str, str]:
+        """Return the name and the version of the program in `terraform.binary`, as it reports them in a sandbox."""
+        terraform, programs = self._create_command_builder(TerraformRun(Inputs({}, {}), ""))
+        steps = [Step(terraform.argv(Verb.VERSION, "/tmp"))]  # noqa: S108 - the sandbox's own
+        with open_scratch_folder() as scratch:
+            finished = run(
+                _move_step_to_scratch(steps[0], scratch).argv,
+                sandbox=Sandbox(
+                    read_only=tuple(programs),
+                    memory=_ADDRESS_BYTES,
+                    processes=_MAX_PROCESSES,
+                    scratch=scratch,
+                ),
+            )
+        if finished.code:
+            raise _build_failed_step_error(steps, None, finished, [])
+        document, _ = _split_leading_json_document(finished.out)
+        program = "OpenTofu" if "tofu" in programs[0].name else "Terraform"
+        return program, document.get_text("terraform_version")
+
     def _create_command_builder(self, job: TerraformRun) -> tuple[PlanOnlyTerraform, list[Path]]:
         """Return the builder of Terraform's argument lists, and the paths of the programs that they start.
 
@@ -262,7 +347,10 @@ class TerraformRunner:
     ) -> Finished:
         with open_scratch_folder() as scratch:
             moved_steps = [_move_step_to_scratch(step, scratch) for step in steps]
-            return self._run_steps_in_folder(job, moved_steps, programs, scratch)
+            finished = self._run_steps_in_folder(job, moved_steps, programs, scratch)
+        if self._limits_total_memory and finished.code and _OUT_OF_MEMORY_PATTERN.search(finished.err):
+            raise MemoryExceeded("the kernel refused Terraform more memory")
+        return finished
 
     def _run_steps_in_folder(
         self, job: TerraformRun, steps: Sequence[Step], programs: Sequence[Path], scratch: Path
@@ -300,9 +388,12 @@ class TerraformRunner:
             files=4_096,
             scratch=scratch,
         )
+        if self._limits_total_memory:
+            address_bytes = sandbox.memory + _ADDRESS_BYTES
+            sandbox = replace(sandbox, memory=address_bytes, used_memory=sandbox.memory)
         run_process, report_progress = (
             (job.network.run, job.network.wrap_with_credential_masking(self._report_progress))
-            if job.network
+            if isinstance(job.network, PlanNetwork)
             else (run, self._report_progress)
         )
         try:

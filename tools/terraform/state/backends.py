@@ -43,12 +43,21 @@ class State:
     """A Terraform state.
 
     `content` is empty if `source` has no state. `variables` are the workspace's variables in HCP Terraform.
+    If `content` is only a planner's summary, `original_digest` is the hash of the whole state.
     """
 
     source: str
     content: bytes = b""
     written: datetime | None = None
     variables: tuple[JsonView, ...] = ()
+    original_digest: str = ""
+
+    @cached_property
+    def digest(self) -> str:
+        """The SHA-256 of the whole state, or '' if there is none."""
+        if not self.content:
+            return ""
+        return self.original_digest or hashlib.sha256(self.content).hexdigest()
 
     @cached_property
     def root(self) -> JsonView:
@@ -69,7 +78,7 @@ class State:
         return {
             "serial": self.root.get_int("serial"),
             "lineage": self.root.get_text("lineage"),
-            "sha256": hashlib.sha256(self.content).hexdigest(),
+            "sha256": self.digest,
             "source": self.source,
             "written": format_time(self.written) if self.written else "",
         }

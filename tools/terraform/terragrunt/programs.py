@@ -12,7 +12,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 
+from interlock.core.errors import BadInput
 from interlock.core.hcl.blocks import Block
+from interlock.core.text.wording import format_name_list
 from interlock.tools.terraform.terragrunt.units import (
     HOOK_BLOCKS,
     Layer,
@@ -25,6 +27,22 @@ _SAFE_OPTION_PATTERN = re.compile(
     r"-(?:var|var-file|lock-timeout|parallelism)=.*|-compact-warnings|-no-color|-input=false"
 )
 _SAFE_FILE_PATTERN = re.compile(r"[\w.-]+\.(?:tf|tofu|tfvars)(?:\.json)?")
+
+
+def require_unit_without_programs(
+    name: str, files: Mapping[str, bytes], folder: str, *, is_allowed: bool
+) -> None:
+    """Raise BadInput unless the settings allow the unit a network, and it starts no program."""
+    if not is_allowed:
+        raise BadInput(
+            f"{name} is a unit of Terragrunt, whose hooks could run any program with the credentials",
+            hint="`network.terragrunt: true` allows a unit that starts no program; or let your pipeline make the plan",
+        )
+    if programs := find_program_execution_points(files, folder):
+        raise BadInput(
+            f"{name} could run any program with the credentials: {format_name_list(programs)}",
+            hint="let your pipeline make the plan, and name its JSON in the workspace's `plan`",
+        )
 
 
 def find_program_execution_points(files: Mapping[str, bytes], folder: str) -> list[str]:
