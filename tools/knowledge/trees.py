@@ -53,7 +53,7 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
     for name, source_paths in split_into_repositories(named, real_paths).items():
         texts = {path: files.texts[real_path] for path, real_path in source_paths.items()}
         if name not in earlier_trees:
-            is_hidden = partial(_is_path_hidden, named, name)
+            is_hidden = partial(is_path_hidden, named, name)
             evaluator = Evaluator(texts, cache=library.open_result_cache(named.source), is_hidden=is_hidden)
         else:
             old_texts, evaluator = earlier_trees[name]
@@ -64,7 +64,8 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
         yield Tree(name, named, source_paths, files.texts, evaluator)
 
 
-def _is_path_hidden(named: NamedSource, repository_name: str, path: str) -> bool:
+def is_path_hidden(named: NamedSource, repository_name: str, path: str) -> bool:
+    """Return whether the source would leave out this path of one of its repositories."""
     clone = repository_name.removeprefix(named.name).lstrip("/")
     prefix = join(named.source.inside, "")
     return not path.startswith(prefix) or not named.source.wanted(join(clone, path.removeprefix(prefix)))

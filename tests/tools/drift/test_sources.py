@@ -182,3 +182,25 @@ def test_a_pipe_among_the_manifests_holds_nobody_up(tmp_path: Path) -> None:
         "b.yaml: not read: not a regular file",
         "huge.yaml: not read: larger than 2 MB",
     ]
+
+
+@pytest.mark.sandbox
+@pytest.mark.parametrize(("exclude", "replica_counts"), [((), [2]), (("private/",), [])])
+def test_an_optional_values_file_that_is_excluded_is_not_taken_for_missing(tmp_path, exclude, replica_counts):
+    application = """apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: web}
+spec:
+  source: {path: web, helm: {ignoreMissingValueFiles: true, valueFiles: [absent.yaml, /private/web.yaml]}}
+"""
+    write(
+        tmp_path,
+        apps__web_yaml=application,
+        private__web_yaml="replicas: 2\n",
+        web__Chart_yaml="apiVersion: v2\nname: web\nversion: 1.0.0\n",
+        web__values_yaml="replicas: 1\n",
+        web__templates__web_yaml=CONFIG + "replicas: {{ .Values.replicas }}\n",
+    )
+    declared = load_objects(KnowledgeSource(tmp_path, exclude=exclude), "web", "shop")
+    assert [manifest.document["replicas"] for manifest in declared.manifests] == replica_counts
+    assert ("private/web.yaml" in " ".join(declared.notes)) == bool(exclude)

@@ -16,6 +16,7 @@ from interlock.surfaces.cli.commands.drift import drift
 from interlock.surfaces.cli.commands.review import review
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.rendered_rules import list_rendered_refusals
+from interlock.tools.rendering.basis.unknowns import COMPUTED
 from interlock.tools.rendering.evaluator import Evaluator
 
 pytestmark = pytest.mark.sandbox
@@ -356,3 +357,35 @@ def test_a_chart_that_loses_its_last_release_is_not_deployed_anew():
         {"helmfile.yaml": HELMFILE.replace("{name", "{installed: false, name")},
     )
     assert {effect.deployer for effect in preview.effects} == {"helmfile"}
+
+
+@pytest.mark.parametrize(
+    "expression", [".Values.replicas | int", "add1 .Values.replicas", "(atoi .Values.replicas)"]
+)
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"web/values.yaml": "replicas: ENC[AES256_GCM,data:Kg==,type:int] # agreed\n"},
+        {
+            "helmfile.yaml.gotmpl": "releases:\n- {name: web, chart: ./web, values: [{replicas: '{{ requiredEnv \"N\" }}'}]}\n"
+        },
+        {
+            "helmfile.yaml.gotmpl": "releases:\n- {name: web, chart: ./web, set: [{name: replicas, value: '{{ requiredEnv \"N\" }}'}]}\n"
+        },
+    ],
+    ids=["encrypted", "a variable in values", "a variable in an argument"],
+)
+def test_a_number_that_is_computed_from_an_unknown_value_is_unknown(files, expression):
+    template = DEPLOYMENT + f"spec:\n  paused: false\n  replicas: {{{{ {expression} }}}}\n"
+    evaluator = Evaluator(encode_files(CHART | {"web/templates/web.yaml": template} | files))
+    evaluation = evaluator.evaluate_target(evaluator.list_targets()[-1])
+    assert evaluation.manifests["Deployment ledger-api"].document["spec"] == {
+        "paused": False,
+        "replicas": COMPUTED,
+    }
+
+
+def test_a_chart_that_lists_its_files_gets_a_note():
+    template = DEPLOYMENT + 'spec: {pages: {{ len (.Files.Glob "pages/*") }} }\n'
+    evaluator = Evaluator(encode_files(CHART | {"web/templates/web.yaml": template}))
+    assert "unreadable ones" in " ".join(evaluator.evaluate_target(evaluator.top_targets[0]).notes)

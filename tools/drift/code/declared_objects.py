@@ -9,7 +9,7 @@ Mechanism: the exact files are compared, but each object also gets the rendering
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from posixpath import basename, dirname, join
@@ -18,12 +18,11 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
-from interlock.core.formats.file_tree import Files
 from interlock.index.chunks import RedactText
 from interlock.tools.drift.code.folder_files import FolderFiles, list_deployed_targets, redact_any_file
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.repositories import NamedSource
-from interlock.tools.knowledge.trees import split_into_repositories
+from interlock.tools.knowledge.trees import is_path_hidden, split_into_repositories
 from interlock.tools.rendering.basis.environments import find_environment_word
 from interlock.tools.rendering.basis.layers import decode_file
 from interlock.tools.rendering.basis.manifests import Manifest, parse_manifests
@@ -97,7 +96,7 @@ def load_declared_objects(named: NamedSource, request: CodeRequest, redact: Reda
         for name, real in real_paths.items()
         if is_requested(name) and (name == real or not is_requested(real))
     }
-    for names in split_into_repositories(named, {name: name for name in real_paths}).values():
+    for repository, names in split_into_repositories(named, {name: name for name in real_paths}).items():
         if requested_paths := frozenset(
             inner_path for inner_path, name in names.items() if name in requested_names
         ):
@@ -108,7 +107,8 @@ def load_declared_objects(named: NamedSource, request: CodeRequest, redact: Reda
                 {inner_path: real_paths[name] for name, inner_path in inner_paths.items()}
             )
             own_request = replace(request, values=[inner_paths.get(name, name) for name in request.values])
-            manifests = _Loader(files, requested_paths, redact, declared).iter_manifests(own_request)
+            open_evaluator = partial(Evaluator, files, is_hidden=partial(is_path_hidden, named, repository))
+            manifests = _Loader(open_evaluator, requested_paths, redact, declared).iter_manifests(own_request)
             declared.manifests += (
                 replace(entry, path=names.get(entry.path, entry.path)) for entry in manifests
             )
@@ -141,10 +141,14 @@ class _Loader:
     """Renders the requested `paths` of one repository, and adds its remarks to `declared`."""
 
     def __init__(
-        self, files: Files, paths: frozenset[str], redact: RedactText, declared: DeclaredObjects
+        self,
+        open_evaluator: Callable[..., Evaluator],
+        paths: frozenset[str],
+        redact: RedactText,
+        declared: DeclaredObjects,
     ) -> None:
-        self._evaluator = Evaluator(files)
-        self._redacted_evaluator = Evaluator(files, redact=partial(redact_any_file, redact=redact))
+        self._evaluator = open_evaluator()
+        self._redacted_evaluator = open_evaluator(redact=partial(redact_any_file, redact=redact))
         self._files = self._evaluator.files
         self._paths = paths
         self._redact = redact

@@ -19,6 +19,9 @@ NAME_HASH_PATTERN = re.compile(r"-[245-9bcdfghkmt]{10}$")
 """What a Kustomize generator adds to a name."""
 _PERSONAL_PLACEHOLDER_PATTERN = re.compile(r"UNKNOWN__redacted_(email|iban)_([0-9]+)__")
 _HIDDEN_ARGUMENT_PATTERN = re.compile(rb"(?m)^([^=\n]+=[ \t]*)(.*?(UNKNOWN__\w+?__).*?)(,?)$")
+_WHOLE_PLACEHOLDER_PATTERN = re.compile(
+    rb"(?m)(?:^|(?<=: ))([\"']?)UNKNOWN__\w{1,200}__\1(?=[,}]|[ \r]*(?:#|$))"
+)
 _MARKER_PATTERN = re.compile(MARKER_PATTERN + rb"|ENC\[AES256_GCM,[^\]\n]*\]")
 
 
@@ -66,6 +69,14 @@ def prepare_redacted_file(path: str, content: bytes) -> bytes:
 def vary_placeholders(content: bytes) -> bytes:
     """Return the input of the second run."""
     return content.replace(b"UNKNOWN__", b"a-b.c/UNKNOWN__other_")
+
+
+def replace_placeholders_by_digits(content: bytes) -> bytes:
+    """Return the input of a run that finds the numbers which are computed from an unknown value.
+
+    The digits stay text: Helm takes an argument with a leading zero as it is.
+    """
+    return _WHOLE_PLACEHOLDER_PATTERN.sub(lambda match: b"07" if match[0] == content else b'"7"', content)
 
 
 def merge_runs(first: JsonValue, second: JsonValue) -> JsonValue:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from posixpath import basename, join
 
@@ -24,6 +25,7 @@ from interlock.tools.rendering.basis.unknowns import (
     build_placeholder,
     has_placeholder,
     merge_runs,
+    replace_placeholders_by_digits,
     vary_placeholders,
 )
 from interlock.tools.rendering.kubernetes.charts import (
@@ -51,6 +53,9 @@ _UNCHECKED_SCHEMA_GAP = (
 )
 _DOCUMENTS_NOTE = "a values file has several documents: Helm 4 merges them, and Helm 3 reads only the first"
 _UNSTABLE_FUNCTION_PATTERN = re.compile(rb"\b(?:rand[A-Z]\w+|uuidv4|gen[A-Z]\w+|htpasswd|bcrypt|shuffle)\b")
+_NUMBER_FUNCTION_PATTERN = re.compile(
+    rb"[{|(-] ?(?:int|int64|float64|atoi|(?:add1?|sub|mul|div|m(?:ax|in))f?)[ |)}]"
+)
 _NOW_PATTERN = re.compile(rb"(\{\{(?:[^{}\"]|\"[^\"\n]*\")*?)(?<![\w.$])now\b")
 _CLUSTER_FUNCTION_PATTERN = re.compile(rb'\.Capabilities\b|\blookup "')
 _FILE_READ_PATTERN = re.compile(
@@ -128,6 +133,8 @@ class HelmRelease(Target):
         notes = [*rendering.notes, *rendering.gaps]
         if any(_CLUSTER_FUNCTION_PATTERN.search(content) for content in chart_files.values()):
             notes.append("the chart asks the cluster; it was rendered as for an empty one")
+        if any(b".Files.Glob" in content for content in chart_files.values()):
+            notes.append("the chart lists its files; unreadable ones, such as keys and images, were left out")
         settings = list_layered_settings(VALUES_SUBJECT, rendering.values, layers)
         # Helm gives each subchart an empty `global`.
         settings = [setting for setting in settings if setting.assignments or setting.value != {}]
@@ -194,6 +201,15 @@ class HelmRelease(Target):
         second = self._run_helm(_omit_schemas(varied_files), varied_inputs, run_number=2)
         values = merge_runs(first.values, second.values)
         manifests = merge_object_runs(first.manifests, second.manifests)
+        if is_varied and any(map(_NUMBER_FUNCTION_PATTERN.search, contents)):  # every word counts as 0
+            files = {path: replace_placeholders_by_digits(content) for path, content in chart_files.items()}
+            inputs = [
+                replace(entry, text=replace_placeholders_by_digits(entry.text.encode()).decode())
+                for entry in inputs
+            ]
+            with suppress(ProgramFailed):  # the chart wants something else than a number there
+                third = self._run_helm(_omit_schemas(files), inputs, run_number=2)
+                manifests = merge_object_runs(manifests, third.manifests)
         return _Rendering(values if isinstance(values, dict) else {}, manifests)
 
     def _run_helm(self, chart_files: Files, inputs: Sequence[HelmInput], *, run_number: int) -> _Rendering:
