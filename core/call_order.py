@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
+
+from interlock.core.context_variables import set_for_block
 
 _CURRENT_BRANCH: ContextVar[Branch | None] = ContextVar("branch", default=None)
 
@@ -23,14 +25,9 @@ class Branch:
         self._effects: list[tuple[Callable[[], None], Branch | None]] = []
         self._merged = threading.Event()
 
-    @contextmanager
-    def defer_effects(self) -> Iterator[None]:
+    def defer_effects(self) -> AbstractContextManager[None]:
         """Run the block in this branch. Whoever takes its result calls `merge`."""
-        token = _CURRENT_BRANCH.set(self)
-        try:
-            yield
-        finally:
-            _CURRENT_BRANCH.reset(token)
+        return set_for_block(_CURRENT_BRANCH, self)
 
     @contextmanager
     def run_and_merge(self) -> Iterator[None]:

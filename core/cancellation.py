@@ -14,11 +14,12 @@ from __future__ import annotations
 import math
 import threading
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar, copy_context
 from typing import Generic, TypeVar
 
 from interlock.core.call_order import Branch
+from interlock.core.context_variables import set_for_block
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -77,14 +78,9 @@ class Stop:
 _CURRENT_STOP: ContextVar[Stop | None] = ContextVar("stop", default=None)
 
 
-@contextmanager
-def use_stop_signal(stop: Stop) -> Iterator[None]:
+def use_stop_signal(stop: Stop) -> AbstractContextManager[None]:
     """Make `stop` the current stop signal inside the block and in threads that inherit its context."""
-    token = _CURRENT_STOP.set(stop)
-    try:
-        yield
-    finally:
-        _CURRENT_STOP.reset(token)
+    return set_for_block(_CURRENT_STOP, stop)
 
 
 def get_current_stop_signal() -> Stop | None:

@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
+from contextlib import AbstractContextManager
 from contextvars import ContextVar
+
+from interlock.core.context_variables import set_for_block
 
 _LISTENER: ContextVar[Callable[[str], None] | None] = ContextVar("progress", default=None)
 
 
-@contextmanager
-def listen_to_progress(listener: Callable[[str], None]) -> Iterator[None]:
-    token = _LISTENER.set(listener)
-    try:
-        yield
-    finally:
-        _LISTENER.reset(token)
+def listen_to_progress(listener: Callable[[str], None]) -> AbstractContextManager[None]:
+    return set_for_block(_LISTENER, listener)
 
 
 def report_progress(text: str) -> None:

@@ -11,11 +11,12 @@ import threading
 from collections import deque
 from collections.abc import Iterator
 from concurrent.futures import Future
-from contextlib import closing, contextmanager, suppress
+from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from contextvars import ContextVar
 from typing import TypeVar
 
 from interlock.core.cancellation import Stopped, raise_if_stopped
+from interlock.core.context_variables import set_for_block
 
 StepT = TypeVar("StepT")
 _POLL_SECONDS = 0.25
@@ -131,13 +132,8 @@ class _HeldSlot:
         self._is_held = True
         self._is_closed = False
 
-    @contextmanager
-    def use_in_context(self) -> Iterator[None]:
-        token = _HELD_SLOTS.set((*_HELD_SLOTS.get(), self))
-        try:
-            yield
-        finally:
-            _HELD_SLOTS.reset(token)
+    def use_in_context(self) -> AbstractContextManager[None]:
+        return set_for_block(_HELD_SLOTS, (*_HELD_SLOTS.get(), self))
 
     def release(self) -> None:
         with self._lock:

@@ -12,13 +12,14 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
+from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TypeVar
 
 from interlock.core.cancellation import BackgroundCall, raise_if_stopped
+from interlock.core.context_variables import set_for_block
 from interlock.core.errors import Unreachable
 
 T = TypeVar("T")
@@ -44,15 +45,10 @@ class _ShortDeadline:
 _SHORT_DEADLINE: ContextVar[_ShortDeadline | None] = ContextVar("short_deadline", default=None)
 
 
-@contextmanager
-def limit_source_wait(read_seconds: float, total_seconds: float = math.inf) -> Iterator[None]:
+def limit_source_wait(read_seconds: float, total_seconds: float = math.inf) -> AbstractContextManager[None]:
     """Give each read inside the block `read_seconds`, and all `total_seconds`. An outer limit stays in force."""
     deadline = _SHORT_DEADLINE.get() or _ShortDeadline(read_seconds, time.monotonic() + total_seconds)
-    token = _SHORT_DEADLINE.set(deadline)
-    try:
-        yield
-    finally:
-        _SHORT_DEADLINE.reset(token)
+    return set_for_block(_SHORT_DEADLINE, deadline)
 
 
 class OutageTracker:

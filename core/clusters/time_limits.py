@@ -11,11 +11,12 @@ import math
 import threading
 import time
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 
 from interlock.core.cancellation import call_with_timeout
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, NoResponse, Reply, Transport
+from interlock.core.context_variables import set_for_block
 from interlock.core.errors import InterlockError, Unreachable
 
 
@@ -119,27 +120,17 @@ class ReadTimeLimits:
 _CURRENT_LIMITS: ContextVar[ReadTimeLimits | None] = ContextVar("read_time_limits", default=None)
 
 
-@contextmanager
-def use_read_time_limits(limits: ReadTimeLimits) -> Iterator[None]:
+def use_read_time_limits(limits: ReadTimeLimits) -> AbstractContextManager[None]:
     """Apply `limits` to the cluster reads inside the block and in threads that inherit its context."""
-    token = _CURRENT_LIMITS.set(limits)
-    try:
-        yield
-    finally:
-        _CURRENT_LIMITS.reset(token)
+    return set_for_block(_CURRENT_LIMITS, limits)
 
 
-@contextmanager
-def limit_cluster_wait(seconds: float) -> Iterator[None]:
+def limit_cluster_wait(seconds: float) -> AbstractContextManager[None]:
     """Let the reads inside the block, which go to one cluster, wait `seconds` in total.
 
     If they need more, the cluster counts as not responding for the rest of the question.
     """
-    token = _CURRENT_WAIT_BUDGET.set(_WaitBudget(seconds))
-    try:
-        yield
-    finally:
-        _CURRENT_WAIT_BUDGET.reset(token)
+    return set_for_block(_CURRENT_WAIT_BUDGET, _WaitBudget(seconds))
 
 
 def find_interruption(cluster: str) -> str:

@@ -12,8 +12,8 @@ Guarantee: a tool does not write this record and cannot omit it. The record incl
 from __future__ import annotations
 
 import threading
-from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Iterable, Mapping
+from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import NamedTuple
@@ -21,6 +21,7 @@ from typing import NamedTuple
 from pydantic import JsonValue
 
 from interlock.core.authorization import AuthzRequest
+from interlock.core.context_variables import set_for_block
 
 CLUSTER_PREFIX = "cluster:"
 POD_LOGS_DETAIL = "logs"
@@ -116,17 +117,12 @@ class ReadLog:
 _CURRENT_READ_LOG: ContextVar[ReadLog | None] = ContextVar("read_log", default=None)
 
 
-@contextmanager
-def capture_reads(read_log: ReadLog) -> Iterator[None]:
+def capture_reads(read_log: ReadLog) -> AbstractContextManager[None]:
     """Collect in `read_log` the reads that sources report during the block.
 
     Threads started by `map_in_threads` inherit the log.
     """
-    token = _CURRENT_READ_LOG.set(read_log)
-    try:
-        yield
-    finally:
-        _CURRENT_READ_LOG.reset(token)
+    return set_for_block(_CURRENT_READ_LOG, read_log)
 
 
 def report_source_reads(reads: Iterable[SourceRead] = (), permits: Iterable[AuthzRequest] = ()) -> None:

@@ -18,7 +18,7 @@ from __future__ import annotations
 import hashlib
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from copy import copy
 from functools import cache
@@ -26,6 +26,7 @@ from pathlib import Path
 from typing import Literal
 
 from interlock.core.content_cache import ContentCache, compute_content_key
+from interlock.core.context_variables import set_for_block
 from interlock.core.redaction import markers, own_credentials, structure
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.literals import build_literals_pattern
@@ -105,14 +106,9 @@ class Redactor:
             redactor._markers = KeyedMarkers(self._marker_key, origin)
         return redactor
 
-    @contextmanager
-    def share_markers(self) -> Iterator[None]:
+    def share_markers(self) -> AbstractContextManager[None]:
         """Give this redactor's markers to those that are created without a key, such as that of a Terraform plan."""
-        token = _SHARED_MARKERS.set(self._markers)
-        try:
-            yield
-        finally:
-            _SHARED_MARKERS.reset(token)
+        return set_for_block(_SHARED_MARKERS, self._markers)
 
     def copy_with_pii(self, pii: Collection[Pii]) -> Redactor:
         """Return a redactor that hides the same secrets, but only these kinds of personal data."""

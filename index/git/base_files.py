@@ -18,6 +18,7 @@ from pathlib import Path
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed
 from interlock.index.git.repository import Repository, repository_of
 from interlock.index.git.revisions import find_merge_base, read_blobs, resolve_branch_tip
+from interlock.index.git.tree_entries import TreeEntry, list_tree_entries
 
 _TARGET_BRANCH_VARIABLES = (
     "GITHUB_BASE_REF",
@@ -76,12 +77,6 @@ class ReviewBase:
             "the base of the change is not in this clone",
             hint="fetch the target branch with its history, or name it with --base",
         )
-
-
-@dataclass(frozen=True)
-class _Entry:
-    mode: str
-    blob: str
 
 
 @dataclass
@@ -178,7 +173,7 @@ class BaseFiles:
             path = Path(os.path.normpath(link.parent / destination / path.relative_to(link)))
         raise BadInput(f"{path} is a loop of links in the base commit", hint="name a file outside the clone")
 
-    def _read_base_files(self, entries: Mapping[Path, _Entry]) -> dict[Path, bytes]:
+    def _read_base_files(self, entries: Mapping[Path, TreeEntry]) -> dict[Path, bytes]:
         targets = {file: self._base_entries.get(self._follow_base_links(file)) for file in entries}
         blobs = {file: target.blob for file, target in targets.items() if target}
         contents = read_blobs(self._git, list(blobs.values()), _MAX_BYTES)
@@ -200,11 +195,11 @@ class BaseFiles:
         return git
 
     @cached_property
-    def _base_entries(self) -> dict[Path, _Entry]:
+    def _base_entries(self) -> dict[Path, TreeEntry]:
         return _list_entries(self._git, self.base.find_commit(self._git))
 
     @cached_property
-    def _head_entries(self) -> dict[Path, _Entry]:
+    def _head_entries(self) -> dict[Path, TreeEntry]:
         return _list_entries(self._git, self._git.commit)
 
 
@@ -220,18 +215,12 @@ def find_clone_root(folder: Path) -> Path | None:
     return next((parent for parent in folders if os.path.lexists(parent / ".git")), None)
 
 
-def _list_entries(git: Repository, commit: str) -> dict[Path, _Entry]:
-    listing = git.read("ls-tree", "-r", "-z", "--full-tree", commit, limit=_MAX_BYTES)
-    entries = {}
-    for line in os.fsdecode(listing).split("\0")[:-1]:
-        header, _, name = line.partition("\t")
-        mode, _, blob = header.split()
-        if {"", ".."}.isdisjoint(name.split("/")):
-            entries[git.root / name] = _Entry(mode, blob)
-    return entries
+def _list_entries(git: Repository, commit: str) -> dict[Path, TreeEntry]:
+    entries = list_tree_entries(git, commit, limit=_MAX_BYTES, errors="surrogateescape")
+    return {git.root / name: entries[name] for name in entries if {"", ".."}.isdisjoint(name.split("/"))}
 
 
-def _select_entries(entries: Mapping[Path, _Entry], path: Path) -> dict[Path, _Entry]:
+def _select_entries(entries: Mapping[Path, TreeEntry], path: Path) -> dict[Path, TreeEntry]:
     """Return the entries at, below or above the path. Case is ignored, as some file systems do."""
     prefix = f"{path}/".casefold()
     names = {file: f"{file}/".casefold() for file in entries}

@@ -32,6 +32,7 @@ from interlock.index.git.repository import (
     TREES_DIR_NAME,
     Repository,
 )
+from interlock.index.git.tree_entries import list_tree_entries
 from interlock.index.store.folder_lease import delete_folder_unless_leased
 from interlock.index.store.lock import wait_for_file_lock
 
@@ -40,12 +41,11 @@ MAX_FILE_BYTES = 2_000_000
 MAX_TOTAL_BYTES = 500_000_000
 MAX_FILES = 100_000
 _MAX_BATCH_BYTES = 32_000_000
-_MAX_LISTING_BYTES = 40_000_000
 _LOCAL_REF = "refs/interlock/source"
 _INHERITED_VARIABLES = ("SSH_AUTH_SOCK", "https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY")
 _SCP_URL_PATTERN = re.compile(r"[A-Za-z0-9._-]+@[A-Za-z0-9][A-Za-z0-9.-]*:[^/-].*")
 _REF_NAME_PATTERN = re.compile(r"[A-Za-z0-9][A-Za-z0-9._/-]*")
-_REGULAR_FILE_MODES = (b"100644", b"100755")
+_REGULAR_FILE_MODES = ("100644", "100755")
 # Harmless defects of old commits, which even well-known repositories have.
 _TOLERATED_FSCK_ERRORS = (
     "zeroPaddedFilemode",
@@ -299,30 +299,24 @@ def _write_commit_files(repository: Repository, source_dir: Path) -> dict[str, s
 
 
 def _list_commit_blobs(repository: Repository) -> tuple[list[_Blob], dict[str, str]]:
-    output = repository.read(
-        "ls-tree", "-r", "-z", "--long", "--full-tree", repository.commit, limit=_MAX_LISTING_BYTES
-    )
     blobs: list[_Blob] = []
     omitted_paths: dict[str, str] = {}
     total_bytes = 0
-    for tree_entry in output.split(b"\0")[:-1]:
-        entry_header, _, name = tree_entry.partition(b"\t")
-        mode, _, sha, size = entry_header.split()
-        path = name.decode("utf-8", "replace")
-        size_bytes = int(size) if size.isdigit() else 0
+    for path, (mode, sha, size) in list_tree_entries(repository, "--long", repository.commit).items():
+        size_bytes = size or 0
         reason = _find_reason_to_omit_file(mode, path, size_bytes, total_bytes, len(blobs))
         if reason:
             omitted_paths[path] = reason
         else:
             total_bytes += size_bytes
-            blobs.append(_Blob(sha, size_bytes, path))
+            blobs.append(_Blob(sha.encode(), size_bytes, path))
     return blobs, omitted_paths
 
 
-def _find_reason_to_omit_file(mode: bytes, path: str, size: int, total_bytes: int, file_count: int) -> str:
+def _find_reason_to_omit_file(mode: str, path: str, size: int, total_bytes: int, file_count: int) -> str:
     parts = PurePosixPath(path).parts
     if mode not in _REGULAR_FILE_MODES:
-        return "a submodule" if mode == b"160000" else "a link"
+        return "a submodule" if mode == "160000" else "a link"
     if (
         path.startswith("/")
         or not parts

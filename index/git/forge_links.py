@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -13,6 +12,7 @@ from urllib.parse import quote
 from interlock.core.errors import InterlockError
 from interlock.core.formats.git_address import GitAddress
 from interlock.index.git.repository import repository_of, resolve_git_directories
+from interlock.index.git.tree_entries import has_blob_id, list_tree_entries
 
 _MAX_CONFIG_CHARS = 100_000
 _ORIGIN_PATTERN = re.compile(r'\[remote "origin"\][^\[]*?\burl\s*=\s*(\S+)')
@@ -66,8 +66,7 @@ class LocalClone:
             content = (self.root / path).read_bytes()
         except OSError:
             return False
-        hash_function = hashlib.sha1 if len(self.commit) == 40 else hashlib.sha256
-        return hash_function(b"blob %d\0" % len(content) + content).hexdigest() == self.blob_ids.get(path)
+        return has_blob_id(content, self.blob_ids.get(path, ""))
 
 
 def find_local_clone(folder: Path) -> LocalClone | None:
@@ -94,8 +93,5 @@ def _read_local_clone(root: Path, config_file: Path, _change_stamp: int) -> Loca
         or not (repository := repository_of(root))
     ):
         return None
-    listing = repository.read("ls-tree", "-r", "-z", repository.commit).decode(errors="replace")
-    entries = (entry.partition("\t") for entry in listing.split("\0") if entry)
-    return LocalClone(
-        root, origin[1], repository.commit, {path: header.split()[2] for header, _, path in entries}
-    )
+    entries = list_tree_entries(repository, repository.commit)
+    return LocalClone(root, origin[1], repository.commit, {path: entries[path].blob for path in entries})

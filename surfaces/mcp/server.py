@@ -36,9 +36,13 @@ from interlock.surfaces.mcp.questions import AskTool, QuestionLimiter, TriageToo
 from interlock.surfaces.mcp.reads import CallOpener, RegistryMcpTool, RuntimeProvider
 from interlock.surfaces.mcp.resources import ResourceReader, register_resources
 from interlock.surfaces.mcp.results import build_error_result
-from interlock.surfaces.mcp.settings import Toolset
 from interlock.surfaces.mcp.tool import McpTool, build_sdk_tool
-from interlock.surfaces.mcp.toolsets import CONNECTION_SECTIONS, list_connected_tool_names, select_tool_names
+from interlock.surfaces.mcp.toolsets import (
+    CONNECTION_SECTIONS,
+    Toolset,
+    list_connected_tool_names,
+    select_tool_names,
+)
 from interlock.surfaces.mcp.workers import Workers
 from interlock.tools.registry import find_tool, load_all_tools
 

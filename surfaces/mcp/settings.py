@@ -6,18 +6,7 @@ from typing import Literal
 
 from pydantic import BaseModel, ConfigDict, Field
 
-Toolset = Literal[
-    "default",
-    "kubernetes",
-    "logs",
-    "metrics",
-    "changes",
-    "knowledge",
-    "platforms",
-    "telemetry",
-    "feedback",
-    "all",
-]
+from interlock.surfaces.mcp.toolsets import Toolset
 
 
 class McpSettings(BaseModel):

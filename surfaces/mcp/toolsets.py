@@ -3,11 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 if TYPE_CHECKING:
     from interlock.core.settings import Settings
 
+Toolset = Literal[
+    "default",
+    "kubernetes",
+    "logs",
+    "metrics",
+    "changes",
+    "knowledge",
+    "platforms",
+    "telemetry",
+    "feedback",
+    "all",
+]
 DEFAULT_TOOL_NAMES = (
     "diagnose",
     "kubernetes_list",

@@ -11,7 +11,7 @@ import sys
 from contextlib import closing, suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, get_args
 
 import click
 
@@ -23,6 +23,7 @@ from interlock.surfaces.cli.options import (
     open_cli_runtime,
 )
 from interlock.surfaces.demo.wording import MCP_SERVER_NAME, RECORDING_NOTICE
+from interlock.surfaces.mcp.toolsets import Toolset
 
 if TYPE_CHECKING:
     from pydantic import JsonValue
@@ -33,18 +34,7 @@ if TYPE_CHECKING:
 
 CLIENTS = ("vscode", "cursor", "claude", "codex", "gemini", "zed")
 _INTERRUPTED_EXIT_CODE = 130
-TOOLSETS = (
-    "default",
-    "kubernetes",
-    "logs",
-    "metrics",
-    "changes",
-    "knowledge",
-    "platforms",
-    "telemetry",
-    "feedback",
-    "all",
-)
+TOOLSETS = get_args(Toolset)
 _toolset_option = click.option(
     "--toolset",
     "toolsets",

@@ -1,16 +1,13 @@
 """A newcomer finds commands, recordings and names from the screen alone."""
 
 import re
-from typing import get_args
 
 import pytest
 
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.turn.capabilities import is_help_request
 from interlock.surfaces.cli.answer_layout import lay_out_answer
-from interlock.surfaces.cli.commands.mcp import TOOLSETS
 from interlock.surfaces.cli.main import cli
-from interlock.surfaces.mcp.settings import Toolset
 from tests.support.database.migrated import migrated
 
 
@@ -92,7 +89,3 @@ def test_outside_text_sends_no_escape_sequence_and_no_word_is_split(monkeypatch)
     rows = lay_out_answer(parse_stored_answer(answer), full=True)
     assert all(row.isprintable() for row in rows)
     assert "feature-store-55566f9bcd" in rows[1] and any("[E1, E2]" in row for row in rows[:5])
-
-
-def test_the_toolset_flag_takes_what_the_setting_takes():
-    assert set(TOOLSETS) == set(get_args(Toolset))

@@ -99,16 +99,7 @@ def _find_mixed_image_versions(service_ref: ObjectRef, pods: Sequence[Pod]) -> I
     other_version = split_image_name(image_by_workload[other_workload]).version
     main_version = split_image_name(image_by_workload[main_workload]).version
     problem = f"sends a part of the requests to {other_workload.name}, which runs {other_version} and not {main_version}"
-    next_step = f"add a label to the selector that only the pods of {main_workload.name} have, or delete {other_workload.name}"
-    yield build_object_finding(
-        "service_mixed_pods",
-        service_ref,
-        problem,
-        next_step,
-        workload=main_workload,
-        severity="warning",
-        key="versions",
-    )
+    yield _build_split_finding(service_ref, problem, main_workload, other_workload, key="versions")
 
 
 def _find_test_workload_behind_service(service_ref: ObjectRef, pods: Sequence[Pod]) -> Iterator[Finding]:
@@ -147,16 +138,7 @@ def _find_test_workload_behind_service(service_ref: ObjectRef, pods: Sequence[Po
                 else f"another {variable_name}"
             )
             problem = f"sends a part of the requests to {test_workload.name}, which runs with {setting_text}"
-            next_step = f"add a label to the selector that only the pods of {main_workload.name} have, or delete {test_workload.name}"
-            yield build_object_finding(
-                "service_mixed_pods",
-                service_ref,
-                problem,
-                next_step,
-                workload=main_workload,
-                severity="warning",
-                key="test",
-            )
+            yield _build_split_finding(service_ref, problem, main_workload, test_workload, key="test")
             return
 
 
@@ -180,15 +162,21 @@ def _find_workload_serving_fake_data(service_ref: ObjectRef, pods: Sequence[Pod]
         fake_workloads[0],
     )
     problem = f"sends a part of the requests to {fake_workload.name}, which serves made-up data ({fake_setting_by_workload[fake_workload]})"
-    next_step = f"add a label to the selector that only the pods of {main_workload.name} have, or delete {fake_workload.name}"
-    yield build_object_finding(
+    yield _build_split_finding(service_ref, problem, main_workload, fake_workload, key="data")
+
+
+def _build_split_finding(
+    service_ref: ObjectRef, problem: str, main_workload: ObjectRef, other_workload: ObjectRef, *, key: str
+) -> Finding:
+    next_step = f"add a label to the selector that only the pods of {main_workload.name} have, or delete {other_workload.name}"
+    return build_object_finding(
         "service_mixed_pods",
         service_ref,
         problem,
         next_step,
         workload=main_workload,
         severity="warning",
-        key="data",
+        key=key,
     )
 
 

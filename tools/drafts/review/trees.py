@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass
 from posixpath import dirname, join, normpath
 
@@ -15,6 +15,7 @@ from interlock.index.formats import find_file_refusal_reason
 from interlock.index.git import Repository
 from interlock.index.git.clone import MAX_FILE_BYTES, MAX_FILES
 from interlock.index.git.revisions import read_blobs
+from interlock.index.git.tree_entries import TreeEntry, list_tree_entries
 from interlock.tools.drafts.editing.repository import DraftRepository
 from interlock.tools.drafts.review.ranges import CommitRange
 
@@ -32,18 +33,11 @@ class ChangedTrees:
     gaps: tuple[str, ...]
 
 
-@dataclass(frozen=True)
-class _Entry:
-    mode: str
-    blob: str
-    size: int
-
-
 @dataclass(repr=False)
 class _Tree:
     files: dict[str, bytes]
     links: dict[str, str]
-    unread: dict[str, _Entry | None]
+    unread: dict[str, TreeEntry | None]
 
 
 def read_changed_trees(repository: DraftRepository, git: Repository, commits: CommitRange) -> ChangedTrees:
@@ -68,30 +62,21 @@ def read_changed_trees(repository: DraftRepository, git: Repository, commits: Co
     return ChangedTrees(_follow_links(before), _follow_links(after), tuple(gaps))
 
 
-def _list_entries(git: Repository, commit: str) -> Mapping[str, _Entry]:
-    listing = git.read("ls-tree", "-r", "-z", "--long", "--full-tree", commit, limit=40_000_000)
-    entries = {}
-    for line in listing.decode(errors="replace").split("\0")[:-1]:
-        header, _, path = line.partition("\t")
-        mode, _, blob, size = header.split()
-        entries[path] = _Entry(mode, blob, int(size) if size.isdigit() else MAX_FILE_BYTES + 1)
-    return entries
-
-
 def _read_commit(
     repository: DraftRepository, git: Repository, commit: str, contents: dict[str, bytes]
 ) -> _Tree:
     """`contents` has the blobs that were read already, and gets the others."""
-    entries = _list_entries(git, commit)
+    entries = list_tree_entries(git, "--long", commit)
     prefix = join(repository.prefix, "")
     shared_entries = {
         path: entry
         for path, entry in entries.items()
         if path.startswith(prefix)
         and repository.is_shared(path.removeprefix(prefix))
+        and entry.size is not None
         and entry.size <= MAX_FILE_BYTES
     }
-    _require_small_tree(len(shared_entries), sum(entry.size for entry in shared_entries.values()))
+    _require_small_tree(len(shared_entries), sum(entry.size or 0 for entry in shared_entries.values()))
     new_blobs = {entry.blob for entry in shared_entries.values()} - contents.keys()
     contents |= read_blobs(git, sorted(new_blobs), MAX_FILE_BYTES)
     tree = _Tree({}, {}, {})

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 import yaml
 from pydantic import JsonValue
 
+from interlock.core.formats.documents import describe_yaml_error
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.yaml_dialects import Dialect, FieldPath, iter_yaml_documents
 
@@ -78,7 +79,7 @@ def parse_manifests(path: str, text: str, *, keeps_definitions: bool = True) -> 
             if field_count > _MAX_FIELDS:
                 raise yaml.YAMLError(f"its objects have more than {_MAX_FIELDS:,} fields")
     except yaml.YAMLError as error:
-        return manifests, f"{path}: not read from here on: {_describe_yaml_error(error)}"
+        return manifests, f"{path}: not read from here on: {describe_yaml_error(error)}"
     return manifests, ""
 
 
@@ -129,9 +130,3 @@ def _iter_document_manifests(
             yield from _iter_document_manifests(path, item, item_lines, end_line)
     elif isinstance(document.get("metadata"), dict):
         yield Manifest(path, document, field_lines, end_line)
-
-
-def _describe_yaml_error(error: Exception) -> str:
-    mark = getattr(error, "problem_mark", None)
-    message = getattr(error, "problem", None) or str(error)
-    return f"line {mark.line + 1}: {message}" if mark else message

@@ -13,11 +13,12 @@ import shutil
 import tempfile
 import threading
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass
 from pathlib import Path
 
+from interlock.core.context_variables import set_for_block
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.formats.file_tree import Files
 from interlock.core.process import Finished, Sandbox, run
@@ -77,14 +78,9 @@ class _Job:
             yield from (os.fsencode(path), self.files[path])
 
 
-@contextmanager
-def use_result_cache(cache: CacheFolder | None) -> Iterator[None]:
+def use_result_cache(cache: CacheFolder | None) -> AbstractContextManager[None]:
     """Reuse and store what the programs print and what discovery finds. The files must be redacted."""
-    token = _RESULT_CACHE.set(cache)
-    try:
-        yield
-    finally:
-        _RESULT_CACHE.reset(token)
+    return set_for_block(_RESULT_CACHE, cache)
 
 
 def get_result_cache() -> CacheFolder | None:

@@ -10,7 +10,6 @@ This module does not control who may move the ref in this clone.
 
 from __future__ import annotations
 
-import hashlib
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from posixpath import dirname, join, normpath
@@ -18,6 +17,7 @@ from posixpath import dirname, join, normpath
 from interlock.core.errors import PolicyDenied
 from interlock.core.text.wording import format_name_list
 from interlock.index.git.repository import Repository, repository_of
+from interlock.index.git.tree_entries import has_blob_id, list_tree_entries
 from interlock.tools.terraform.run.inputs import Inputs, is_plan_input_file
 
 PROTECTED_CODE_RULE = "protected-code"
@@ -94,7 +94,7 @@ def _iter_files_differing_from_commit(
                 join(dirname(name), _read_verified_symlink_target(root / name, expected_hash) or ".")
             )
             expected_hash = committed_files.get(target, ("", ""))[1]
-        if _compute_git_blob_hash(content, expected_hash) != expected_hash:
+        if not has_blob_id(content, expected_hash):
             yield name
 
 
@@ -102,26 +102,12 @@ def _iter_git_tree_entries(
     repository: Repository, root: Path, commit: str
 ) -> Iterator[tuple[str, tuple[str, str]]]:
     relative_root = repository.inside(root)
-    output = repository.read(
-        "ls-tree", "-r", "-z", "--full-tree", commit, *(("--", relative_root) if relative_root else ())
-    )
-    for line in output.decode("utf-8", "surrogateescape").split("\0"):
-        if line:
-            metadata, _, name = line.partition("\t")
-            mode, _, digest = metadata.split(" ")
-            yield name.removeprefix(f"{relative_root}/" if relative_root else ""), (mode, digest)
+    folders = ("--", relative_root) if relative_root else ()
+    for name, entry in list_tree_entries(repository, commit, *folders, errors="surrogateescape").items():
+        yield name.removeprefix(f"{relative_root}/" if relative_root else ""), (entry.mode, entry.blob)
 
 
 def _read_verified_symlink_target(path: Path, expected_hash: str) -> str:
     """Return the target of a symlink if it matches the hash in Git, or else ''."""
     target = str(path.readlink()) if path.is_symlink() else ""
-    return target if _compute_git_blob_hash(target.encode(), expected_hash) == expected_hash else ""
-
-
-def _compute_git_blob_hash(content: bytes, example_hash: str) -> str:
-    """Compute Git's object ID for file content.
-
-    The length of `example_hash` selects the repository's hash algorithm.
-    """
-    hash_function = hashlib.sha256 if len(example_hash) == 64 else hashlib.sha1
-    return hash_function(b"blob %d\0" % len(content) + content).hexdigest()
+    return target if has_blob_id(target.encode(), expected_hash) else ""
