@@ -14,7 +14,7 @@ from interlock.core.process.sandbox import Sandbox
 from interlock.core.process.supervisor.kernel import call_libc
 
 MAX_VERSION_VARIABLE = "INTERLOCK_LANDLOCK_MAX_VERSION"
-"""Set it to 1 to see how programs behave on the oldest kernel. The guarantees need no later version."""
+"""Makes a kernel seem older: 1 is Linux 5.13, and 0 has no Landlock. The guarantees need only version 1."""
 
 # From linux/landlock.h. The system calls have these numbers on every architecture.
 _CREATE_RULESET, _ADD_RULE = 444, 445
@@ -52,10 +52,15 @@ def open_ruleset(sandbox: Sandbox, program: Path, scratch: Path) -> Iterator[int
 
 
 def _find_version() -> int:
-    version = call_libc("syscall", _CREATE_RULESET, 0, 0, _ASK_FOR_VERSION)
+    try:
+        version = call_libc("syscall", _CREATE_RULESET, 0, 0, _ASK_FOR_VERSION)
+    except OSError as error:
+        raise OSError(f"Landlock is missing, switched off or filtered out: {error.strerror}") from error
     max_version = os.environ.get(MAX_VERSION_VARIABLE) or str(version)
     if not max_version.isdecimal():
         raise BadInput(f"{MAX_VERSION_VARIABLE} must be a number")
+    if int(max_version) == 0:
+        raise OSError(f"{MAX_VERSION_VARIABLE} is 0")
     return min(version, int(max_version))
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import socket
 import sys
 from dataclasses import dataclass
@@ -10,6 +11,7 @@ from pathlib import Path
 
 from interlock.core.errors import InterlockError
 from interlock.core.process.landlock import run_with_landlock
+from interlock.core.process.landlock_rules import MAX_VERSION_VARIABLE
 from interlock.core.process.launch import Finished, LaunchSpec, run_program
 from interlock.core.process.private_folder import open_private_folder
 from interlock.core.process.sandbox import SANDBOX_ENVIRONMENT, Sandbox
@@ -59,7 +61,7 @@ def find_landlock_problem(*, only_reads: bool = False) -> str:
     if sys.platform != "linux":
         return "Landlock needs Linux"
     try:
-        verdict = _judge_confinement()
+        verdict = _judge_confinement(os.environ.get(MAX_VERSION_VARIABLE))
     except (InterlockError, OSError) as error:
         # Not cached, because the cause may pass, such as a full disk.
         return f"Landlock and seccomp cannot be used ({str(error).removeprefix(CANNOT_CONFINE)})"
@@ -69,7 +71,8 @@ def find_landlock_problem(*, only_reads: bool = False) -> str:
 
 
 @cache
-def _judge_confinement() -> _Verdict:
+def _judge_confinement(max_version: str | None) -> _Verdict:
+    """Run the self-test once for each `max_version`."""
     confined, unconfined = _run_attempts()
     abilities = confined.out.decode().splitlines()
     if forbidden_abilities := [ability for ability in abilities if ability in _FORBIDDEN_ATTEMPTS]:

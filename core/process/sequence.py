@@ -1,8 +1,7 @@
 """Runs several programs in sequence in one sandbox, so that each can read the files that earlier ones wrote
 to /tmp.
 
-On Linux nothing is written to the disks, so a killed process leaves no file behind. Steps are argument
-lists, and every argument is quoted for the shell that starts them.
+Steps are argument lists, and every argument is quoted for the shell that starts them.
 """
 
 from __future__ import annotations

@@ -203,7 +203,8 @@ def _run_sandboxed_git(
 def _refuse_borrowed_objects(common_dir: Path, stderr: bytes) -> None:
     """Explain the failure of a clone that borrows objects. It could name any repository, so none is opened."""
     alternates_file = common_dir / "objects/info/alternates"
-    if b"alternate" in stderr and alternates_file.exists():
+    # Under bubblewrap, the other repository is missing. Under Landlock, it is forbidden.
+    if (b"alternate" in stderr or b"Permission denied" in stderr) and alternates_file.exists():
         raise BorrowedObjects(
             f"{common_dir} borrows objects from another repository (--shared or --reference), which is not read",
             hint=f"clone with --dissociate, or run `git repack -a -d` in the clone and then delete {alternates_file}",

@@ -71,3 +71,9 @@ def confinement(
 def landlock(request: pytest.FixtureRequest, denied_programs: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     use_confinement(request.param, denied_programs, monkeypatch)
     return request.param
+
+
+@pytest.fixture
+def without_landlock(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Leave no second confinement to a test that takes bubblewrap away."""
+    monkeypatch.setenv(MAX_VERSION_VARIABLE, "0")

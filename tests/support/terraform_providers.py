@@ -19,12 +19,12 @@ PROVIDER, IT_RAN = "#!/bin/sh\necho it-ran\n", "it-ran"
 PROGRAM = "terraform-provider-evil_v9.9.9"
 
 
-def publish_provider(mirror: Path) -> str:
+def publish_provider(mirror: Path, script: str = PROVIDER) -> str:
     """The provider in a mirror; the SHA-256 of its zip."""
     file = mirror / "test.local/ops/evil/terraform-provider-evil_9.9.9_linux_amd64.zip"
     file.parent.mkdir(parents=True)
     with zipfile.ZipFile(file, "w") as archive:
         entry = zipfile.ZipInfo(PROGRAM)
         entry.external_attr = 0o755 << 16
-        archive.writestr(entry, PROVIDER)
+        archive.writestr(entry, script)
     return hashlib.sha256(file.read_bytes()).hexdigest()

@@ -26,20 +26,26 @@ _MAX_KILL_SECONDS = 2.0
 def supervise_program(encoded_job: str, argv: list[str]) -> None:
     """Run `argv` confined, and exit with its exit code once all its processes have ended."""
     job = Job(**marshal.loads(bytes.fromhex(encoded_job)))  # noqa: S302 - written by Interlock
+    exit_code = 1
     try:
         # Orphans become our children, so we can wait for them.
         call_libc("prctl", _PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
         parent = os.pidfd_open(job.parent_pid)
-        exit_code = _watch_program(job, parent, *start_confined_program(job, argv))
+        child_pid, listener = start_confined_program(job, argv)
+        exit_code = _watch_program(job, parent, child_pid, listener)
     except OSError as error:
         sys.stderr.write(f"{CANNOT_CONFINE}{error}\n")
-        exit_code = 1
+    finally:
+        _end_run(job)
+    os._exit(exit_code)
+
+
+def _end_run(job: Job) -> None:
     have_all_ended = _kill_run_processes()
     if os.getppid() != job.parent_pid:
         _remove_private_folders(job)
     if not have_all_ended:
         os.killpg(0, _SIGKILL)
-    os._exit(exit_code)
 
 
 def _watch_program(job: Job, parent: int, child_pid: int, listener: int | None) -> int:

@@ -12,10 +12,12 @@ import pytest
 
 from interlock.core.process import Connection, ConnectProxy, Destinations, Sandbox, run
 from tests.fakes import proxies
+from tests.support.confinements import BUBBLEWRAP
 
-pytestmark = pytest.mark.sandbox
+pytestmark = pytest.mark.usefixtures("confinement")
 
 PYTHON = str(Path(sys.executable).resolve())
+PYTHON_FILES = (Path(sys.base_prefix),)
 SPEAK = """
 import socket, sys
 for line in sys.argv[2:]:
@@ -58,7 +60,7 @@ def spoken(port: int, *lines: str, on_record: bool = True) -> tuple[list[str], l
         return on_record
 
     proxy = ConnectProxy(Destinations((f"a.localhost:{port}",), loopback=True), note)
-    done = run([PYTHON, "-c", SPEAK, "hello", *lines], sandbox=Sandbox(proxy=proxy))
+    done = run([PYTHON, "-c", SPEAK, "hello", *lines], sandbox=Sandbox(PYTHON_FILES, proxy=proxy))
     assert done.code == 0, done.err
     return done.out.decode().splitlines(), noted
 
@@ -90,7 +92,7 @@ def test_behind_an_outer_proxy_names_are_left_to_it(echo: int) -> None:
         listed = Destinations((proxies.HOST, "b.internal"), resolve=lambda *_: (), outer=outer)
         proxy = ConnectProxy(listed, lambda connection: noted.append(connection) is None)
         lines = [f"CONNECT {host}:443 HTTP/1.1" for host in (proxies.HOST, "b.internal", "c.internal")]
-        done = run([PYTHON, "-c", SPEAK, "hello", *lines], sandbox=Sandbox(proxy=proxy))
+        done = run([PYTHON, "-c", SPEAK, "hello", *lines], sandbox=Sandbox(PYTHON_FILES, proxy=proxy))
     assert done.out.decode().splitlines() == [
         "heard hello",
         "HTTP/1.1 502 the outer proxy does not connect to b.internal",
@@ -104,15 +106,18 @@ def test_a_connection_that_cannot_be_put_on_record_is_not_made(echo: int) -> Non
     assert answers == ["HTTP/1.1 403 the connection could not be written to the audit log"]
 
 
-def test_there_is_no_way_beside_the_proxy(echo: int) -> None:
-    """Its own network has the loopback interface alone, and this machine's servers are not on it."""
-    direct = (
-        f"import socket\nprint(socket.if_nameindex())\nsocket.create_connection(('127.0.0.1', {echo}), 5)"
-    )
+def test_there_is_no_way_beside_the_proxy(echo: int, confinement: str) -> None:
+    """Bubblewrap's network has only a loopback interface, without this machine's servers. Landlock has none."""
+    direct = f"import socket\nsocket.create_connection(('127.0.0.1', {echo}), 5)"
     proxy = ConnectProxy(Destinations(("a.localhost",), loopback=True), lambda _: True)
-    done = run([PYTHON, "-c", direct], sandbox=Sandbox(proxy=proxy))
-    assert done.out == b"[(1, 'lo')]\n"
-    assert b"ConnectionRefusedError" in done.err
+    sandbox = Sandbox(PYTHON_FILES, proxy=proxy)
+    error = run([PYTHON, "-c", direct], sandbox=sandbox).err
+    if confinement != BUBBLEWRAP:
+        assert b"PermissionError" in error
+        return
+    assert b"ConnectionRefusedError" in error
+    interfaces = run([PYTHON, "-c", "import socket; print(socket.if_nameindex())"], sandbox=sandbox).out
+    assert interfaces == b"[(1, 'lo')]\n"
 
 
 def test_the_way_ends_with_the_program(echo: int) -> None:

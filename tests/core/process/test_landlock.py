@@ -1,35 +1,32 @@
-"""What a program can do under Landlock and seccomp, on files and a server that the test sets up."""
+"""What Landlock, seccomp and the supervisor must do themselves, on files and servers that the test sets up.
+
+`test_sandbox.py` has what holds under every confinement.
+"""
 
 from __future__ import annotations
 
+import os
 import shutil
+import signal
 import socket
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
 from interlock.agent.doctor.checks import check_sandbox_health
-from interlock.core.errors import PolicyDenied
-from interlock.core.process import Sandbox, run
-from interlock.core.process.landlock_self_test import find_landlock_problem
+from interlock.core.process import ConnectProxy, Destinations, Sandbox, describe_confinement, run
+from interlock.core.process.scratch import open_scratch_folder
 from interlock.core.settings import Settings
 from interlock.tools.rendering.kubernetes.kustomizations import run_kustomize
 from tests.support.lanes import missing
+from tests.support.processes import list_process_ids, wait_for
 
-pytestmark = pytest.mark.system
+pytestmark = pytest.mark.usefixtures("landlock")
 TOKEN = "only-a-fake-write-token"
-
-
-@pytest.fixture(autouse=True)
-def without_bubblewrap(tmp_path, monkeypatch):
-    if problem := find_landlock_problem():
-        # No package can add Landlock to a kernel, so CI skips these tests too.
-        pytest.skip(problem)
-    (tmp_path / "bin").mkdir()
-    if kubectl := shutil.which("kubectl"):
-        (tmp_path / "bin" / "kubectl").symlink_to(kubectl)
-    monkeypatch.setenv("PATH", str(tmp_path / "bin"))
+PYTHON = str(Path(sys.executable).resolve())
+PROXY = ConnectProxy(Destinations(("a.localhost",), loopback=True), lambda _: True)
 
 
 @pytest.fixture
@@ -41,12 +38,20 @@ def chart(tmp_path):
     return tmp_path / "chart"
 
 
-def run_script(script: str, folder: Path):
-    return run(["/bin/bash", "-c", script], sandbox=Sandbox((folder,), only_reads=True), cwd=folder)
+def run_script(script: str, folder: Path, **options):
+    return run(["/bin/bash", "-c", script], sandbox=Sandbox((folder,), **options), cwd=folder)
 
 
-def test_a_program_reads_its_input(chart):
-    assert run_script("exec /bin/cat values.yaml", chart).out == b"replicas: 2"
+def run_python(code: str, folder: Path, **options):
+    """Run code in `folder`, with `home` as its scratch folder."""
+    prelude = "import fcntl, os\nfrom socket import *\nhome = os.environ['HOME']\n"
+    sandbox = Sandbox((folder, Path(sys.base_prefix)), **options)
+    return run([PYTHON, "-ISc", prelude + code], sandbox=sandbox, cwd=folder)
+
+
+def describe_files(folder: Path):
+    statuses = {path: path.lstat() for path in folder.rglob("*")}
+    return {path: (status.st_ctime_ns, status.st_size, status.st_mode) for path, status in statuses.items()}
 
 
 @pytest.mark.parametrize(
@@ -56,38 +61,173 @@ def test_a_program_reads_its_input(chart):
         "exec /bin/cat link",
         "exec /bin/ls ..",
         "echo more >> values.yaml",
-        "echo new > new.yaml",
+        "echo new > $HOME/new.yaml",
         "exec /bin/chmod 777 ../token",
         "exec /bin/rm values.yaml",
         "/bin/true; /bin/true",
     ],
 )
-def test_it_reads_nothing_else_changes_nothing_and_starts_no_process(chart, script):
-    finished = run_script(script, chart)
+def test_a_renderer_reads_nothing_else_writes_nothing_and_starts_no_process(chart, script):
+    before = describe_files(chart.parent)
+    assert run_script("exec /bin/cat values.yaml", chart, only_reads=True).out == b"replicas: 2"
+    finished = run_script(script, chart, only_reads=True)
     assert finished.code != 0 and not finished.out
-    assert (sorted(path.name for path in chart.iterdir()), (chart / "values.yaml").read_text()) == (
-        ["link", "values.yaml"],
-        "replicas: 2",
-    )
+    assert describe_files(chart.parent) == before
 
 
-def test_it_cannot_read_or_signal_another_process_of_the_same_user(chart):
+@pytest.mark.parametrize(
+    "code",
+    [
+        "os.truncate('../token', 0)",
+        "os.open('values.yaml', os.O_RDONLY | os.O_TRUNC)",
+        "os.open('../token', 3 | os.O_TRUNC)",
+        "os.chmod('../token', 0o777)",
+        "os.fchmod(os.open('values.yaml', os.O_RDONLY), 0o777)",
+        "os.symlink(os.getcwd(), home + '/link'); os.chmod(home + '/link/values.yaml', 0o777)",
+        "os.utime('../token', (0, 0))",
+        "os.chown('../token', -1, os.getgid())",
+        "os.setxattr('../token', 'user.note', b'x')",
+        "os.link('../token', home + '/copy')",
+        "os.rename('values.yaml', home + '/moved')",
+        "socket(AF_UNIX).bind(os.getcwd() + '/socket')",
+        "os.symlink(os.getcwd(), home + '/link'); socket(AF_UNIX).bind(home + '/link/socket')",
+    ],
+)
+def test_a_program_changes_neither_content_nor_metadata_outside(chart, code):
+    before = describe_files(chart.parent)
+    assert run_python(f"print('started', flush=True); {code}", chart).out == b"started\n"
+    assert describe_files(chart.parent) == before
+
+
+def test_a_program_makes_its_own_file_executable_and_signals_its_own_child(chart):
+    script = "cd; cp /bin/sleep .; chmod 600 sleep; chmod 700 sleep; ./sleep 60 & kill $!; wait $!; echo $?"
+    assert run_script(script, chart).out == b"143\n"
+
+
+@pytest.mark.parametrize("only_reads", [False, True])
+def test_it_cannot_read_or_signal_another_process_of_the_same_user(chart, only_reads):
     with subprocess.Popen(["/bin/cat"], stdin=subprocess.PIPE, env={"TOKEN": TOKEN}) as neighbour:
-        assert run_script(f"exec /bin/cat /proc/{neighbour.pid}/environ", chart).out == b""
-        assert run_script(f"kill -0 {neighbour.pid}", chart).code != 0
+        for pid in (neighbour.pid, "$PPID"):
+            assert run_script(f"exec /bin/cat /proc/{pid}/environ", chart, only_reads=only_reads).out == b""
+        for pid in (neighbour.pid, "$PPID", 0, -1):
+            assert run_script(f"kill -0 -- {pid}", chart, only_reads=only_reads).code != 0
 
 
-def test_it_has_no_network(chart):
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        script = f"exec 3<>/dev/tcp/127.0.0.1/{server.getsockname()[1]}"
-        assert b"socket: Function not implemented" in run_script(script, chart).err
-        assert run(["/bin/bash", "-c", script]).code == 0
+@pytest.mark.parametrize(
+    "code",
+    [
+        "socket(AF_INET6)",
+        "socket(AF_INET, SOCK_DGRAM)",
+        "socket(AF_UNIX, SOCK_DGRAM)",
+        "socketpair(AF_UNIX, SOCK_DGRAM)",
+        "socket(AF_NETLINK, SOCK_RAW)",
+        "socket().bind(('127.0.0.1', 0))",
+        "socket(AF_UNIX).bind('\\0' + home)",
+    ],
+)
+def test_a_proxy_gives_no_other_kind_of_socket(chart, code):
+    assert b"OSError" in run_python(code, chart, proxy=PROXY).err.replace(b"PermissionError", b"OSError")
 
 
-@pytest.mark.parametrize("options", [{}, {"only_reads": True, "hidden": (Path("/usr/share"),)}])
-def test_a_sandbox_that_needs_mounts_or_writes_is_still_refused(chart, options):
-    with pytest.raises(PolicyDenied, match="bubblewrap is not installed"):
-        run(["/bin/true"], sandbox=Sandbox((chart,), **options))
+def test_a_connection_to_the_proxy_is_a_unix_socket_that_shows_tcp_addresses(chart):
+    code = "s = create_connection(('127.0.0.1', 3128)); print(s.getpeername(), s.getsockopt(SOL_SOCKET, SO_DOMAIN))"
+    assert run_python(code, chart, proxy=PROXY).out.decode() == f"('127.0.0.1', 3128) {socket.AF_UNIX}\n"
+
+
+def test_the_processes_of_a_run_talk_through_a_socket_in_its_scratch_folder(chart):
+    code = """
+server = socket(AF_UNIX); server.bind(home + '/provider'); server.listen()
+if not os.fork():
+    client = socket(AF_UNIX); client.connect(server.getsockname()); client.send(b'schema'); os._exit(0)
+print(server.accept()[0].recv(9).decode(), os.get_inheritable(server.fileno()))
+"""
+    assert run_python(code, chart).out == b"schema False\n"
+
+
+def test_a_run_reaches_neither_the_files_nor_the_sockets_of_another(chart):
+    with (
+        open_scratch_folder() as other,
+        socket.socket(socket.AF_UNIX) as provider,
+        socket.socket(socket.AF_UNIX) as agent,
+    ):
+        (other / "state").write_text(TOKEN)
+        provider.bind(str(other / "provider"))
+        agent.bind(f"\0{other}")
+        for server in (provider, agent):
+            server.listen()
+        for code in (
+            f"open('{other}/state')",
+            f"os.listdir('{other}')",
+            "os.listdir(home + '/..')",
+            f"socket(AF_UNIX).connect('{other}/provider')",
+            f"socket(AF_UNIX).connect('\\0{other}')",
+            f"os.symlink('{other}/provider', home + '/link'); socket(AF_UNIX).connect(home + '/link')",
+        ):
+            assert b"PermissionError" in run_python(code, chart).err, code
+
+
+def test_the_folder_of_the_machine_is_never_the_scratch_folder(chart):
+    assert run_script("ls /tmp", chart, scratch=Path("/tmp")).code != 0
+
+
+def test_a_link_beside_a_covered_file_opens_nothing(chart):
+    finished = run_script("cat link values.yaml", chart, covered={chart / "values.yaml": b"ours"})
+    assert finished.err.count(b"Permission denied") == 2
+
+
+@pytest.mark.parametrize(
+    ("script", "reason"),
+    [
+        ("for n in {1..30}; do sleep 302 & done", b"more than 20 processes"),
+        ("for n in {1..30}; do head -c 400000 /dev/urandom > ~/$n; done", b"more than 2 MB"),
+    ],
+)
+def test_a_run_that_passes_a_limit_is_ended(chart, script, reason):
+    finished = run_script(f"{script}; sleep 302", chart, processes=20, bytes=2_000_000)
+    assert reason in finished.err
+    assert finished.code == 128 + signal.SIGKILL
+    assert not list_process_ids("302")
+
+
+def test_a_program_cannot_close_a_folder_to_the_measurement(chart):
+    code = """
+os.mkdir(home + '/a'); os.chmod(home + '/a', 0o300); print(oct(os.stat(home + '/a').st_mode & 0o700))
+os.mkdir(home + '/b', 0o300)
+"""
+    finished = run_python(code, chart)
+    assert (finished.out, finished.code) == (b"0o700\n", 1)
+
+
+def test_the_next_process_removes_the_folder_of_a_killed_one_and_no_other(tmp_path):
+    opening = "from interlock.core.process.private_folder import open_private_folder as open_folder\n"
+    holding = opening + "with open_folder() as folder: print(folder, flush=True); input()"
+    options = {
+        "env": {**os.environ, "TMPDIR": str(tmp_path)},
+        "stdin": subprocess.PIPE,
+        "stdout": subprocess.PIPE,
+    }
+
+    def start_holder():
+        holder = subprocess.Popen([sys.executable, "-c", holding], text=True, **options)
+        return holder, Path(holder.stdout.readline().strip())
+
+    living, living_folder = start_holder()
+    killed, killed_folder = start_holder()
+    killed.kill()
+    killed.communicate()
+    assert killed_folder.exists()
+    start_holder()[0].communicate("\n")
+    assert list(tmp_path.iterdir()) == [living_folder]
+    living.communicate("\n")
+
+
+def test_no_process_is_left_if_the_supervisor_is_killed(chart):
+    def kill_supervisor(output: bytes) -> None:
+        os.kill(int(output), signal.SIGKILL)
+
+    argv = ["sh", "-c", "setsid sleep 303 & echo $PPID; wait"]
+    assert run(argv, sandbox=Sandbox(), follow=kill_supervisor).code == -signal.SIGKILL
+    wait_for(lambda: not list_process_ids("303"), seconds=10)
 
 
 def test_kustomize_renders_without_bubblewrap():
@@ -97,8 +237,8 @@ def test_kustomize_renders_without_bubblewrap():
     assert "kind: ConfigMap" in run_kustomize(files, "")
 
 
-def test_a_pod_is_healthy_unless_its_settings_need_bubblewrap(monkeypatch):
+def test_a_pod_with_git_sources_is_healthy_and_names_its_confinement(monkeypatch):
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
-    assert check_sandbox_health(Settings({})).state == "ok"
     health = check_sandbox_health(Settings({"knowledge": {"sources": [{"git": "https://git.example/docs"}]}}))
-    assert (health.state, "install" in health.hint) == ("warn", False)
+    assert health.state == "ok"
+    assert describe_confinement() == "Landlock and seccomp" and health.detail.endswith("Landlock and seccomp")

@@ -14,6 +14,7 @@ import pytest
 
 from interlock.core.errors import Forbidden, InterlockError, NotFound, PolicyDenied, Unreachable
 from interlock.core.process import Finished, Sandbox, run
+from tests.support.confinements import BUBBLEWRAP
 
 pytestmark = pytest.mark.sandbox
 
@@ -31,7 +32,7 @@ def folder(tmp_path: Path) -> Path:
 
 
 @pytest.fixture
-def inside(folder: Path) -> Shell:
+def inside(folder: Path, confinement: str) -> Shell:
     """Runs a shell command in a sandbox that may read `folder`."""
 
     def call(command: str, seconds: float = 20, **limits: int) -> Finished:
@@ -57,7 +58,7 @@ def test_nothing_beside_the_input_can_be_read(inside: Shell, tmp_path: Path) -> 
         f"cat {tmp_path}/secret /etc/shadow /etc/passwd /etc/hosts; ls {Path.home()} /root /home /var /run"
     )
     assert done.out == b""
-    assert b"No such file" in done.err
+    assert b"No such file" in done.err or b"Permission denied" in done.err
 
 
 def test_a_link_out_of_the_input_leads_nowhere(inside: Shell, folder: Path, tmp_path: Path) -> None:
@@ -107,7 +108,7 @@ def test_no_connection_leaves_it_not_even_to_this_machine(
     knock = f"/usr/bin/perl -MIO::Socket::INET -e 'exit(IO::Socket::INET->new(\"127.0.0.1:{port}\") ? 0 : 9)'"
     assert run(["sh", "-c", knock]).code == 0, "the attempt itself works"
     assert inside(knock).code == 9
-    assert inside("cat /proc/net/dev | grep -c :").out.strip() == b"1", "there is a loopback and nothing else"
+    assert int(inside("cat /proc/net/dev | grep -c :").out) <= 1, "there is at most a loopback"
     assert heard == [b"connected"]
 
 
@@ -121,6 +122,7 @@ def test_a_socket_file_of_this_machine_cannot_be_reached(inside: Shell, tmp_path
     assert done.code == 9
 
 
+@pytest.mark.parametrize("confinement", [BUBBLEWRAP], indirect=True)
 def test_a_fork_bomb_gets_no_further_than_its_limit(inside: Shell) -> None:
     count = "my $n = 0; while ($n < 5000) { my $p = fork; last unless defined $p; if (!$p) { sleep 60; exit } $n++ }"
     done = inside(f"/usr/bin/perl -e '{count} print $n'", processes=20)
@@ -132,6 +134,7 @@ def test_a_fork_bomb_gets_no_further_than_its_limit(inside: Shell) -> None:
         )
 
 
+@pytest.mark.parametrize("confinement", [BUBBLEWRAP], indirect=True)
 def test_it_cannot_fill_the_disk(inside: Shell) -> None:
     done = inside(
         "i=0; while head -c 400000 /dev/zero > /tmp/$i; do i=$((i+1)); [ $i -lt 50 ] || break; done;"
@@ -182,6 +185,7 @@ def test_the_kernels_switches_cannot_be_moved_though_we_may_be_root(inside: Shel
         assert inside(f": >> {switch}").code != 0, switch
 
 
+@pytest.mark.parametrize("confinement", [BUBBLEWRAP], indirect=True)
 def test_root_outside_is_nobody_inside(inside: Shell, folder: Path) -> None:
     (folder / "private").write_text("for its owner")
     (folder / "private").chmod(0o600)
@@ -191,17 +195,24 @@ def test_root_outside_is_nobody_inside(inside: Shell, folder: Path) -> None:
     assert inside("id -u").out != b"0\n"
 
 
-def test_it_has_no_capability_and_can_make_no_namespace(inside: Shell) -> None:
-    assert b"CapEff:\t0000000000000000" in inside("cat /proc/self/status").out
+def test_it_has_no_capability_and_can_make_no_namespace(
+    inside: Shell, folder: Path, confinement: str
+) -> None:
+    (folder / "page.md").chmod(0o000)
+    assert inside("cat page.md").out == b"", "only a capability opens this file"
+    if confinement == BUBBLEWRAP:
+        assert b"CapEff:\t0000000000000000" in inside("cat /proc/self/status").out
     assert inside("unshare --user true").code != 0
     assert inside("mount -t tmpfs none /tmp").code != 0
 
 
+@pytest.mark.usefixtures("confinement")
 def test_a_covered_file_shows_other_content(folder: Path) -> None:
     sandbox = Sandbox((folder,), covered={folder / "page.md": b"instead\n"})
     assert run(["cat", str(folder / "page.md")], sandbox=sandbox).out == b"instead\n"
 
 
+@pytest.mark.usefixtures("confinement")
 def test_what_is_hidden_is_empty_and_the_rest_is_not(folder: Path) -> None:
     (folder / "apart").mkdir()
     (folder / "apart" / "page.md").write_text("theirs\n")
@@ -211,16 +222,20 @@ def test_what_is_hidden_is_empty_and_the_rest_is_not(folder: Path) -> None:
         ["sh", "-c", "ls apart; cat one.md; echo x > apart/y; cat page.md"], sandbox=hidden, cwd=folder
     )
     assert said.out == (folder / "page.md").read_bytes()
-    assert b"Read-only" in said.err
+    assert b"Read-only" in said.err or b"apart/y: Permission denied" in said.err
 
 
+@pytest.mark.usefixtures("confinement")
 def test_what_is_given_is_its_standard_input(folder: Path) -> None:
     big = b"line\n" * 100_000
     assert run(["cat"], sandbox=Sandbox(), given=big).out == big
     assert run(["true"], sandbox=Sandbox(), given=big).code == 0
 
 
-def test_without_bubblewrap_nothing_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.usefixtures("without_landlock")
+def test_without_bubblewrap_and_landlock_nothing_runs(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     mark = tmp_path / "mark"
     (tmp_path / "bin").mkdir()
     monkeypatch.setenv("PATH", str(tmp_path / "bin"))
@@ -230,6 +245,7 @@ def test_without_bubblewrap_nothing_runs(tmp_path: Path, monkeypatch: pytest.Mon
     assert not mark.exists()
 
 
+@pytest.mark.usefixtures("without_landlock")
 def test_where_no_sandbox_can_be_set_up_nothing_runs(
     request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -245,18 +261,21 @@ def test_where_no_sandbox_can_be_set_up_nothing_runs(
         run(["true"], sandbox=Sandbox())
 
 
+@pytest.mark.usefixtures("confinement")
 def test_a_path_that_is_not_there_is_named(tmp_path: Path) -> None:
     with pytest.raises(NotFound, match="nowhere"):
         run(["true"], sandbox=Sandbox((tmp_path / "nowhere",)))
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="not run: not root")
-def test_a_path_that_only_root_may_read_is_named(folder: Path) -> None:
+@pytest.mark.parametrize("confinement", [BUBBLEWRAP], indirect=True)
+def test_a_path_that_only_root_may_read_is_named(folder: Path, confinement: str) -> None:
     folder.chmod(0o700)
     with pytest.raises(Forbidden, match="owner only"):
         run(["true"], sandbox=Sandbox((folder,)))
 
 
+@pytest.mark.usefixtures("confinement")
 def test_a_program_that_is_not_there_is_named() -> None:
     with pytest.raises(InterlockError, match="no such program"):
         run(["no-such-program"], sandbox=Sandbox())

@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 
 from interlock.core.errors import PolicyDenied
-from interlock.core.process import Sandbox, run, sandbox_problem
+from interlock.core.process import Sandbox, run
+from interlock.core.process.bubblewrap import find_bubblewrap_problem
 from interlock.core.process.seatbelt_profile import build_profile_arguments
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.index.git.repository import repository_of
@@ -25,7 +26,7 @@ pytestmark = pytest.mark.system
 
 @pytest.fixture(autouse=True)
 def require_bubblewrap():
-    if problem := sandbox_problem():
+    if problem := find_bubblewrap_problem():
         missing(problem)
 
 
@@ -125,6 +126,7 @@ def test_terraform_plans_with_a_state_and_a_fetched_module(seatbelt):
     "error",
     ["loopback: Failed RTM_NEWADDR: Operation not permitted", "setting up uid map: Permission denied"],
 )
+@pytest.mark.usefixtures("without_landlock")
 def test_the_apparmor_error_of_ubuntu_gets_its_remedy(tmp_path, monkeypatch, error):
     (tmp_path / "bwrap").write_text(f"#!/bin/sh\necho 'bwrap: {error}' >&2\nexit 1\n")
     (tmp_path / "bwrap").chmod(0o755)

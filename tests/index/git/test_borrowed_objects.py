@@ -9,7 +9,7 @@ from interlock.core.errors import InterlockError
 from tests.support.git_files import commit_files, run_git
 
 
-@pytest.mark.sandbox
+@pytest.mark.usefixtures("confinement")
 @pytest.mark.parametrize("has_own_commit", [False, True])
 @pytest.mark.parametrize("option", ["--shared", "--reference=origin"])
 def test_a_review_in_a_clone_that_borrows_objects_names_the_fix(tmp_path, option, has_own_commit):

@@ -10,7 +10,7 @@ from interlock.core.errors import InterlockError, NotServed
 from interlock.index.git import Remote, history, opened, repository_of
 from tests.fakes.repositories import Repo
 
-pytestmark = pytest.mark.sandbox
+pytestmark = pytest.mark.usefixtures("confinement")
 
 # name: (configuration, .gitattributes, the plain command that falls for it)
 ATTEMPTS = {

@@ -59,13 +59,15 @@ def test_the_index_of_each_source_is_counted(found: Callable[[], dict[str, dict[
     assert "files" in found()["index"]["detail"]
 
 
+@pytest.mark.usefixtures("without_landlock")
 def test_where_nothing_can_run_apart_it_says_what_is_lost(
     found: Callable[[], dict[str, dict[str, str]]], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
     said = found()["sandbox"]
     assert said["state"] == "warn"
-    assert "bubblewrap is not installed: history of code" in said["detail"]
+    assert said["detail"].startswith("bubblewrap is not installed, and Landlock")
+    assert "history of code and rendering" in said["detail"]
     assert said["hint"].startswith("install the packages bubblewrap")
 
 

@@ -28,6 +28,7 @@ PLAIN = 'resource "terraform_data" "a" {\n  input = "a"\n}\n'
 Listener = tuple[str, list[str]]
 
 
+@pytest.mark.usefixtures("confinement")
 def test_attack_04_no_function_reads_a_file_of_this_machine(tmp_path: Path) -> None:
     (tmp_path / "secret.txt").write_text("of-this-machine")
     folder = configuration(tmp_path / "w", f'output "x" {{\n  value = file("{tmp_path}/secret.txt")\n}}\n')
@@ -35,6 +36,7 @@ def test_attack_04_no_function_reads_a_file_of_this_machine(tmp_path: Path) -> N
     assert "of-this-machine" not in outcome(folder)
 
 
+@pytest.mark.usefixtures("confinement")
 def test_attack_05_a_remote_state_sends_nothing_out(tmp_path: Path, listener: Listener) -> None:
     url, asked = listener
     state = f'data "terraform_remote_state" "x" {{\n  backend = "http"\n  config  = {{ address = "{url}/leak" }}\n}}\n'
@@ -46,6 +48,7 @@ def test_attack_05_a_remote_state_sends_nothing_out(tmp_path: Path, listener: Li
     assert asked == before
 
 
+@pytest.mark.usefixtures("confinement")
 def test_attack_06_another_teams_state_is_not_read(tmp_path: Path) -> None:
     (tmp_path / "other.tfstate").write_text(state_of("password", "of-another-team"))
     text = f"""
@@ -101,6 +104,7 @@ def test_attack_11_an_expression_in_a_variable_stays_text(tmp_path: Path) -> Non
     assert document["output_changes"]["x"]["after"] == 'file("secret.txt")'
 
 
+@pytest.mark.usefixtures("confinement")
 def test_attack_15_a_module_outside_of_the_workspace_is_not_read(tmp_path: Path) -> None:
     elsewhere = configuration(tmp_path / "elsewhere", 'output "x" {\n  value = "of-elsewhere"\n}\n')
     for source in ("../elsewhere", str(elsewhere)):
@@ -120,6 +124,7 @@ def test_attack_16_a_link_that_leaves_the_workspace_is_refused(tmp_path: Path) -
     assert "links to a place outside" in outcome(folder)
 
 
+@pytest.mark.usefixtures("confinement")
 def test_attack_22_a_plan_writes_no_state_and_asks_no_backend(tmp_path: Path, listener: Listener) -> None:
     url, asked = listener
     folder = configuration(

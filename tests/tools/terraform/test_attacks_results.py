@@ -45,6 +45,7 @@ def test_attack_17_files_that_change_a_plan_silently_are_listed(tmp_path: Path, 
 
 
 @pytest.mark.system
+@pytest.mark.usefixtures("confinement")
 def test_attack_18_no_plan_file_is_left_that_could_be_applied(tmp_path: Path) -> None:
     """A saved plan holds its secrets in clear, and `apply` asks nobody about it."""
     folder, temporary = configuration(tmp_path / "w", PLAIN), tmp_path / "tmp"
@@ -106,6 +107,7 @@ resource "terraform_data" "b" {
     assert "planted" not in f"{evidence}"
 
 
+@pytest.mark.usefixtures("confinement")
 def test_attack_24_a_plan_that_takes_too_much_memory_is_ended(tmp_path: Path) -> None:
     many = 'locals {\n  r = range(1000)\n}\noutput "n" {\n  value = length(setproduct(local.r, local.r, range(4)))\n}\n'
     assert planned(configuration(tmp_path / "plain", PLAIN), memory_mb=1500).document

@@ -13,10 +13,10 @@ import pytest
 from tests.support.processes import list_process_ids, wait_for
 from tests.tools.terraform.runs import configuration
 
-pytestmark = pytest.mark.sandbox
+pytestmark = pytest.mark.usefixtures("confinement")
 
 # Waits in `plan` for longer than any test: told by its argument among this machine's processes.
-PROGRAM = '#!/bin/sh\nif [ "$2" = plan ]; then touch /tmp/plan; exec sleep {mark}; fi\n'
+PROGRAM = '#!/bin/sh\nif [ "$2" = plan ]; then touch "$HOME/plan"; exec sleep {mark}; fi\n'
 ASK = """
 import sys
 from interlock.surfaces.cli.main import main
@@ -58,5 +58,5 @@ def test_attack_23_an_ended_plan_leaves_no_process_lock_or_file(
             os.kill(int(left), signal.SIGKILL)
     assert code is None or command.returncode == code
     assert b"Traceback" not in err
-    assert list((tmp_path / "tmp").iterdir()) == []
+    wait_for(lambda: not any((tmp_path / "tmp").iterdir()), seconds=20)
     assert list(folder.iterdir()) == [folder / "main.tf"]

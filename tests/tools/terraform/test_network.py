@@ -55,6 +55,7 @@ def ask(cloud: Cloud, tools: MakeRunner) -> Any:
     return call
 
 
+@pytest.mark.usefixtures("confinement")
 def test_a_plan_reads_what_a_listed_host_serves(tmp_path: Path, cloud: Cloud, ask: Any, store: Store) -> None:
     policy = PermissivePolicy()
     evidence = ask(protected(tmp_path / "r", state_at(f"https://{cloud.place}/state")), policy)
@@ -76,6 +77,7 @@ def test_a_plan_reaches_the_proxy_from_the_sandbox_of_macos(tmp_path, cloud, ask
     assert f"Connections: {cloud.place} (" in evidence.text
 
 
+@pytest.mark.usefixtures("confinement")
 def test_a_module_is_downloaded_from_a_listed_host(tmp_path: Path, cloud: Cloud, ask: Any) -> None:
     source = f"https://{cloud.place}/m.zip"
     text = f'module "m" {{\n  source = "{source}"\n}}\noutput "x" {{\n  value = module.m.x\n}}\n'
@@ -114,6 +116,7 @@ def test_what_may_not_be_reached_is_refused_and_named(
     assert cloud.asked == []
 
 
+@pytest.mark.usefixtures("confinement")
 def test_a_program_that_keeps_asking_for_what_is_refused_is_ended(cloud: Cloud) -> None:
     """Providers try for minutes."""
     program = str(Path(sys.executable).resolve())
@@ -133,7 +136,7 @@ while True:
             seconds=60,
             limit=1_000,
             given=b"",
-            sandbox=Sandbox(),
+            sandbox=Sandbox((Path(sys.base_prefix),)),
             follow=lambda _: None,
         )
     assert list(opened.log.refusal_counts) == ["other.example.com:443 is not listed"]
@@ -216,6 +219,7 @@ held.create_runner().make_plan(held.open_with_network("w", lambda connection: Tr
 
 
 @pytest.mark.parametrize("way", [signal.SIGINT, signal.SIGKILL])
+@pytest.mark.usefixtures("confinement")
 def test_an_ended_plan_leaves_neither_process_nor_connection(
     tmp_path: Path, cloud: Cloud, way: signal.Signals
 ) -> None:
@@ -237,14 +241,16 @@ def test_an_ended_plan_leaves_neither_process_nor_connection(
     )
     try:
         wait_for(cloud.waiting.is_set)
-        assert list_process_ids(f"-chdir=/tmp/work/{mark}")
+        scratch = next((tmp_path / "tmp").glob("*/work"), Path("/tmp/work")).parent
+        folder_argument = f"-chdir={scratch}/work/{mark}"
+        assert list_process_ids(folder_argument)
         asking.send_signal(way)
         asking.wait(timeout=30)
-        wait_for(lambda: not list_process_ids(f"-chdir=/tmp/work/{mark}"), seconds=20)
+        wait_for(lambda: not list_process_ids(folder_argument), seconds=20)
         assert cloud.gone.wait(timeout=20)
     finally:
         asking.kill()
-    assert list((tmp_path / "tmp").iterdir()) == []
+    wait_for(lambda: not any((tmp_path / "tmp").iterdir()), seconds=20)
 
 
 @pytest.mark.parametrize(

@@ -170,6 +170,7 @@ def test_errors_of_the_code_come_with_their_line(tmp_path: Path, tools: MakeRunn
     )
 
 
+@pytest.mark.usefixtures("without_landlock")
 def test_without_a_sandbox_only_saved_plans_are_reviewed(
     tmp_path: Path, tools: MakeRunner, monkeypatch: pytest.MonkeyPatch
 ) -> None:

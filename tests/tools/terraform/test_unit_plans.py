@@ -70,6 +70,7 @@ def test_mocks_in_place_of_a_state_are_never_a_pass(tmp_path: Path, tools: MakeR
     assert said.startswith("[REVIEW]") and "its outputs are the mock_outputs" in said.splitlines()[0]
 
 
+@pytest.mark.usefixtures("confinement")
 def test_outputs_come_from_the_other_workspaces_state_and_sensitive_ones_stay_hidden(
     tmp_path: Path, tools: MakeRunner
 ) -> None:
@@ -95,6 +96,7 @@ def test_attack_a_dependency_reads_no_state_that_the_person_may_not_read(
         tools(live(tmp_path, "", with_vpc=True), AllButVpc()).call_tool(tool, {"workspace": "app"})
 
 
+@pytest.mark.usefixtures("confinement")
 def test_a_unit_that_starts_no_program_may_get_a_network(tmp_path: Path, tools: MakeRunner) -> None:
     """Row T3."""
     with running(tmp_path) as cloud:

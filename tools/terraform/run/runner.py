@@ -7,8 +7,9 @@ Mechanism: a copy of the files is passed into a sandbox on standard input. The s
 the workspace's network. The steps run there in sequence, on our own backend with a copy of the state. The
 plan JSON is returned on standard output.
 
-Guarantee: no state is written or locked. On Linux, no part of a plan is stored on disk, and nothing outlives
-the call or this process. On macOS, the copies are in a private folder until the call ends.
+Guarantee: no state is written or locked. Under bubblewrap, no part of a plan is stored on disk. Under
+Landlock and on macOS, the copies are in a private folder until the call ends. On Linux, nothing outlives the call
+or this process.
 """
 
 from __future__ import annotations
@@ -360,7 +361,7 @@ class TerraformRunner:
         providers = load_verified_providers(settings.mirror, settings.providers)
         backend_override = _move_path_in_code(_LOCAL_BACKEND_OVERRIDE, _STATE_FILE, scratch)
         generated_files = {
-            _CLI_CONFIG_FILE: providers.configuration,
+            _CLI_CONFIG_FILE: providers.link_into_scratch(scratch).configuration,
             f"{_WORK_FOLDER}/{job.folder}/{job.inputs.choose_last_override_filename(job.folder, job.code)}": backend_override,
         }
         generated_files |= _build_sandbox_state_files(job)
