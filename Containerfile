@@ -1,5 +1,6 @@
 # The image of Interlock: docker build -f Containerfile -t interlock .      (or podman, or buildah)
 # BASE is Debian 12 or an image made from it. Behind a proxy that inspects TLS, add: --secret id=ca,src=CA.pem
+# The image has Helm, Helmfile, Kustomize and OpenTofu. For more, add: --build-arg PROGRAMS="terraform terragrunt"
 # The layers of packages are rebuilt only when the lock changes; a change of the code rebuilds the last two.
 ARG BASE=docker.io/library/debian:12-slim
 
@@ -19,10 +20,14 @@ ENV ORT_DISABLE_TELEMETRY=1 PIP_DISABLE_PIP_VERSION_CHECK=1
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends binutils zstd \
  && rm -rf /var/lib/apt/lists/*
+
+FROM tools AS programs
+ARG PROGRAMS=""
 COPY deploy/image/fetch_renderers.py /
+# hadolint ignore=SC2086
 RUN --mount=type=secret,id=ca \
     if [ -s /run/secrets/ca ]; then export SSL_CERT_FILE=/run/secrets/ca; fi \
- && python3 /fetch_renderers.py /renderers
+ && python3 /fetch_renderers.py /renderers $PROGRAMS
 
 FROM tools AS packages
 COPY requirements-image.lock deploy/image/prune_packages.sh /opt/interlock/
@@ -45,7 +50,7 @@ RUN --mount=type=secret,id=ca \
  && chmod -R a+rX /model
 
 FROM system
-COPY --from=tools /renderers /usr/local
+COPY --from=programs /renderers /usr/local
 COPY --from=packages /opt/interlock /opt/interlock
 COPY --from=build /model/models /opt/interlock/models
 COPY --from=build /code/opt/interlock /opt/interlock
