@@ -241,3 +241,19 @@ def test_a_pinned_version_names_the_setting_that_chooses_the_program(tmp_path: P
         planned(folder)
     assert "terraform.workspaces.NAME.binary" in failure.value.hint
     assert "no program terraform-0.13.1" in outcome(folder, workspace={"binary": "terraform-0.13.1"})
+
+
+@pytest.mark.parametrize(("content", "exit_code"), [(b"listed", 0), (b"another", 1)])
+def test_only_a_provider_with_its_listed_hash_enters_the_mirror(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], content: bytes, exit_code: int
+) -> None:
+    providers = {"test.local/ops/a/1.0.0": hashlib.sha256(b"listed").hexdigest()}
+    settings_file = tmp_path / "interlock.yaml"
+    settings_file.write_text(json.dumps({"terraform": {"mirror": str(tmp_path), "providers": providers}}))
+    with served(registry(content)) as url:
+        assert run_cli(["providers", "--config", str(settings_file), "--registry", url]) == exit_code
+    if exit_code:
+        assert "has no hash of terraform.providers" in capsys.readouterr().err
+        assert not list(tmp_path.rglob("*.zip"))
+    else:
+        assert len(load_verified_providers(str(tmp_path), providers).packages) == 1

@@ -1,7 +1,7 @@
-"""Fills a provider mirror with the providers listed in lock files, for this machine's platform.
+"""Fills a provider mirror for this machine's platform, from lock files or from the settings.
 
-Guarantee: a package is stored and listed only if it matches a hash in the lock file. Providers that run
-programs are skipped.
+Guarantee: a package is stored only if it matches a hash of the lock file or the settings. Providers that run
+programs are never taken from a lock file.
 """
 
 from __future__ import annotations
@@ -51,6 +51,23 @@ def read_locked_provider_hashes(files: Mapping[str, bytes]) -> dict[str, set[str
     return hashes_by_provider
 
 
+def list_locked_zip_digests(
+    hashes_by_provider: Mapping[str, set[str]], warn: Callable[[str], None]
+) -> dict[str, JsonValue]:
+    """Return the `terraform.providers` settings section without a download. `warn` gets each skipped provider."""
+    digests_by_provider: dict[str, JsonValue] = {}
+    for address, hashes in hashes_by_provider.items():
+        try:
+            _validate_locked_address(address)
+            digests = _select_zip_digests(hashes)
+            if not digests:
+                raise BadInput("the lock file has no `zh:` hash; `terraform providers lock` adds them")
+            digests_by_provider[address] = [*sorted(digests)]
+        except BadInput as error:
+            warn(f"the provider {address} is not listed: {error.message}")
+    return digests_by_provider
+
+
 @dataclass(frozen=True)
 class Mirror:
     """A folder with the layout of `terraform providers mirror`.
@@ -72,18 +89,25 @@ class Mirror:
         digests_by_provider: dict[str, JsonValue] = {}
         for address, hashes in hashes_by_provider.items():
             try:
-                digest = self._fetch_and_verify_package(address, hashes)
+                _validate_locked_address(address)
+                digest = self._fetch_and_verify_package(address, hashes, hash_origin="the lock file")
                 digests_by_provider[address] = _add_other_platforms(digest, hashes)
             except InterlockError as error:
                 warn(f"the provider {address} is not listed: {error.message}")
         return digests_by_provider
 
-    def _fetch_and_verify_package(self, address: str, hashes: set[str]) -> str:
-        if not _PROVIDER_ADDRESS_PATTERN.fullmatch(address):
-            raise BadInput("that is no address and version")
+    def add_listed_provider(self, address: str, digests: Sequence[str]) -> None:
+        """Add a provider of `terraform.providers`. Raises InterlockError if it is unavailable or has another hash."""
+        hashes = {f"zh:{digest}" for digest in digests}
+        try:
+            self._fetch_and_verify_package(address, hashes, hash_origin="terraform.providers")
+        except InterlockError as error:
+            raise InterlockError(
+                f"the provider {address} is not in the mirror: {error.message}", hint=error.hint
+            ) from None
+
+    def _fetch_and_verify_package(self, address: str, hashes: set[str], *, hash_origin: str) -> str:
         host, namespace, provider_type, version = address.split("/")
-        if provider_type in _PROGRAM_RUNNING_PROVIDERS:
-            raise BadInput("it runs programs during a plan; list it yourself if you want that")
         architecture = _ARCHITECTURES.get(platform.machine(), platform.machine())
         system = platform.system().lower()
         file = (
@@ -99,7 +123,7 @@ class Mirror:
         digest = hashlib.sha256(content).hexdigest()
         if f"zh:{digest}" not in hashes and _compute_h1_hash(content) not in hashes:
             raise BadInput(
-                f"{file if is_mirrored else 'its download'} has no hash of the lock file; "
+                f"{file if is_mirrored else 'its download'} has no hash of {hash_origin}; "
                 f"`terraform providers lock -platform={system}_{architecture}` adds those of this platform"
             )
         if not is_mirrored:
@@ -127,9 +151,20 @@ class Mirror:
             return reader.download(f"{download_url.path}?{download_url.query}".rstrip("?"), ("*",))
 
 
+def _validate_locked_address(address: str) -> None:
+    if not _PROVIDER_ADDRESS_PATTERN.fullmatch(address):
+        raise BadInput("that is no address and version")
+    if address.split("/")[2] in _PROGRAM_RUNNING_PROVIDERS:
+        raise BadInput("it runs programs during a plan; list it yourself if you want that")
+
+
+def _select_zip_digests(hashes: set[str]) -> set[str]:
+    return {text.removeprefix("zh:") for text in filter(_ZIP_HASH_PATTERN.fullmatch, hashes)}
+
+
 def _add_other_platforms(digest: str, hashes: set[str]) -> JsonValue:
     """Add the lock file's other zip hashes, so that the settings also work on a teammate's platform."""
-    digests = {digest, *(text.removeprefix("zh:") for text in filter(_ZIP_HASH_PATTERN.fullmatch, hashes))}
+    digests = {digest, *_select_zip_digests(hashes)}
     if len(digests) == 1:
         return digest
     return [*sorted(digests)]

@@ -6,7 +6,7 @@ The section names environment variables and contains no secrets.
 from __future__ import annotations
 
 import shutil
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
 from pydantic import JsonValue, ValidationError
 
@@ -63,7 +63,14 @@ def build_terraform_settings(
     hashes_by_provider = read_locked_provider_hashes(survey.files)
     if providers := mirror.add_locked_providers(hashes_by_provider, warn):
         section["providers"] = providers
-    locked_types = {address.split("/")[-2] for address in hashes_by_provider}
+    for advice in iter_provider_advice(survey, hashes_by_provider):
+        warn(advice)
+    return section
+
+
+def iter_provider_advice(survey: Survey, locked_addresses: Iterable[str]) -> Iterator[str]:
+    """Say which providers lack a lock file, and which need a network."""
+    locked_types = {address.split("/")[-2] for address in locked_addresses}
     required_providers = {
         name
         for folder in survey.plannable_folders
@@ -73,14 +80,13 @@ def build_terraform_settings(
     if unlocked_providers := sorted(
         name for name in required_providers if name.rpartition("/")[2].lower() not in locked_types
     ):
-        warn(
+        yield (
             f"no lock file names {format_name_list(unlocked_providers)}: run `terraform providers lock`, then this again with --force"
         )
     if cloud_providers := sorted(locked_types.intersection(_CLOUD_PROVIDERS)):
-        warn(
+        yield (
             f"plans with {format_name_list(cloud_providers)} mostly need a `network` in their workspace: see docs/guides/terraform-plans.md"
         )
-    return section
 
 
 def _build_module_source(address: ModuleAddress, environment: Mapping[str, str]) -> ModuleSource:
