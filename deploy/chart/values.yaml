@@ -80,8 +80,32 @@ slack:                          # Socket Mode (docs/connect/slack.md)
 knowledge:
   # Runbooks and infrastructure code, each pulled by a container of its own:
   # NAME: {url: "https://...", ref: main, secret: team, tokenKey: git-token}, and readers, include, exclude, kind of docs/connect/runbooks.md
+  # Each clone has the history of its ref, up to historyMb (500; 0: only the newest commit).
   git: {}
   refreshMinutes: 15            # also of the wikis in settings.knowledge.sources
+
+planner:                        # a pod that makes Terraform plans, and holds no credential but its own (docs/operate/planner.md)
+  enabled: false
+  # NAME: {repository: a name in knowledge.git, path: envs/staging}, and the other keys of docs/guides/terraform-plans.md.
+  # path and root (by default the whole repository) start at the top of the repository. state is a file of the planner's pod.
+  workspaces: {}
+  binary: tofu                  # terraform needs an image built with --build-arg PROGRAMS=terraform
+  providers: {}                 # HOST/NAMESPACE/TYPE/VERSION: the SHA-256 of the zip, or a list of them. Each pod downloads them at its start.
+  registry: ""                  # a registry that serves them in place of their own
+  providerVolume: {}            # or a volume that holds a mirror: {persistentVolumeClaim: {claimName: providers}}
+  moduleSources: []             # fetched outside the planner: [{url: "https://git.example.com/ops", secret: team, secretKey: git-token}]
+  replicas: 1
+  concurrency: 1                # plans at once in each replica; they share its memory
+  serviceAccountAnnotations: {} # its read-only workload identity
+  podAnnotations: {}
+  podLabels: {}
+  egress:                       # the rules of its NetworkPolicy: DNS, HTTPS, and the clouds' identity agents
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}, {port: 443, protocol: TCP}]
+    - {to: [{ipBlock: {cidr: 169.254.0.0/16}}], ports: [{port: 80, protocol: TCP}, {port: 988, protocol: TCP}]}
+  extra: {env: [], volumes: [], volumeMounts: []}
+  resources:
+    requests: {cpu: 250m, memory: 1Gi}
+    limits: {memory: 3Gi}
 
 prometheus: {url: ""}           # read for metrics
 alertmanager: {url: ""}         # read for firing alerts and silences; it sends alerts with alertmanager-token of the keys
@@ -99,7 +123,7 @@ cloud: {}                       # prod: {kind: azure, subscription: ID}; the pod
 
 keys:
   # A Job makes the Secret RELEASE-keys once, with everything in files/keys.txt. Or name a Secret of yours that has those keys,
-  # each with 32 or more random letters and digits.
+  # each with 32 or more random letters and digits. It needs planner-key only while the planner is on.
   secret: ""
 
 reads: []                       # more rules for the read role: [{apiGroups: [example.com], resources: [widgets]}]

@@ -43,7 +43,7 @@ class Release:
 
     def pods(self) -> dict[str, Json]:
         """The pod specs by component."""
-        specs = [each["spec"] for each in self.all("StatefulSet") + self.all("Job")]
+        specs = [each["spec"] for each in self.all("StatefulSet") + self.all("Deployment") + self.all("Job")]
         specs += [each["spec"]["jobTemplate"]["spec"] for each in self.all("CronJob")]
         templates = [spec["template"] for spec in specs]
         return {each["metadata"]["labels"]["app.kubernetes.io/component"]: each["spec"] for each in templates}

@@ -1,19 +1,97 @@
-# Keeps /pages at the newest commit of a ref: pull.sh URL REF SECONDS
+# Keeps a clone of one ref in the current folder: pull.sh URL REF SECONDS HISTORY_MB
 # This container is the sandbox of git: it has the repository's token and that folder, and nothing else of the pod.
-# Symbolic links become plain files, so that a page cannot point at a file of the chat's container.
-url=$1 ref=$2 seconds=$3
-export GIT_DIR=/tmp/git GIT_WORK_TREE=/pages GIT_TERMINAL_PROMPT=0 GIT_ALLOW_PROTOCOL=https
+# A symbolic link that could leave the folder stays a plain file, so that a page cannot point at a file of the chat's container.
+url=$1 ref=$2 seconds=$3 history_mb=$4
+export GIT_DIR="$PWD/.git" GIT_WORK_TREE="$PWD" GIT_TERMINAL_PROMPT=0 GIT_ALLOW_PROTOCOL=https
 trap 'exit 0' TERM
-git config --global safe.directory '*'
-git init --quiet --initial-branch=pulled
-git config core.symlinks false
-if [ -e /token/token ]; then
-  git config credential.helper '!f() { echo username=x-token-auth; echo "password=`cat /token/token`"; }; f'
-fi
+
+prepare_clone() {
+  git config --global safe.directory '*'
+  git config --global pack.threads 1
+  git config --global pack.windowMemory 64m
+  git config --global gc.autoDetach false
+  if [ -e /token/token ]; then
+    git config --global --replace-all credential.helper '!f() { echo username=x-token-auth; echo "password=`cat /token/token`"; }; f'
+  fi
+  if [ -d .git ]; then find .git -name '*.lock' -delete; else git init --quiet --initial-branch=pulled; fi
+  git config core.symlinks false
+  git config remote.origin.url "$url"
+}
+
+# Prints the full name of the ref, or nothing for a commit. Git itself would prefer a tag that is named like the branch.
+find_full_ref() {
+  listing=$(timeout 600 git ls-remote --symref origin "$ref") || return 1
+  case $ref in
+    HEAD) echo "$listing" | sed -n 's/^ref: \(.*\)\tHEAD$/\1/p' ;;
+    refs/*) echo "$ref" ;;
+    *) echo "$listing" | cut -f2 | grep -Fx -m1 -e "refs/heads/$ref" -e "refs/tags/$ref" || true ;;
+  esac
+}
+
+# The refs get the names that they have in any clone, which `network.refs` of a workspace lists.
+choose_refs() {
+  full_ref=$(find_full_ref) || return 1
+  case $full_ref in
+    refs/heads/*) branch=${full_ref#refs/heads/} local_ref=refs/remotes/origin/${full_ref#refs/heads/} ;;
+    refs/tags/*) branch=pulled local_ref=$full_ref ;;
+    *) branch=pulled local_ref=refs/pulled ;;
+  esac
+  refspec=+${full_ref:-$ref}:$local_ref
+}
+
+fetch_newest_commit() {
+  if $has_history; then depth=; else depth='--depth=1 --no-tags'; fi
+  # shellcheck disable=SC2086
+  timeout 600 git fetch --quiet $depth origin "$refspec"
+}
+
+# A full volume or container would end the chat's pod, so this fetch is limited in size and memory.
+fetch_history() {
+  if (ulimit -f $((history_mb * 2048)) && ulimit -d 400000 &&
+    exec timeout 1800 git -c fetch.unpackLimit=1 fetch --quiet --depth=2147483647 origin "$refspec"); then
+    has_history=true
+  else
+    rm -f .git/objects/pack/tmp_* .git/shallow.lock
+    history_attempts=$((history_attempts - 1))
+    echo "cannot fetch the history of $url: if it is larger than $history_mb MB, raise historyMb" >&2
+  fi
+}
+
+# Accepts `../` only at the start and no higher than the folder, and then only names. A chain of such links stays inside too.
+is_link_inside() {
+  folder=$(dirname "./$1") rest=$2/
+  while [ "${rest#../}" != "$rest" ]; do
+    [ "$folder" != . ] || return 1
+    folder=$(dirname "$folder") rest=${rest#../}
+  done
+  case /$rest in //* | */../* | */.git/*) return 1 ;; esac
+}
+
+restore_links() {
+  git -c core.quotePath=false ls-files --stage | sed -n 's/^120000 [^\t]*\t\([^"]\)/\1/p' | while IFS= read -r link; do
+    if [ -f "./$link" ] && [ ! -L "./$link" ] && target=$(cat "./$link") && is_link_inside "$link" "$target"; then
+      ln -sfT -- "$target" "./$link"
+    fi
+  done
+  git update-index -q --refresh > /dev/null
+}
+
+check_out_commit() {
+  commit=$(git rev-parse --verify "$local_ref^{commit}") || return 1
+  [ "$commit $branch" != "$checked_out" ] || return 0
+  git checkout --quiet --force -B "$branch" "$commit" || return 1
+  restore_links
+  checked_out="$commit $branch"
+  echo "$ref is at $commit"
+}
+
+prepare_clone
+has_history=false history_attempts=3 checked_out=
 while true; do
-  if timeout 600 git fetch --quiet --depth=1 --no-tags -- "$url" "$ref" && git reset --quiet --hard FETCH_HEAD; then
-    git log -1 --format="$ref is at %H"
-    git reflog expire --expire=now --all && git gc --quiet --prune=now
+  if choose_refs && fetch_newest_commit && check_out_commit; then
+    if ! $has_history && [ "$history_mb" -gt 0 ] && [ $history_attempts -gt 0 ]; then fetch_history; fi
+    git reflog expire --expire=now --all
+    if $has_history; then git -c gc.pruneExpire=1.hour.ago gc --quiet --auto; else git gc --quiet --prune=now; fi
     pause=$seconds
   else
     echo "cannot pull $ref of $url: the pages stay as they were" >&2

@@ -60,7 +60,7 @@ approvals: {port: 8081, host: {{ .Values.approvals.host | quote }}}
 {{/* The annotations of a component's ServiceAccount. Takes (list $ COMPONENT). */}}
 {{- define "interlock.accountAnnotations" -}}
 {{- $values := (first .).Values -}}
-{{- $owner := get (dict "chat" $values "approvals" $values.approvals "migrate" $values.postgres) (last .) | default dict -}}
+{{- $owner := get (dict "chat" $values "approvals" $values.approvals "migrate" $values.postgres "planner" $values.planner) (last .) | default dict -}}
 {{- with $owner.serviceAccountAnnotations }}{{ toYaml . }}{{ end }}
 {{- end }}
 
@@ -173,7 +173,7 @@ annotations:
 {{- if $root.Values.policyBundle }}
 - {name: policy, mountPath: /etc/interlock/policy, readOnly: true}
 {{- end }}
-{{- range $name, $_ := ternary $root.Values.knowledge.git dict $chat }}
+{{- range $name, $_ := include "interlock.clones" . | fromYaml }}
 - {name: pages-{{ $name }}, mountPath: /knowledge/{{ $name }}, readOnly: true}
 {{- end }}
 {{- with (ternary $root.Values $root.Values.approvals $chat).extra.volumeMounts }}{{ toYaml . | nindent 0 }}{{ end }}

@@ -126,6 +126,7 @@ approvals:
     {{- end }}
   {{- end }}
 {{- end }}
+terraform: {{- include "interlock.terraformSettings" . | nindent 2 }}
 {{- if $chat }}
 mcp: {stateless: true}
 history: {enabled: true}
@@ -208,6 +209,9 @@ metrics:
       {{- if not $values.oidc.issuer }}
       - {key: admin-token, path: admin-token}
       {{- end }}
+{{- if include "interlock.usesPlanner" . }}
+{{ include "interlock.plannerClientSecrets" $root }}
+{{- end }}
 {{- if eq $side "approvals" }}
 - secret:
     name: {{ $values.approvals.secret | default $values.oidc.secret | quote }}

@@ -32,6 +32,23 @@
 {{- fail "nobody could approve a change: set access.approve to a list of groups, or policyBundle" }}
 {{- end }}
 {{- end }}
+{{- if include "interlock.hasPlanner" $ }}
+{{- range $name, $workspace := .planner.workspaces }}
+{{- if not (hasKey $.Values.knowledge.git $workspace.repository) }}
+{{- fail (printf "planner.workspaces.%s.repository is %s: add that name to knowledge.git, or use one of [%s]" $name $workspace.repository (keys $.Values.knowledge.git | sortAlpha | join ", ")) }}
+{{- end }}
+{{- $root := printf "/%s/" ($workspace.root | default "") | clean | trimSuffix "/" }}
+{{- if not (hasPrefix (printf "%s/" $root) (printf "%s/" (printf "/%s" ($workspace.path | default "") | clean))) }}
+{{- fail (printf "planner.workspaces.%s.path must be below its root: both start at the top of the repository" $name) }}
+{{- end }}
+{{- end }}
+{{- if lt (include "interlock.plannerMemoryMb" $ | int) 500 }}
+{{- fail "a plan needs at least 500 MB: raise planner.resources.limits.memory, or lower planner.concurrency" }}
+{{- end }}
+{{- if and .planner.providerVolume .planner.registry }}
+{{- fail "nothing is downloaded into planner.providerVolume: remove it, or planner.registry" }}
+{{- end }}
+{{- end }}
 {{- if and .restoring (not .postgres.url) (not .persistence.enabled) }}
 {{- fail "a restored database would go with its pod: set postgres.url or persistence.enabled" }}
 {{- end }}

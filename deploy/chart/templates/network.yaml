@@ -50,6 +50,12 @@ spec:
       {{- end }}
   {{- with $.Values.networkPolicy.egress }}
   egress: {{- toYaml . | nindent 4 }}
+    {{- if include "interlock.usesPlanner" $this }}
+    - ports: [{port: 8080, protocol: TCP}]
+      to:
+        - podSelector:
+            matchLabels: {{- include "interlock.selector" (list $ "planner") | nindent 14 }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- end }}

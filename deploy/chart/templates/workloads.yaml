@@ -61,7 +61,7 @@ spec:
           env: {{- include "interlock.env" $this | nindent 12 }}
           resources: {{- toYaml $own.resources | nindent 12 }}
           volumeMounts: {{- include "interlock.sideMounts" $this | nindent 12 }}
-        {{- if and $chat (not $restoring) }}{{ include "interlock.knowledgeContainers" $ | nindent 8 }}{{ end }}
+        {{- if not $restoring }}{{ include "interlock.knowledgeContainers" $this | nindent 8 }}{{ end }}
         {{- with $own.extra.containers }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
         - {name: settings, configMap: {name: {{ $.Release.Name }}-{{ $side }}}}
@@ -84,7 +84,7 @@ spec:
         {{- with $.Values.policyBundle }}
         - {name: policy, configMap: {name: {{ quote . }}}}
         {{- end }}
-        {{- if $chat }}{{ include "interlock.knowledgeVolumes" $ | nindent 8 }}{{ end }}
+        {{- include "interlock.knowledgeVolumes" $this | nindent 8 }}
         {{- with $own.extra.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
         {{- if not $.Values.persistence.enabled }}
         - {name: state, emptyDir: {}}

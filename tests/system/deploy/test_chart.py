@@ -37,7 +37,13 @@ queues: {{events: {{kind: kafka, brokers: ["kafka.data.svc:9093"], user: interlo
 registries: {{main: {{url: "https://registry.example.com", user: interlock, secret: team}}}}
 settings: {{agent: {{max_seconds: 300}}, knowledge: {{sources: [{{path: /wiki}}]}}}}
 """
-VALUES = {"none": "", "team": TEAM, "everything": EVERYTHING, "restoring": f"{TEAM}restoring: true"}
+VALUES = {
+    "none": "",
+    "team": TEAM,
+    "everything": EVERYTHING,
+    "restoring": f"{TEAM}restoring: true",
+    "planner": f"{EVERYTHING}planner: {{enabled: true, providers: {{test.local/ops/a/1.0.0: {'a' * 64}}}}}",
+}
 each_installation = pytest.mark.parametrize("values", VALUES.values(), ids=VALUES)
 
 
@@ -121,7 +127,7 @@ def test_every_container_is_restricted_and_every_mount_has_a_volume(values: str)
     for pod in render_release(values).pods().values():
         assert pod["securityContext"]["runAsNonRoot"]
         assert pod["securityContext"]["seccompProfile"] == {"type": "RuntimeDefault"}
-        for container in pod["containers"]:
+        for container in (*pod.get("initContainers", ()), *pod["containers"]):
             assert container["securityContext"] == {
                 "allowPrivilegeEscalation": False,
                 "readOnlyRootFilesystem": True,

@@ -1,0 +1,148 @@
+# Without values: one pod that reads its own cluster, changes nothing, and is reached by a port-forward with a token.
+# docs/start/install.md goes from there to a team's installation. Each `secret` names a Secret in the release's namespace.
+
+image: interlock:0.3.0
+imagePullPolicy: IfNotPresent
+imagePullSecrets: []            # names of Secrets
+
+cluster: local                  # what people call this cluster
+clusterLabels: {}               # such as {environment: prod, region: eu}; a question can name their values
+# Further clusters that the chat reads, by workload identity (docs/operate/many-clusters.md). NAME: {url: "https://...", ca: BASE64, aliases: [], labels: {}}
+# with eks: {name: NAME_IN_AWS, region: eu-west-1, roleArn: "arn:aws:iam::..."} or aks: {tenantId: ..., clientId: ...}
+clusters: {}
+replicas: 1                     # of the chat; more than one needs postgres
+host: ""                        # the chat's DNS name, served over https
+ca: ""                          # a ConfigMap with ca.crt: your company's CA, trusted beside the public ones
+
+ingress:                        # for `host` and `approvals.host`
+  enabled: true                 # false: you route to the Services yourself
+  className: ""
+  tlsSecret: ""                 # a certificate for both hosts; empty: the controller's default
+  annotations: {}
+
+postgres:                       # without it: SQLite on the pod's volume
+  url: ""                       # postgresql://OWNER@HOST:5432/DATABASE?sslmode=require, without the password
+  secret: ""
+  passwordKey: postgres-password   # of the owner, who needs CREATEROLE; only the migration and a restore get it
+  # An administrator as whom the migration creates the owner and the database. Delete the Secret after the installation.
+  admin: {user: "", secret: interlock-postgres-admin, passwordKey: password}
+  serviceAccountAnnotations: {} # the owner's workload identity, for a url with &login=aws or &login=entra instead of a password
+
+oidc:                           # without it: one token, admin-token of the keys
+  issuer: ""
+  clientId: ""                  # its redirect address is https://HOST/login/callback
+  secret: ""
+  clientSecretKey: oidc-client-secret
+
+access: {}                      # groups of the identity provider, for ask, request, approve and operate
+policyBundle: ""                # or a ConfigMap with a signed bundle (docs/operate/policy.md)
+
+approvals:                      # the service that previews, takes decisions and executes
+  host: ""                      # turns changes on; needs host, postgres and oidc
+  clientId: ""                  # an OIDC client of its own, so that the chat never holds an ID token that can decide
+  secret: ""                    # empty: oidc.secret
+  clientSecretKey: approvals-client-secret
+  namespaces: []                # the only ones it may change; empty: all, and nodes
+  # Object edits, with their role and admission policy: {startingSet: true}, and the keys of docs/guides/edits.md. Needs Kubernetes 1.30.
+  edits: {}
+  # Where pull requests are opened; only this service gets the tokens. NAME: {kind: github, repositories: [acme/gitops], secret: team,
+  # secretKey: NAME-write-token, readSecretKey: ""}, and the other keys of docs/guides/pull-requests.md
+  # Drafts may change only what a forge lists: editable: [{repository: acme/gitops, paths: [apps]}]
+  forges: {}
+  steps: false                  # allow several steps under one approval
+  # Tasks (docs/guides/tasks.md; Kubernetes 1.30 or later). Each `secret` is in the task's namespace and has the key URL. A starting set:
+  #   end-session: {uses: postgres-end-session, namespace: ops-tasks, secret: postgres}
+  #   cancel-query: {uses: postgres-cancel-query, namespace: ops-tasks, secret: postgres}
+  #   park-message: {uses: rabbitmq-park-message, namespace: ops-tasks, secret: rabbitmq}
+  tasks: {}
+  taskImage: ""                 # Interlock's image with its digest, for shipped tasks; empty: `image`
+  serviceAccountAnnotations: {} # this service's workload identity
+  settings: {}                  # as `settings`, for this service alone
+  extra: {env: [], volumes: [], volumeMounts: []}
+  resources:
+    requests: {cpu: 50m, memory: 192Mi}
+    limits: {memory: 512Mi}
+
+model:                          # without it: the built-in model
+  name: ""                      # provider:name (docs/connect/models.md)
+  url: ""
+  secret: ""
+  apiKeyKey: model-key
+
+slack:                          # Socket Mode (docs/connect/slack.md)
+  secret: ""
+  botTokenKey: slack-bot-token
+  appTokenKey: slack-app-token
+  clientId: ""                  # only for an app with token rotation; the Secret then has these two keys too
+  clientSecretKey: slack-client-secret
+  refreshTokenKey: slack-refresh-token
+
+knowledge:
+  # Runbooks and infrastructure code, each pulled by a container of its own:
+  # NAME: {url: "https://...", ref: main, secret: team, tokenKey: git-token}, and readers, include, exclude, kind of docs/connect/runbooks.md
+  git: {}
+  refreshMinutes: 15            # also of the wikis in settings.knowledge.sources
+
+prometheus: {url: ""}           # read for metrics
+alertmanager: {url: ""}         # read for firing alerts and silences; it sends alerts with alertmanager-token of the keys
+
+# NAME: {kind: mlflow, url: "https://...", secret: team, secretKey: mlflow-token}, and the other keys of docs/connect/platforms.md.
+# AWS and Google log in by serviceAccountAnnotations.
+platforms: {}
+
+# NAME: the keys of traces.md, databases.md, queues.md or registries.md in docs/connect. `secret` names a Secret, whose key is secretKey or NAME-password.
+traces: {}                      # jaeger: {kind: jaeger, url: "http://jaeger-query.tracing:16686", plain_http: true}
+databases: {}                   # orders: {kind: postgres, host: postgres.data.svc, user: interlock, secret: team}
+queues: {}                      # broker: {kind: rabbitmq, url: "https://rabbitmq.data.svc:15671", user: interlock, secret: team}
+registries: {}                  # ghcr: {url: "https://ghcr.io", user: interlock, secret: team}
+cloud: {}                       # prod: {kind: azure, subscription: ID}; the pod's workload identity logs in
+
+keys:
+  # A Job makes the Secret RELEASE-keys once, with everything in files/keys.txt. Or name a Secret of yours that has those keys,
+  # each with 32 or more random letters and digits.
+  secret: ""
+
+reads: []                       # more rules for the read role: [{apiGroups: [example.com], resources: [widgets]}]
+
+# Any key of docs/reference/settings.md; it wins over what the chart sets. Write a secret as {from_env: NAME} or {from_file: PATH}.
+# The approvals service gets the sections audit, clusters, identity, policy and store too.
+settings: {}
+extra: {env: [], volumes: [], volumeMounts: [], containers: []}   # of the chat's pods; only the chat gets the cluster's token
+
+persistence:                    # a volume for each pod: SQLite, the audit spool, checkpoints, the index, backups
+  enabled: true
+  size: 5Gi
+  storageClass: ""
+
+backup:
+  enabled: true
+  schedule: "17 2 * * *"
+  keep: 7
+  claim: ""                     # a PersistentVolumeClaim of yours; empty: the volume of the approvals' pod, or of the first chat pod
+
+restoring: false                # stops the service, and leaves one idle pod to restore a backup in
+
+monitoring:                     # a ServiceMonitor and a PrometheusRule, for the Prometheus operator
+  enabled: false
+  labels: {}
+
+networkPolicy:
+  enabled: true
+  from: []                      # peers that may connect; empty: all, to the service's port alone
+  egress: []                    # rules; empty: no limit
+
+resources:
+  requests: {cpu: 100m, memory: 384Mi}
+  limits: {memory: 1Gi}
+podSecurityContext:             # on OpenShift, set the three ids to null
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+serviceAccountAnnotations: {}   # of the chat's account, for a cloud's workload identity
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
