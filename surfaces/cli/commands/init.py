@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 import sys
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from itertools import count
 from pathlib import Path
@@ -16,6 +16,7 @@ import click
 from interlock.core.errors import BadInput, InterlockError
 
 if TYPE_CHECKING:
+    from interlock.surfaces.cli.discovery.planner_values import TerraformClone
     from interlock.surfaces.cli.discovery.team import TeamOptions
     from interlock.surfaces.cli.first_settings import InitChoices
 
@@ -31,6 +32,7 @@ _TEAM_OPTIONS = frozenset(
         "askers",
         "slack",
         "knowledge",
+        "workspaces",
         "loki",
         "model_url",
         "ca",
@@ -143,6 +145,13 @@ _TEAM_OPTIONS = frozenset(
     metavar="URL",
     help="With --team: a Git repository of runbooks or code that all askers may read (repeatable).",
 )
+@click.option(
+    "--workspaces",
+    multiple=True,
+    type=click.Path(path_type=Path, exists=True, file_okay=False),
+    metavar="DIR",
+    help="With --team: a clone of Terraform code that all askers may read and the planner plans (repeatable).",
+)
 @click.option("--loki", default="", metavar="URL", help="With --team: a Loki that needs a login.")
 @click.option("--model-url", default="", metavar="URL", help="With --team: the model's endpoint or gateway.")
 @click.option(
@@ -175,6 +184,7 @@ def init(
     askers: tuple[str, ...],
     slack: bool,
     knowledge: tuple[str, ...],
+    workspaces: tuple[Path, ...],
     loki: str,
     model_url: str,
     ca: Path | None,
@@ -194,6 +204,7 @@ def init(
 
     _validate_option_groups(context.params)
     team = None
+    clones = _open_terraform_clones(workspaces, knowledge)
     if domain:
         team = TeamOptions(
             domain=domain,
@@ -205,7 +216,7 @@ def init(
             has_slack=slack,
             ca_file=ca,
             builds_image=build,
-            knowledge_urls=knowledge,
+            knowledge_urls=(*knowledge, *(clone.url for clone in clones)),
             model_url=model_url,
             loki_url=loki,
             tenant=tenant,
@@ -245,7 +256,7 @@ def init(
     search = SourceSearch(namespaces, forge_kind=forge or "", for_chart=bool(team), tenant=tenant)
     choices = collect_init_choices(model, search, output, is_interactive=is_interactive)
     if team:
-        _write_team_setup(output, existing_file, team, choices)
+        _write_team_setup(output, existing_file, team, choices, clones)
         return
     _write_settings_with_backup(output, render_initial_settings(choices), existing_file)
     if is_interactive:
@@ -273,19 +284,41 @@ def _validate_option_groups(options: Mapping[str, object]) -> None:
         raise click.UsageError("--tenant takes only ASCII letters, digits and punctuation.")
 
 
+def _open_terraform_clones(folders: Sequence[Path], known_urls: Sequence[str]) -> list[TerraformClone]:
+    from interlock.surfaces.cli.discovery.planner_values import open_terraform_clone
+
+    return [open_terraform_clone(folder, known_urls) for folder in folders]
+
+
 def _write_team_setup(
-    output: Path, existing_file: Path | None, team: TeamOptions, choices: InitChoices
+    output: Path,
+    existing_file: Path | None,
+    team: TeamOptions,
+    choices: InitChoices,
+    clones: Sequence[TerraformClone],
 ) -> None:
     from interlock.surfaces.cli.discovery.install_script import render_install_script
-    from interlock.surfaces.cli.discovery.team import render_team_values
+    from interlock.surfaces.cli.discovery.planner_values import PlannerSetup, build_planner_setup
+    from interlock.surfaces.cli.discovery.team import build_knowledge_entries, render_team_values
     from interlock.surfaces.cli.discovery.team_steps import render_remaining_steps
 
     if not choices.clusters:
         raise BadInput("--team needs the cluster to install in", hint="set KUBECONFIG")
-    _write_settings_with_backup(output, render_team_values(team, choices), existing_file)
+    planner = PlannerSetup()
+    if clones:
+        planner = build_planner_setup(clones, build_knowledge_entries(team, choices.sources.forges))
+    _write_settings_with_backup(output, render_team_values(team, choices, planner.values), existing_file)
     script_file = output.with_name("install-interlock.sh")
-    script = render_install_script(team, choices, output)
+    script = render_install_script(team, choices, output, planner.programs)
     _write_settings_with_backup(script_file, script, script_file if script_file.exists() else None)
+    for line in planner.describe_setup():
+        click.echo(line)
+    if planner.programs:
+        build_option = f'--build-arg PROGRAMS="{" ".join(planner.programs)}"'
+        actor = "the script builds" if team.builds_image else "to do: build"
+        click.echo(f"{actor} the image with {build_option}")
+    if not clones:
+        click.echo("no Terraform plans: to get them, add --workspaces with a clone of your Terraform code")
     click.echo(f"wrote {output} and {script_file}\n\nThat was step 1. Next:")
     click.echo(render_remaining_steps(team, choices, script_file))
 

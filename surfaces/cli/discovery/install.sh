@@ -100,7 +100,7 @@ build_and_push_image() {
   fi
   builder=${INSTALL_BUILDER:-$(find_builder)}
   architecture=$(run_kubectl get nodes -o 'jsonpath={.items[0].status.nodeInfo.architecture}')
-  "$builder" build --platform "linux/$architecture" -f Containerfile -t "$image" .
+  "$builder" build --platform "linux/$architecture" ${programs:+--build-arg "PROGRAMS=$programs"} -f Containerfile -t "$image" .
   "$builder" push "$image" || stop_with "cannot push $image: run $builder login ${image%%/*}"
 }
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 from shlex import join, quote
 
@@ -12,8 +13,10 @@ from interlock.surfaces.cli.first_settings import InitChoices
 _TEMPLATE = Path(__file__).with_name("install.sh")
 
 
-def render_install_script(team: TeamOptions, choices: InitChoices, values_file: Path) -> str:
-    """Render the script. It collects every secret before it changes anything."""
+def render_install_script(
+    team: TeamOptions, choices: InitChoices, values_file: Path, programs: Sequence[str] = ()
+) -> str:
+    """Render the script, which adds `programs` to an image that it builds. It collects every secret before it changes anything."""
     secrets = list_team_secrets(team, choices)
     # Unlike --from-literal, a pipe keeps the secret out of the process list.
     secret_options = [f'--from-file={secret.key}=<(printf %s "${secret.variable}")' for secret in secrets]
@@ -29,6 +32,7 @@ def render_install_script(team: TeamOptions, choices: InitChoices, values_file: 
         f"ca_file={quote(str(team.ca_file or ''))}",
         f"postgres_admin={quote(team.postgres_admin)}",
         f"builds_image={str(team.builds_image).lower()}",
+        f"programs={quote(' '.join(programs))}",
     ]
     return _TEMPLATE.read_text(encoding="utf-8").replace("# @INSTALLATION@", "\n".join(lines))
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import chain, count
 from pathlib import Path
@@ -101,7 +101,9 @@ class TeamOptions:
         return list(forges.values())
 
 
-def render_team_values(team: TeamOptions, choices: InitChoices) -> str:
+def render_team_values(
+    team: TeamOptions, choices: InitChoices, planner: Mapping[str, JsonValue] | None = None
+) -> str:
     """Render the chart's values for the first cluster."""
     approvals: dict[str, JsonValue] = {
         "host": f"{_APPROVALS_CLIENT.subdomain}.{team.domain}",
@@ -135,9 +137,9 @@ def render_team_values(team: TeamOptions, choices: InitChoices) -> str:
         values["platforms"] = _build_forge_entries(forges, "read")
         approvals["forges"] = _build_forge_entries([forge for forge in forges if forge.is_encrypted], "write")
     if team.knowledge_urls:
-        values["knowledge"] = {
-            "git": _build_knowledge_entries(team.knowledge_urls, team.list_read_forges(forges))
-        }
+        values["knowledge"] = {"git": build_knowledge_entries(team, forges)}
+    if planner:
+        values["planner"] = dict(planner)
     stores = [store for store in choices.sources.stores if not (team.loki_url and store.kind.name == "loki")]
     settings = build_store_sections([store for store in stores if not store.problem], for_chart=True)
     if team.loki_url:
@@ -178,11 +180,14 @@ def _build_loki_entry(team: TeamOptions) -> dict[str, JsonValue]:
     }
 
 
-def _build_knowledge_entries(urls: Sequence[str], forges: Sequence[DiscoveredForge]) -> dict[str, JsonValue]:
+def build_knowledge_entries(
+    team: TeamOptions, deployed_forges: Sequence[DiscoveredForge]
+) -> dict[str, JsonValue]:
     """Name each repository as the chart requires, and give it the read token of its own host."""
+    forges = team.list_read_forges(deployed_forges)
     token_keys = {forge.origin: forge.name_token_key("read") for forge in forges}
     entries: dict[str, JsonValue] = {}
-    for url in dict.fromkeys(urls):
+    for url in dict.fromkeys(team.knowledge_urls):
         repository = GitAddress.from_text(url).repository.rpartition("/")[2]
         name = re.sub(r"[^a-z0-9]+", "-", repository.lower())[:_MAX_SOURCE_NAME_CHARS].strip("-") or "git"
         candidates = chain([name], (f"{name}-{number}" for number in count(2)))

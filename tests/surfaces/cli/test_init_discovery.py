@@ -2,6 +2,7 @@
 
 import json
 import re
+import subprocess
 from base64 import b64encode
 from urllib.parse import unquote
 
@@ -16,6 +17,8 @@ from interlock.surfaces.cli.discovery.stores import choose_working_store, group_
 from interlock.surfaces.slack.manifest import build_app_manifest
 from interlock.tools.logs.settings import LogsSettings
 from tests.fakes.http_service import Reply, served
+from tests.support.chart import render_release
+from tests.tools.terraform.servers import written
 
 PORTS = {
     "kube-prometheus-stack-prometheus": 9090,
@@ -265,3 +268,69 @@ def test_hosts_never_share_a_token():
     origins = {forge.token_variable: forge.origin for forge in forges}
     assert len(origins) == len(urls)
     assert origins["GITLAB_TOKEN"] == "https://gitlab.com"
+
+
+def create_terraform_clone(folder, origin, registry):
+    lock = f'provider "{registry}/hashicorp/aws" {{\n  version = "6.0.0"\n  hashes = ["zh:{"a" * 64}"]\n}}\n'
+    backend = 'terraform {\n  backend "gcs" {\n    bucket = "states"\n  }\n}\n'
+    modules = (
+        'module "a" {\n  source = "git@github.com:acme/modules.git"\n}\n'
+        'module "b" {\n  source = "git::https://github.com.test/acme/modules.git"\n}\n'
+    )
+    files = {"code/staging/main.tf": backend + modules, "code/staging/.terraform.lock.hcl": lock}
+    written(folder, files | {"code/dns/main.tf": "", "code/dns/terraform.tfstate": "{}"})
+    identity = ["-c", "user.name=Ana", "-c", "user.email=ana@example.com"]
+    for arguments in (
+        ["init", "-q"],
+        ["add", "."],
+        ["commit", "-qm", "Add"],
+        ["remote", "add", "origin", origin],
+    ):
+        subprocess.run(["git", *identity, *arguments], cwd=folder, check=True)
+
+
+@pytest.mark.sandbox
+@pytest.mark.usefixtures("requested_paths")
+def test_a_team_gets_a_planner_for_the_workspaces_of_a_clone(interlock, tmp_path):
+    create_terraform_clone(
+        tmp_path / "clone", "https://ana:planted@github.com/acme/infra.git", "registry.opentofu.org"
+    )
+    output = interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--workspaces=clone").out
+    values_text = (tmp_path / "values.yaml").read_text()
+    values = yaml.safe_load(values_text)
+    settings = yaml.safe_load(render_release(values_text).settings("chat"))["terraform"]
+    assert values["knowledge"]["git"]["infra"]["url"] == "https://github.com/acme/infra"
+    assert settings["workspaces"]["staging"] == {
+        "path": "/knowledge/infra/code/staging",
+        "root": "/knowledge/infra/code",
+        "backend": {"type": "gcs", "bucket": "states"},
+    }
+    assert settings["providers"] == {"registry.opentofu.org/hashicorp/aws/6.0.0": ["a" * 64]}
+    assert settings["binary"] == "tofu"
+    assert [source.get("secretKey") for source in values["planner"]["moduleSources"]] == [
+        "github-read-token",
+        None,
+    ]
+    assert "to do: the state of dns is a file on this machine" in output
+    assert "planted" not in values_text + output
+    assert str(tmp_path) not in values_text
+
+
+@pytest.mark.sandbox
+@pytest.mark.usefixtures("requested_paths")
+def test_a_team_whose_lock_files_are_terraforms_gets_an_image_with_terraform(interlock, tmp_path):
+    create_terraform_clone(tmp_path / "clone", "git@github.com:acme/infra.git", "registry.terraform.io")
+    options = ("--workspaces=clone", "--build", "--knowledge=https://github.com/acme/infra.git")
+    interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", *options)
+    values = yaml.safe_load((tmp_path / "values.yaml").read_text())
+    assert list(values["knowledge"]["git"]) == ["infra"]
+    assert values["planner"]["binary"] == "terraform"
+    assert "\nprograms=terraform\n" in (tmp_path / "install-interlock.sh").read_text()
+
+
+def test_workspaces_outside_a_clone_are_refused_before_anything_is_written(interlock, tmp_path):
+    written(tmp_path / "code", {"main.tf": ""})
+    result = interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--workspaces=code")
+    assert result.code == 2
+    assert "is not in a clone" in result.err
+    assert not (tmp_path / "values.yaml").exists()
