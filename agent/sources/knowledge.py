@@ -66,8 +66,12 @@ class KnowledgeBaseSource(Source):
         return [name for name in self.list_registry_tools() if name.startswith(("iac_", "runbook_read"))]
 
     def list_health_checks(self) -> Mapping[str, HealthCheck]:
-        """Return the health checks for the folders and for their search index."""
-        return {"knowledge": self._check_folder_health, "index": self._check_index_health}
+        """Return the health checks for the folders, their search index and what works in each repository."""
+        return {
+            "knowledge": self._check_folder_health,
+            "index": self._check_index_health,
+            "repository": self._check_repository_health,
+        }
 
     def list_origins(self) -> Origins:
         """Return the label of each source. A question may still hold one that cannot be opened any more."""
@@ -147,6 +151,21 @@ class KnowledgeBaseSource(Source):
         yield from check_source_exclusions(library.folders)
         for note in notes[:MAX_NOTES]:
             yield Health("knowledge", "warn", f"{note.path}: {note.message}")
+
+    def _check_repository_health(self) -> Iterator[Health]:
+        runtime = self.runtime
+        if not runtime.knowledge.folders:
+            return
+        from interlock.agent.backends.wiring import open_terraform_workspaces
+        from interlock.agent.doctor.plans import PlanProbe
+        from interlock.agent.doctor.repositories import check_repositories
+        from interlock.core.policy.settings import PolicySettings
+
+        workspaces = None
+        if not runtime.replay:
+            workspaces = open_terraform_workspaces(runtime.settings, runtime.environment, runtime.store)
+        has_policy_bundle = runtime.settings.get_section(PolicySettings).bundle is not None
+        yield from check_repositories(runtime.knowledge, PlanProbe(workspaces, has_policy_bundle))
 
     def _check_index_health(self) -> Iterator[Health]:
         from interlock.index.maintenance import read_index_status

@@ -1,0 +1,115 @@
+"""`interlock doctor` says for each repository which of values, history, previews and plans work."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.support.planners import KEY, KEY_VARIABLE, run_planner
+from tests.tools.terraform.servers import written
+
+pytestmark = pytest.mark.sandbox
+Doctor = Callable[..., dict[str, str]]
+CODE = 'resource "terraform_data" "db" {\n  input = "large"\n}\n'
+WORKSPACES = {"staging": {"path": "infra/staging"}}
+
+
+def commit_folder(folder: Path) -> None:
+    identity = ["-c", "user.name=Ana", "-c", "user.email=ana@example.com"]
+    for arguments in (["init", "-q", "-b", "main"], ["add", "."], ["commit", "-qm", "Add"]):
+        subprocess.run(["git", *identity, *arguments], cwd=folder, check=True)
+
+
+@pytest.fixture
+def check_repository(
+    interlock: Callable[..., Any], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> Doctor:
+    """Run the doctor with a `terraform` section, and return its finding about the clone `infra`."""
+    commit_folder(written(tmp_path / "infra", {"staging/main.tf": CODE}))
+    monkeypatch.setenv(KEY_VARIABLE, KEY)
+
+    def run_doctor(**section: object) -> dict[str, str]:
+        settings = {"knowledge": {"folders": ["infra"]}, "terraform": section}
+        (tmp_path / "settings.yaml").write_text(json.dumps(settings))
+        output = interlock("doctor", "--config", "settings.yaml", "--json").out
+        [finding] = [row for row in map(json.loads, output.splitlines()) if row["name"] == "repository"]
+        return finding
+
+    return run_doctor
+
+
+def test_each_ability_is_named_with_what_was_tried(check_repository: Doctor) -> None:
+    finding = check_repository(workspaces=WORKSPACES)
+    assert finding["state"] == "ok"
+    assert finding["detail"].startswith(
+        "infra: values work (tried: terraform in staging); history works; previews work"
+    )
+    assert "plans are ready" in finding["detail"]
+    assert "no plan was made" in finding["detail"]
+
+
+def test_what_is_not_set_up_is_off_and_gets_its_next_step(check_repository: Doctor, tmp_path: Path) -> None:
+    (tmp_path / "infra/.git").rename(tmp_path / "moved")
+    finding = check_repository()
+    assert finding["state"] == "ok"
+    assert "history is off" in finding["detail"]
+    assert "plans are off" in finding["detail"]
+    assert "planner.enabled" in finding["hint"]
+
+
+def test_a_shallow_clone_is_not_said_to_have_its_history(check_repository: Doctor, tmp_path: Path) -> None:
+    (tmp_path / "infra/.git/shallow").write_text((tmp_path / "infra/.git/refs/heads/main").read_text())
+    finding = check_repository()
+    assert "history is cut short" in finding["detail"]
+    assert "historyMb" in finding["hint"]
+
+
+def test_without_the_programs_nothing_is_said_to_work(
+    check_repository: Doctor, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+    finding = check_repository(workspaces=WORKSPACES)
+    assert finding["state"] == "warn"
+    for ability in ("values fail", "history fails", "previews fail", "plans fail"):
+        assert ability in finding["detail"]
+
+
+@pytest.mark.parametrize(
+    ("code", "workspace", "problem", "remedy"),
+    [
+        ('resource "aws_vpc" "a" {}\n', {}, "hashicorp/aws is needed", "planner.providers"),
+        ('terraform {\n  backend "gcs" {}\n}\n', {}, "stores it in gcs", "`backend`"),
+        ("", {"state": "lost.json"}, "no state file", "planner.extra"),
+        ("", {"network": {"hosts": ["a.test"], "refs": ["main"]}}, "nobody may plan", "`connect`"),
+    ],
+    ids=["provider", "backend", "state file", "policy"],
+)
+def test_a_workspace_that_cannot_be_planned_is_named_with_the_remedy(
+    check_repository: Doctor,
+    tmp_path: Path,
+    code: str,
+    workspace: dict[str, object],
+    problem: str,
+    remedy: str,
+) -> None:
+    (tmp_path / "infra/staging/more.tf").write_text(code)
+    finding = check_repository(workspaces={"staging": WORKSPACES["staging"] | workspace})
+    assert finding["state"] == "warn"
+    assert problem in finding["detail"].partition("plans of staging fail")[2]
+    assert remedy in finding["hint"]
+
+
+def test_plans_are_ready_only_while_the_planner_answers(check_repository: Doctor) -> None:
+    with run_planner({"workspaces": WORKSPACES}) as planner:
+        address = {"url": f"http://127.0.0.1:{planner.port}", "secret_variable": KEY_VARIABLE}
+        assert "starts in the planner" in check_repository(workspaces=WORKSPACES, planner=address)["detail"]
+    finding = check_repository(workspaces=WORKSPACES, planner=address)
+    assert finding["state"] == "warn"
+    assert "values work" in finding["detail"]
+    assert "previews lack" in finding["detail"]
+    assert "plans fail" in finding["detail"]
