@@ -150,6 +150,7 @@ def test_a_bundle_that_two_people_have_not_signed_is_listed_beside_what_needs_no
         "history",
         "knowledge",
         "index",
+        "repository",
     }
     assert said["settings"]["state"] == said["record"]["state"] == "ok"
     assert done.code == 1 and "unhealthy: policy" in done.err
