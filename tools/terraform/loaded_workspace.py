@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 if TYPE_CHECKING:
-    from interlock.tools.terraform.run.runner import TerraformRun
+    from interlock.tools.terraform.run.model import TerraformRun
 
 Permit = Callable[[str], None]
 """A function that raises an error unless the requester may read the workspace with the given name."""

@@ -227,7 +227,7 @@ class PlannerSettings(BaseModel):
     secret_variable: str = ""
     secret_file: str = ""
     concurrency: int = Field(1, ge=1, le=64, description="plans that one planner runs at once")
-    queue_length: int = Field(20, ge=0, le=200, description="plans that may wait in one planner")
+    queue_length: int = Field(20, ge=1, le=200, description="plans that may wait in one planner")
     silence_seconds: float = Field(
         20.0, ge=2, le=300, description="a plan ends if the other side is silent for this long"
     )

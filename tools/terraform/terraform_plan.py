@@ -27,8 +27,8 @@ from interlock.tools.terraform.workspaces import Workspaces
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:  # listing the tools must not import the runner
+    from interlock.tools.terraform.run.model import PlanResult
     from interlock.tools.terraform.run.network import NetworkGrant
-    from interlock.tools.terraform.run.runner import PlanResult
 
 ABOUT_ARG_DESCRIPTION = (
     "only what is about this address, type or kind of thing, such as `database`; empty: everything"

@@ -18,7 +18,7 @@ from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSetti
 if TYPE_CHECKING:
     from interlock.core.store import Store
     from interlock.tools.terraform.review.posted_plans import PostedPlan
-    from interlock.tools.terraform.run.runner import Runner
+    from interlock.tools.terraform.run.model import Runner
     from interlock.tools.terraform.state.backends import State
 
 
@@ -203,7 +203,7 @@ class Workspaces:
         plan but no code.
         """
         from interlock.tools.terraform.run.inputs import read_plan_input_files
-        from interlock.tools.terraform.run.runner import TerraformRun
+        from interlock.tools.terraform.run.model import TerraformRun
 
         workspace_settings = self._get_workspace_settings(name)
         if not workspace_settings.path:

@@ -18,7 +18,7 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest
 from interlock.core.process import sandbox_problem
 from interlock.core.vendor_calls import OPT_OUT_VARIABLES
-from interlock.tools.terraform.run.runner import PlanResult
+from interlock.tools.terraform.run.model import PlanResult
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
 from tests.support.lanes import missing

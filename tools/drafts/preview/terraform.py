@@ -38,7 +38,7 @@ from interlock.tools.terraform.planner.errors import PlannerUnavailable
 from interlock.tools.terraform.review.assemble import review_plan
 from interlock.tools.terraform.review.effects import list_plan_harms
 from interlock.tools.terraform.run.inputs import Inputs
-from interlock.tools.terraform.run.runner import Runner, TerraformRun
+from interlock.tools.terraform.run.model import Runner, TerraformRun
 from interlock.tools.terraform.workspaces import Workspaces
 
 _MAX_REASON_CHARS = 200

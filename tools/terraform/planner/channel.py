@@ -119,9 +119,10 @@ class Channel:
         self._connection.sendall(bytes(_SIZE_BYTES + _TAG_BYTES))
 
     def end(self, direction: int = socket.SHUT_RDWR) -> None:
-        """End the heartbeats and the connection. The socket's owner still closes it."""
-        self._ended.set()
+        """End the connection. No thread writes to the socket afterwards, so its owner may close it."""
         shut_down_socket(self._connection, direction)
+        with self._send_lock:
+            self._ended.set()
 
     def _send_heartbeats(self) -> None:
         with suppress(OSError):
@@ -130,6 +131,8 @@ class Channel:
                     self._send_frame(_HEARTBEAT)
 
     def _send_frame(self, content: bytes) -> None:
+        if self._ended.is_set():
+            raise ConnectionError("the connection ended")
         nonce = self._sent_count.to_bytes(_NONCE_BYTES)
         self._sent_count += 1
         self._connection.sendall(self._send_cipher.encrypt(nonce, content, None))

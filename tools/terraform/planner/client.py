@@ -29,8 +29,8 @@ from interlock.tools.terraform.planner.replicas import (
 )
 from interlock.tools.terraform.planner.state_summary import build_state_from_summary
 from interlock.tools.terraform.run.inputs import Inputs
+from interlock.tools.terraform.run.model import PlanResult, TerraformRun, ValidationResult
 from interlock.tools.terraform.run.network import NetworkGrant
-from interlock.tools.terraform.run.runner import PlanResult, TerraformRun, ValidationResult
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.state.backends import State
 

@@ -17,8 +17,8 @@ from interlock.tools.terraform.planner.messages import (
     hash_variable,
 )
 from interlock.tools.terraform.run.inputs import Inputs
+from interlock.tools.terraform.run.model import TerraformRun
 from interlock.tools.terraform.run.network import build_plan_network
-from interlock.tools.terraform.run.runner import TerraformRun
 from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings
 from interlock.tools.terraform.state.backends import State, read_workspace_state
 from interlock.tools.terraform.state.state_files import add_dependency_outputs, list_variables_file

@@ -69,6 +69,7 @@ class ReplicaSearch:
         # None says that the asker has cancelled.
         self._offers: queue.SimpleQueue[tuple[str, _Offer] | None] = queue.SimpleQueue()
         self._releases: dict[str, Stop] = {}
+        self._ended = threading.Event()
 
     @contextmanager
     def hold_first_slot(self, resolve: Resolve, report_position: Callable[[int], None]) -> Iterator[Channel]:
@@ -84,6 +85,7 @@ class ReplicaSearch:
         random.shuffle(addresses)
         self._releases = {address: Stop() for address in addresses[:_MAX_REPLICAS]}
         with ExitStack() as stack:
+            stack.callback(self._ended.set)
             stack.callback(self._release_replicas)
             stack.enter_context(self._stop.register_abort_callback(self._release_replicas))
             for address in self._releases:
@@ -124,37 +126,32 @@ class ReplicaSearch:
             release.set()
 
     def _ask_replica(self, address: str) -> None:
-        """Own the connection to one replica until it is released."""
+        """Own the connection to one replica until the request has ended."""
         try:
             connection = socket.create_connection((address, self._port), _CONNECT_SECONDS)
         except OSError:
             error = PlannerUnavailable(f"the planner at {self._url.netloc} does not answer", hint=_SETUP_HINT)
             self._offers.put((address, error))
             return
-        released = threading.Event()
+        with connection, suppress(Stopped):
+            release = self._releases[address]
+            with release.register_abort_callback(lambda: shut_down_socket(connection)):
+                try:
+                    self._hold_place_in_queue(address, connection)
+                except InterlockError as error:
+                    self._offers.put((address, error))
+                except OSError as error:
+                    self._offers.put((address, explain_lost_planner(error, self._settings)))
 
-        def release_connection() -> None:
-            shut_down_socket(connection)
-            released.set()
-
-        with (
-            connection,
-            suppress(Stopped),
-            self._releases[address].register_abort_callback(release_connection),
-        ):
-            try:
-                self._offers.put((address, self._wait_in_queue(address, connection)))
-                released.wait()
-            except InterlockError as error:
-                self._offers.put((address, error))
-            except OSError as error:
-                self._offers.put((address, explain_lost_planner(error, self._settings)))
-
-    def _wait_in_queue(self, address: str, connection: socket.socket) -> Channel:
+    def _hold_place_in_queue(self, address: str, connection: socket.socket) -> None:
         connection.settimeout(self._settings.silence_seconds)
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         channel = open_channel(connection, self._shared_key, host=self._url.netloc)
-        channel.send(messages.encode_message(self._request))
-        while isinstance(message := receive_planner_message(channel), messages.Waiting):
-            self._offers.put((address, message))
-        return channel
+        try:
+            channel.send(messages.encode_message(self._request))
+            while isinstance(message := receive_planner_message(channel), messages.Waiting):
+                self._offers.put((address, message))
+            self._offers.put((address, channel))
+            self._ended.wait()  # the asker's thread may read from the socket until then
+        finally:
+            channel.end()

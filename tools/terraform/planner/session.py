@@ -33,8 +33,9 @@ from interlock.tools.terraform.planner.jobs import JobBuilder
 from interlock.tools.terraform.planner.plan_queue import PlanQueue
 from interlock.tools.terraform.planner.state_summary import summarize_state
 from interlock.tools.terraform.run.inputs import Inputs
+from interlock.tools.terraform.run.model import TerraformRun
 from interlock.tools.terraform.run.network import list_secret_encodings_to_mask, mask_secrets_in_output
-from interlock.tools.terraform.run.runner import TerraformRun, TerraformRunner, derive_run_settings
+from interlock.tools.terraform.run.runner import TerraformRunner, derive_run_settings
 from interlock.tools.terraform.settings import TerraformSettings, collect_terraform_secrets
 
 _LOG = logging.getLogger("interlock.planner")

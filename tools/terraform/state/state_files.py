@@ -9,7 +9,7 @@ from posixpath import join, relpath
 
 from interlock.core.formats.json_view import iter_json_strings
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER
-from interlock.tools.terraform.run.runner import DependencyState, TerraformRun
+from interlock.tools.terraform.run.model import DependencyState, TerraformRun
 from interlock.tools.terraform.state.backends import State
 
 VARIABLES_FILE = f"{FETCHED_FOLDER}/workspace.tfvars"

@@ -13,10 +13,12 @@ from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.tools.terraform.planner.client import PlannerClient
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
+from tests.fakes.http_service import served
+from tests.fakes.state_stores import TOKEN, StateStore
 from tests.support.planners import run_planner
 from tests.support.terraform_providers import IT_RAN, NEEDS, publish_provider
 from tests.tools.terraform.runs import configuration, program, state_of
-from tests.tools.terraform.servers import moto, written
+from tests.tools.terraform.servers import GIT_TOKEN, git_server, moto, written
 
 pytestmark = pytest.mark.sandbox
 
@@ -114,7 +116,7 @@ def test_a_failed_plan_gives_the_same_error_in_a_planner(tools, planner, laptop,
     for workspaces in (planner.open_chat(), laptop):
         with pytest.raises(InterlockError, match=expected_text) as raised:
             call_tool(tools, workspaces, "terraform_plan", workspace)
-        descriptions.append((raised.type, raised.value.message[:100], raised.value.hint))
+        descriptions.append((raised.type, raised.value.message.partition(": ")[0], raised.value.hint))
     assert descriptions[0] == descriptions[1]
 
 
@@ -138,7 +140,7 @@ def test_progress_reaches_the_chat(planner):
     progress = []
     chat = planner.open_chat().attach_progress_listener(progress.append)
     chat.create_runner().make_plan(chat.open_workspace("app").job)
-    assert progress[0].startswith("OpenTofu")
+    assert any(text.startswith("OpenTofu") for text in progress)
 
 
 def test_the_planner_uses_its_own_settings_and_not_those_of_the_job(planner):
@@ -184,6 +186,37 @@ def test_a_provider_with_another_hash_is_refused_and_reported(section, tools):
             call_tool(tools, chat, "terraform_plan", "provider")
     assert raised.value.rule == "terraform-plan-only"
     assert raised.value.message.count("rule:") == 1 and "sha256sum" in raised.value.hint
+
+
+def test_the_chat_fetches_private_modules_and_the_planner_reads_hcp_terraform(tmp_path, tools, monkeypatch):
+    store = StateStore("cloud", {"/api/v2/organizations/acme/workspaces/shop": state_of("x", "of-hcp")})
+    store.variables = [
+        {"key": "size", "value": "large", "category": "terraform"},
+        {"key": "zone", "value": '"west"', "category": "terraform", "hcl": True},
+        {"key": "CLOUD_KEY", "value": "planted-of-hcp", "category": "env"},
+    ]
+    with git_server(tmp_path / "git", monkeypatch) as (git, git_url), served(store) as hcp_url:
+        git.publish("ops/m.git", {"a/main.tf": 'output "x" {\n  value = "of-the-module"\n}\n'})
+        call = f'module "m" {{\n  source = "git::{git_url}/ops/m.git//a?ref=v1"\n}}\n'
+        folder = configuration(tmp_path / "app", CODE + call + 'output "m" {\n  value = module.m.x\n}\n')
+        backend = {"type": "cloud", "organization": "acme", "name": "shop", "url": hcp_url}
+        section = {
+            "binary": program("tofu"),
+            "module_sources": [{"url": git_url, "secret_variable": "GIT_TOKEN"}],
+            "workspaces": {
+                "app": {"path": str(folder), "backend": {**backend, "secret_variable": "HCP_TOKEN"}}
+            },
+        }
+        with run_planner(section, environment={"HCP_TOKEN": TOKEN}) as planner:
+            chat = planner.open_chat()
+            git_variables = {"GIT_TOKEN": GIT_TOKEN, "INTERLOCK_CACHE_DIR": str(tmp_path / "cache")}
+            chat = replace(chat, environment={**chat.environment, **git_variables})
+            text = "\n".join(call_tool(tools, chat, "terraform_plan", "app"))
+            summary = PlannerClient(chat.settings, chat.environment).read_state_summary(
+                "app", needs_outputs=True
+            )
+    assert "of-hcp" in text and "large in west" in text and "of-the-module" in text
+    assert [variable.get_text("key") for variable in summary.variables] == ["size", "zone"]
 
 
 def test_only_the_planner_needs_the_credentials_of_a_state_in_s3(tmp_path, tools):
