@@ -130,6 +130,13 @@ BENCHES = (
     ),
     Entry(
         "bench",
+        "bench-planner",
+        "A plan through a planner beside `tofu init` and `tofu plan`",
+        "evals.bench.planner",
+        servers=True,
+    ),
+    Entry(
+        "bench",
         "bench-drafts",
         "A draft with its preview beside the renderers alone",
         "evals.bench.drafts",
