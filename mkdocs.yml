@@ -14,7 +14,7 @@ nav:
       - Find a cause:
           [guides/questions.md, guides/terminal.md, guides/browser.md, guides/alerts.md, guides/watches.md, guides/recordings.md,
            guides/code.md, guides/drafts.md, guides/reviews.md, guides/coding-agents.md]
-      - Make a change: [guides/fixes.md, guides/approvals.md, guides/cards.md, guides/edits.md, guides/tasks.md, guides/pull-requests.md, guides/terraform.md, guides/terraform-plans.md]
+      - Make a change: [guides/fixes.md, guides/approvals.md, guides/cards.md, guides/edits.md, guides/tasks.md, guides/pull-requests.md, guides/terraform.md, guides/terraform-plans.md, guides/terraform-planner.md]
       - Extend: [guides/customize.md, guides/notes.md, guides/plugins.md]
   - Connect:
       - Basics: [connect/kubernetes.md, connect/models.md, connect/slack.md, connect/runbooks.md, connect/connection-options.md]
@@ -32,7 +32,7 @@ nav:
       - connect/mcp-servers.md
   - Operate:
       [operate/service.md, operate/upgrade.md, operate/sign-in.md, operate/policy.md, operate/aks.md, operate/eks.md,
-       operate/many-clusters.md, operate/history.md, operate/connections.md, operate/troubleshooting.md]
+       operate/many-clusters.md, operate/planner.md, operate/history.md, operate/connections.md, operate/troubleshooting.md]
   - Concepts:
       [concepts/glossary.md, concepts/answers.md, concepts/diagnosis.md, concepts/comparisons.md, concepts/timeline.md, concepts/risk.md,
        concepts/redaction.md, concepts/threat-model.md, figures.md, architecture.md, rendering.md, caches.md, dependencies.md]

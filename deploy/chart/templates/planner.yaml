@@ -36,6 +36,8 @@ spec:
     spec:
       serviceAccountName: {{ .Release.Name }}-planner
       {{- include "interlock.pod" . | nindent 6 }}
+      # The pod's own first process then collects the processes that a cancelled plan leaves.
+      shareProcessNamespace: true
       # A planner that is told to stop finishes its running plans.
       terminationGracePeriodSeconds: {{ add ($terraform.seconds | default 300) 20 }}
       {{- if and $terraform.providers (not $planner.providerVolume) }}
