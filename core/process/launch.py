@@ -24,7 +24,9 @@ from interlock.core.vendor_calls import OPT_OUT_VARIABLES
 
 DEFAULT_SECONDS = 30.0
 DEFAULT_BYTES = 4_000_000
-_MEMORY_CHECK_SECONDS = 0.01
+_MIN_MEMORY_CHECK_SECONDS = 0.01
+_MAX_GROWTH_BYTES_PER_SECOND = 5_000_000_000
+"""Programs rarely fill new pages faster, so the watch pauses until the limit may be near."""
 
 
 class MemoryExceeded(NotServed):
@@ -125,11 +127,14 @@ def _wait_and_collect_output(process: subprocess.Popen[bytes], spec: LaunchSpec)
 def _wait_within_limits(process: subprocess.Popen[bytes], spec: LaunchSpec) -> int:
     """Watch the memory too: the kernel's limit is for one process, and lets one large allocation of Go pass."""
     deadline = time.monotonic() + spec.timeout_seconds
+    used_bytes = 0
     while spec.max_memory_bytes and time.monotonic() < deadline:
+        safe_seconds = (spec.max_memory_bytes - used_bytes) / _MAX_GROWTH_BYTES_PER_SECOND
         with contextlib.suppress(subprocess.TimeoutExpired):
-            return process.wait(timeout=_MEMORY_CHECK_SECONDS)
+            return process.wait(timeout=max(safe_seconds, _MIN_MEMORY_CHECK_SECONDS))
         # A set, because a child reports its parent's memory until it starts its own program.
-        if sum(set(_iter_memory_sizes(process.pid))) > spec.max_memory_bytes:
+        used_bytes = sum(set(_iter_memory_sizes(process.pid)))
+        if used_bytes > spec.max_memory_bytes:
             raise MemoryExceeded(f"{spec.name} needs more than {spec.max_memory_bytes // 10**6} MB")
     return process.wait(timeout=deadline - time.monotonic())
 
