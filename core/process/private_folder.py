@@ -15,12 +15,14 @@ from functools import cache
 from pathlib import Path
 
 _PREFIX = "interlock-run-"
+_MAX_PARENT_BYTES = 62
+"""The path of a Unix socket has at most 103 bytes on macOS, and a provider puts one into the folder."""
 
 
 @contextmanager
 def open_private_folder() -> Iterator[Path]:
     """Yield the real path of an empty folder that only this user can enter."""
-    parent = Path(tempfile.gettempdir()).resolve()
+    parent = _choose_parent_folder()
     _remove_abandoned_folders(parent)
     while True:
         folder = Path(tempfile.mkdtemp(prefix=_PREFIX, dir=parent))
@@ -33,6 +35,13 @@ def open_private_folder() -> Iterator[Path]:
             finally:
                 _remove_folder(folder)
             return
+
+
+def _choose_parent_folder() -> Path:
+    parent = Path(tempfile.gettempdir()).resolve()
+    if len(bytes(parent)) > _MAX_PARENT_BYTES:
+        return Path("/tmp").resolve()  # noqa: S108 - the new folder is private
+    return parent
 
 
 @cache

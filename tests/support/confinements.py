@@ -12,7 +12,8 @@ import os
 import shlex
 import shutil
 import sys
-from collections.abc import Sequence
+import tempfile
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import pytest
@@ -25,9 +26,13 @@ BUBBLEWRAP, LANDLOCK, OLDEST_LANDLOCK = CONFINEMENTS = ("bubblewrap", "landlock"
 _DENIALS_SCRIPT = Path(__file__).with_name("container_denials.py")
 
 
-def deny_user_namespaces(argv: Sequence[str | Path], *, has_landlock: bool = True) -> list[str]:
+def deny_user_namespaces(
+    argv: Sequence[str | Path], *, has_landlock: bool = True, is_landlock_enforced: bool = True
+) -> list[str]:
     """Return the command that runs `argv` with namespaces denied. Without Landlock, no sandbox is left."""
     options = [] if has_landlock else ["--without-landlock"]
+    if not is_landlock_enforced:
+        options = ["--unenforced-landlock"]
     return [sys.executable, "-IS", str(_DENIALS_SCRIPT), *options, *map(str, argv)]
 
 
@@ -77,3 +82,10 @@ def landlock(request: pytest.FixtureRequest, denied_programs: Path, monkeypatch:
 def without_landlock(monkeypatch: pytest.MonkeyPatch) -> None:
     """Leave no second confinement to a test that takes bubblewrap away."""
     monkeypatch.setenv(MAX_VERSION_VARIABLE, "0")
+
+
+@pytest.fixture
+def short_folder() -> Iterator[Path]:
+    """A value for TMPDIR. Interlock does not use a folder whose path leaves no room for a socket's name."""
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        yield Path(folder)

@@ -1,6 +1,7 @@
 """Starts a command with the seccomp denials of a container runtime: python container_denials.py COMMAND...
 
-With `--without-landlock` first, the kernel also seems to lack Landlock.
+With `--without-landlock` first, the kernel also seems to lack Landlock. With `--unenforced-landlock`, it accepts
+Landlock's rules and ignores them.
 """
 
 import ctypes
@@ -11,17 +12,18 @@ import sys
 
 # The numbers on x86_64 and aarch64. The RuntimeDefault profile of containerd denies these without capabilities.
 _DENIED_CALLS = {"unshare": (272, 97), "setns": (308, 268), "mount": (165, 40), "pidfd_getfd": (438, 438)}
+_ERRORS_BY_OPTION = {"--without-landlock": {444: errno.ENOSYS}, "--unenforced-landlock": {446: 0}}
 _CLONE, _CLONE3, _CLONE_NAMESPACES = (56, 220), 435, 0x7E020000
 _LOAD, _JUMP_IF_EQUAL, _JUMP_IF_SET, _RETURN, _FAIL_WITH, _ALLOW = 0x20, 0x15, 0x45, 0x06, 0x50000, 0x7FFF0000
 
 
-def _install_denials(denied_numbers: tuple[int, ...]) -> None:
+def _install_denials(errors_by_call: dict[int, int]) -> None:
     column = ("x86_64", "aarch64").index(os.uname().machine)
     deny = (_RETURN, 0, 0, _FAIL_WITH | errno.EPERM)
     instructions = [(_LOAD, 0, 0, 0)]
-    for number in (*(numbers[column] for numbers in _DENIED_CALLS.values()), *denied_numbers):
-        instructions += [(_JUMP_IF_EQUAL, 0, 1, number), deny]
-    instructions += [(_JUMP_IF_EQUAL, 0, 1, _CLONE3), (_RETURN, 0, 0, _FAIL_WITH | errno.ENOSYS)]
+    denials = {numbers[column]: errno.EPERM for numbers in _DENIED_CALLS.values()}
+    for number, error in {**denials, _CLONE3: errno.ENOSYS, **errors_by_call}.items():
+        instructions += [(_JUMP_IF_EQUAL, 0, 1, number), (_RETURN, 0, 0, _FAIL_WITH | error)]
     instructions += [(_JUMP_IF_EQUAL, 0, 3, _CLONE[column]), (_LOAD, 0, 0, 16)]
     instructions += [(_JUMP_IF_SET, 0, 1, _CLONE_NAMESPACES), deny, (_RETURN, 0, 0, _ALLOW)]
     buffer = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *fields) for fields in instructions))
@@ -32,7 +34,6 @@ def _install_denials(denied_numbers: tuple[int, ...]) -> None:
 
 
 if __name__ == "__main__":
-    lacks_landlock = sys.argv[1] == "--without-landlock"
-    command = sys.argv[2:] if lacks_landlock else sys.argv[1:]
-    _install_denials((444,) if lacks_landlock else ())
+    command = sys.argv[2:] if sys.argv[1] in _ERRORS_BY_OPTION else sys.argv[1:]
+    _install_denials(_ERRORS_BY_OPTION.get(sys.argv[1], {}))
     os.execvp(command[0], command)

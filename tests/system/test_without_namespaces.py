@@ -87,6 +87,15 @@ def test_without_landlock_too_a_review_is_refused_with_both_remedies(tmp_path):
     assert "allow user namespaces" in message and "Linux 5.13" in message
 
 
+def test_nothing_runs_if_the_kernel_accepts_the_rules_and_does_not_enforce_them(tmp_path):
+    require_landlock()
+    code = f"from interlock.core.process import *; run(['touch', '{tmp_path}/ran'], sandbox=Sandbox())"
+    argv = deny_user_namespaces([sys.executable, "-c", code], is_landlock_enforced=False)
+    refusal = subprocess.run(argv, capture_output=True, text=True, check=False).stderr
+    assert "let a program read a hidden file, read a file outside, change its input" in refusal
+    assert not (tmp_path / "ran").exists()
+
+
 @pytest.mark.usefixtures("confinement")
 def test_a_git_filter_that_does_run_gets_nothing(tmp_path, planted_script):
     """Interlock replaces a repository's configuration. This is the defence behind that one."""

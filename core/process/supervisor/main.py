@@ -45,7 +45,7 @@ def _end_run(job: Job) -> None:
     if os.getppid() != job.parent_pid:
         _remove_private_folders(job)
     if not have_all_ended:
-        os.killpg(0, _SIGKILL)
+        os.killpg(os.getpid(), _SIGKILL)
 
 
 def _watch_program(job: Job, parent: int, child_pid: int, listener: int | None) -> int:

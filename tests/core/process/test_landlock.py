@@ -198,11 +198,11 @@ os.mkdir(home + '/b', 0o300)
     assert (finished.out, finished.code) == (b"0o700\n", 1)
 
 
-def test_the_next_process_removes_the_folder_of_a_killed_one_and_no_other(tmp_path):
+def test_the_next_process_removes_the_folder_of_a_killed_one_and_no_other(short_folder):
     opening = "from interlock.core.process.private_folder import open_private_folder as open_folder\n"
     holding = opening + "with open_folder() as folder: print(folder, flush=True); input()"
     options = {
-        "env": {**os.environ, "TMPDIR": str(tmp_path)},
+        "env": {**os.environ, "TMPDIR": str(short_folder)},
         "stdin": subprocess.PIPE,
         "stdout": subprocess.PIPE,
     }
@@ -217,8 +217,26 @@ def test_the_next_process_removes_the_folder_of_a_killed_one_and_no_other(tmp_pa
     killed.communicate()
     assert killed_folder.exists()
     start_holder()[0].communicate("\n")
-    assert list(tmp_path.iterdir()) == [living_folder]
+    assert list(short_folder.iterdir()) == [living_folder]
     living.communicate("\n")
+
+
+def test_a_temporary_folder_with_a_long_path_does_not_break_the_sockets(tmp_path):
+    (long_folder := tmp_path / ("x" * 100)).mkdir()
+    code = "from interlock.core.process import sandbox_problem; print(sandbox_problem())"
+    environment = {**os.environ, "TMPDIR": str(long_folder)}
+    assert subprocess.check_output([sys.executable, "-c", code], env=environment) == b"\n"
+
+
+def test_git_clones_within_the_scratch_folder_and_reaches_the_proxy(chart):
+    """Terraform fetches modules so. The first version of Landlock moves no file between folders."""
+    connections = []
+    proxy = ConnectProxy(PROXY.destinations, lambda connection: connections.append(connection) is None)
+    script = """cd && git init -q a && echo text > a/file && git -C a add file &&
+git -C a -c user.name=a -c user.email=a@example.com commit -qm Start && git clone -q "file://$HOME/a" b && cat b/file
+git ls-remote https://b.localhost/module"""
+    assert run_script(script, chart, proxy=proxy).out == b"text\n"
+    assert [connection.refused for connection in connections] == ["b.localhost:443 is not listed"]
 
 
 def test_no_process_is_left_if_the_supervisor_is_killed(chart):

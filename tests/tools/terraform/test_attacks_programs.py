@@ -33,7 +33,6 @@ def program(folder: Path) -> Path:
     return file
 
 
-@pytest.mark.usefixtures("confinement")
 def test_attack_01_a_provider_in_terraform_d_of_the_repository_never_runs(tmp_path: Path) -> None:
     folder = configuration(tmp_path / "w", NEEDS)
     program(folder / "terraform.d/plugins" / PLACE)
@@ -41,7 +40,6 @@ def test_attack_01_a_provider_in_terraform_d_of_the_repository_never_runs(tmp_pa
     assert IT_RAN not in outcome(folder)
 
 
-@pytest.mark.usefixtures("confinement")
 def test_attack_02_a_provider_in_dot_terraform_of_the_repository_never_runs(tmp_path: Path) -> None:
     folder = configuration(tmp_path / "w", NEEDS)
     file = program(folder / ".terraform/providers" / PLACE)

@@ -29,7 +29,7 @@ main(["review", "--workspace", "w"])
     ("way", "code"), [(signal.SIGINT, 130), (signal.SIGTERM, None), (signal.SIGKILL, -signal.SIGKILL)]
 )
 def test_attack_23_an_ended_plan_leaves_no_process_lock_or_file(
-    tmp_path: Path, way: signal.Signals, code: int | None
+    tmp_path: Path, short_folder: Path, way: signal.Signals, code: int | None
 ) -> None:
     folder, mark = configuration(tmp_path / "w", ""), f"{7_000_000 + os.getpid()}.{int(way)}"
     program, settings = tmp_path / "terraform", tmp_path / "interlock.yaml"
@@ -37,12 +37,11 @@ def test_attack_23_an_ended_plan_leaves_no_process_lock_or_file(
     program.chmod(0o755)
     tmp_path.chmod(0o755)
     settings.write_text(f"terraform: {{binary: {program}, workspaces: {{w: {{path: {folder}}}}}}}\n")
-    (tmp_path / "tmp").mkdir()
     environment = {
         **os.environ,
         "INTERLOCK_CONFIG": str(settings),
         "INTERLOCK_STATE_DIR": str(tmp_path / "state"),
-        "TMPDIR": str(tmp_path / "tmp"),
+        "TMPDIR": str(short_folder),
     }
     command = subprocess.Popen(
         [sys.executable, "-c", ASK], env=environment, stderr=subprocess.PIPE, stdout=subprocess.PIPE
@@ -58,5 +57,5 @@ def test_attack_23_an_ended_plan_leaves_no_process_lock_or_file(
             os.kill(int(left), signal.SIGKILL)
     assert code is None or command.returncode == code
     assert b"Traceback" not in err
-    wait_for(lambda: not any((tmp_path / "tmp").iterdir()), seconds=20)
+    wait_for(lambda: not any(short_folder.iterdir()), seconds=20)
     assert list(folder.iterdir()) == [folder / "main.tf"]

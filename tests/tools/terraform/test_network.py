@@ -221,27 +221,26 @@ held.create_runner().make_plan(held.open_with_network("w", lambda connection: Tr
 @pytest.mark.parametrize("way", [signal.SIGINT, signal.SIGKILL])
 @pytest.mark.usefixtures("confinement")
 def test_an_ended_plan_leaves_neither_process_nor_connection(
-    tmp_path: Path, cloud: Cloud, way: signal.Signals
+    tmp_path: Path, short_folder: Path, cloud: Cloud, way: signal.Signals
 ) -> None:
     folder = protected(tmp_path / "r", state_at(f"https://{cloud.place}/silent"))
     mark = f"w{os.getpid()}-{int(way)}"
     folder = folder.rename(folder.parent / mark)
     commit(folder.parent)
     git(folder, "update-ref", "refs/remotes/origin/main", "HEAD")
-    (tmp_path / "tmp").mkdir()
     workspace = {"root": str(folder.parent), "network": network(cloud)}
     environment = {
         **os.environ,
         "PYTHONPATH": str(Path(__file__).parents[3]),
         "SSL_CERT_FILE": str(cloud.authority),
-        "TMPDIR": str(tmp_path / "tmp"),
+        "TMPDIR": str(short_folder),
     }
     asking = subprocess.Popen(
         [sys.executable, "-c", ASK.format(folder=str(folder), workspace=workspace)], env=environment
     )
     try:
         wait_for(cloud.waiting.is_set)
-        scratch = next((tmp_path / "tmp").glob("*/work"), Path("/tmp/work")).parent
+        scratch = next(short_folder.glob("*/work"), Path("/tmp/work")).parent
         folder_argument = f"-chdir={scratch}/work/{mark}"
         assert list_process_ids(folder_argument)
         asking.send_signal(way)
@@ -250,7 +249,7 @@ def test_an_ended_plan_leaves_neither_process_nor_connection(
         assert cloud.gone.wait(timeout=20)
     finally:
         asking.kill()
-    wait_for(lambda: not any((tmp_path / "tmp").iterdir()), seconds=20)
+    wait_for(lambda: not any(short_folder.iterdir()), seconds=20)
 
 
 @pytest.mark.parametrize(
