@@ -63,11 +63,11 @@ def test_a_private_module_and_those_that_it_calls_are_planned(engine: str, tmp_p
     assert after == {"x": ".terraform/modules/m/a", "b": {"inner": {"x": "of-the-inner"}}}
 
 
-@pytest.mark.sandbox
+@pytest.mark.usefixtures("confinement")
 def test_attack_no_program_in_the_sandbox_gets_the_credential_of_a_module(tmp_path: Path, git: Git) -> None:
     """In place of Terraform runs a program that prints all that it can see. The clone has a login too, and links to it."""
     spy = tmp_path / "terraform"
-    spy.write_text("#!/bin/sh\nenv\nfind -L /tmp/work /tmp/cli.tfrc -type f -exec cat {} +\nexit 0\n")
+    spy.write_text("#!/bin/sh\nenv\nfind -L ~/work ~/cli.tfrc -type f -exec cat {} +\nexit 0\n")
     spy.chmod(0o755)
     tmp_path.chmod(0o755)
     folder = configuration(tmp_path / "w", call(f"git::{git[1]}/ops/inner.git"))

@@ -184,11 +184,11 @@ def test_attack_code_cannot_point_the_credential_at_another_state(
     )
 
 
-@pytest.mark.sandbox
+@pytest.mark.usefixtures("confinement")
 def test_attack_no_program_in_the_sandbox_gets_the_credential_of_the_state(tmp_path: Path) -> None:
     """In place of Terraform runs a program that prints all that it can see."""
     spy = tmp_path / "terraform"
-    spy.write_text("#!/bin/sh\nenv\nfind /tmp/work /tmp/state /tmp/cli.tfrc -type f -exec cat {} +\n")
+    spy.write_text("#!/bin/sh\nenv\nfind ~/work ~/state ~/cli.tfrc -type f -exec cat {} +\n")
     spy.chmod(0o755)
     tmp_path.chmod(0o755)
     folder = configuration(tmp_path / "w", PLAIN)
