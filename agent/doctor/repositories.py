@@ -11,7 +11,7 @@ from pathlib import Path
 
 from interlock.agent.doctor.abilities import Ability
 from interlock.agent.doctor.plans import PlanProbe
-from interlock.agent.health import Health
+from interlock.agent.health import Health, State
 from interlock.core.errors import InterlockError
 from interlock.core.process import sandbox_problem
 from interlock.index.git import repository_of
@@ -44,7 +44,7 @@ def check_repositories(library: KnowledgeBase, plan_probe: PlanProbe) -> Iterato
 
 
 def _summarize_abilities(name: str, abilities: Sequence[Ability]) -> Health:
-    state = "warn" if any(ability.is_problem for ability in abilities) else "ok"
+    state: State = "warn" if any(ability.is_problem for ability in abilities) else "ok"
     detail = "; ".join(ability.summary for ability in abilities)
     remedies = dict.fromkeys(ability.remedy for ability in abilities if ability.remedy)
     return Health("repository", state, f"{name}: {detail}", "; ".join(remedies))

@@ -53,7 +53,7 @@ class Call:
         os.set_blocking(source, not flags & os.O_NONBLOCK)
         mode = 0 if replaced is None else _REPLACE_FLAG
         request = struct.pack("=QIIII", self._id, mode, source, replaced or 0, flags & os.O_CLOEXEC)
-        return fcntl.ioctl(self._listener, _ADD_DESCRIPTOR, bytearray(request))
+        return int(fcntl.ioctl(self._listener, _ADD_DESCRIPTOR, bytearray(request)))
 
     def respond(self, result: int | None, error_number: int = 0) -> None:
         """End the call with a result or an error. With None, the kernel makes the call as it was asked."""
