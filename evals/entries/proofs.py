@@ -127,6 +127,12 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "install-planner",
+        "In the lab, from Slack's stand-in: history, values, a plan with the AWS provider and a draft; then a killed planner",
+        "evals.install.planner",
+    ),
+    Entry(
+        "proof",
         "install-outages",
         "In the lab, twenty askers through a killed replica, an upgrade and a database outage; then a restore",
         "evals.install.outages",

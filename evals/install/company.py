@@ -24,7 +24,7 @@ APPROVALS = "https://approvals.ops.example.com"
 TEAM = "Without init"
 TRAEFIK = "traefik=3.7.1"
 _DATABASE = ("-n", "database")
-_NAMES = ("interlock.ops", "approvals.ops", "id", "models", "git")
+_NAMES = ("interlock.ops", "approvals.ops", "id", "models", "git", "aws", "providers")
 CERTIFICATES = """
 key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 7'
 openssl req -x509 $key -subj /CN=company -keyout ca.key -out ca.crt -addext keyUsage=keyCertSign

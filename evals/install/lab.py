@@ -88,10 +88,10 @@ class Lab:
                 os.killpg(process.pid, signal.SIGKILL)
             process.wait()
 
-    def load_image(self) -> None:
+    def load_image(self, *build_options: str) -> None:
         """Build the image of this checkout, and give it to the node under the page's names."""
         report("building the image")
-        self.kit("load.sh", self.kit("interlock.sh").strip())
+        self.kit("load.sh", self.kit("interlock.sh", *build_options).strip())
         self.kit("in.sh", "ctr", "-n", "k8s.io", "images", "tag", "--force", BUILT, *IMAGES)
 
     def is_right(self, brief: str) -> bool:

@@ -1,9 +1,9 @@
 #!/bin/bash
 # Builds the Containerfile with buildah.sh into an archive for load.sh, and prints its path.
-# usage: interlock.sh
+# usage: interlock.sh [OPTION OF THE BUILD...]
 . "$(dirname "$0")/common.sh"
 image=$REGISTRY/interlock:lab archive=$LAB/images/interlock.tar
-"$KIT/buildah.sh" build --tag "$image" "$KIT/../../.." >&2
+"$KIT/buildah.sh" build --tag "$image" "$@" "$KIT/../../.." >&2
 mkdir -p "$LAB/images"
 
 # Buildah compresses the layers of an OCI archive, which takes longer than the build. Those of Docker's format it does not.
