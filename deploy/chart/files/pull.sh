@@ -1,6 +1,6 @@
 # Keeps a clone of one ref in the current folder: pull.sh URL REF SECONDS HISTORY_MB
 # This container is the sandbox of git: it has the repository's token and that folder, and nothing else of the pod.
-# A symbolic link that could leave the folder stays a plain file, so that a page cannot point at a file of the chat's container.
+# A symbolic link that could leave the folder is left out, so that a page cannot point at a file of the chat's container.
 url=$1 ref=$2 seconds=$3 history_mb=$4
 export GIT_DIR="$PWD/.git" GIT_WORK_TREE="$PWD" GIT_TERMINAL_PROMPT=0 GIT_ALLOW_PROTOCOL=https
 trap 'exit 0' TERM
@@ -57,28 +57,52 @@ fetch_history() {
   fi
 }
 
-# Accepts `../` only at the start and no higher than the folder, and then only names. A chain of such links stays inside too.
+# Accepts `..` only out of a real folder below the top, and never after a link. A chain of such links stays inside too.
 is_link_inside() {
-  folder=$(dirname "./$1") rest=$2/
-  while [ "${rest#../}" != "$rest" ]; do
-    [ "$folder" != . ] || return 1
-    folder=$(dirname "$folder") rest=${rest#../}
+  folder=$(dirname "./$1") rest=$2/ is_real_folder=true
+  case $rest in /*) return 1 ;; esac
+  while [ -n "$rest" ]; do
+    step=${rest%%/*} rest=${rest#*/}
+    case $step in
+      '' | .) ;;
+      .git) return 1 ;;
+      ..)
+        if ! $is_real_folder || [ "$folder" = . ]; then return 1; fi
+        folder=${folder%/*}
+        ;;
+      *)
+        folder=$folder/$step
+        if [ -L "$folder" ] || [ ! -d "$folder" ]; then is_real_folder=false; fi
+        ;;
+    esac
   done
-  case /$rest in //* | */../* | */.git/*) return 1 ;; esac
 }
 
+# Git writes each link as a file that holds its target. No such file may stay, because it would be read as content.
 restore_links() {
   git -c core.quotePath=false ls-files --stage | sed -n 's/^120000 [^\t]*\t\([^"]\)/\1/p' | while IFS= read -r link; do
     if [ -f "./$link" ] && [ ! -L "./$link" ] && target=$(cat "./$link") && is_link_inside "$link" "$target"; then
       ln -sfT -- "$target" "./$link"
     fi
   done
+  # shellcheck disable=SC2016
+  git ls-files --stage -z | tr '\n\0' '\0\n' | sed -n 's/^120000 [^\t]*\t/.\//p' | tr '\n\0' '\0\n' |
+    xargs -0 sh -c 'for link; do [ -L "$link" ] || rm -f "$link"; done' sh
   git update-index -q --refresh > /dev/null
+}
+
+# A folder that a link passes through can be a link in the next commit, so such links are judged again.
+remove_links_through_folders() {
+  find . -path ./.git -prune -o -type l -exec sh -c '
+    for link; do
+      if readlink "$link" | grep -Eq "([^./]|\.\.\.)\.*/(.*/)?\.\.(/|$)"; then rm -f "$link"; fi
+    done' sh {} +
 }
 
 check_out_commit() {
   commit=$(git rev-parse --verify "$local_ref^{commit}") || return 1
   [ "$commit $branch" != "$checked_out" ] || return 0
+  remove_links_through_folders
   git checkout --quiet --force -B "$branch" "$commit" || return 1
   restore_links
   checked_out="$commit $branch"

@@ -121,11 +121,14 @@ def test_a_history_that_is_too_large_leaves_the_newest_files(origin: Origin) -> 
 
 def test_only_a_link_that_stays_inside_the_clone_is_a_link(origin: Origin) -> None:
     inner_links = {"envs/prod/shared.tf": "../../shared.tf", "envs/prod/top": "../..", "-same": "./shared.tf"}
+    inner_links |= {"envs/prod/dot": "./../../shared.tf", "envs/back": "prod/..//.././shared.tf"}
     outer_links = {
         "absolute": "/etc/hostname",
         "envs/above": "../../log",
         "chained": "envs/prod/top/../log",
         "config": ".git/config",
+        "envs/dot": "./.././../log",
+        'quoted"\nname': "/etc/hostname",
     }
     (origin.folder / "envs/prod").mkdir(parents=True)
     for name, target in (inner_links | outer_links).items():
@@ -134,7 +137,19 @@ def test_only_a_link_that_stays_inside_the_clone_is_a_link(origin: Origin) -> No
     with origin.pull("main") as clone:
         origin.wait_for_log(origin.commit_file("a"))
         assert all((clone / name).readlink() == Path(target) for name, target in inner_links.items())
-        assert not any((clone / name).is_symlink() for name in outer_links)
+        assert not any(os.path.lexists(clone / name) for name in outer_links)
+
+
+def test_a_link_is_removed_when_a_folder_on_its_way_becomes_a_link(origin: Origin) -> None:
+    (origin.folder / "through").symlink_to("folder/../log")
+    origin.commit_file("folder/a")
+    with origin.pull("main") as clone:
+        assert (clone / "through").is_symlink()
+        run_git(origin.folder, "rm", "--quiet", "-r", "folder")
+        (origin.folder / "folder").symlink_to(".")
+        origin.wait_for_log(origin.commit_file("b"))
+        assert (clone / "folder").is_symlink()
+        assert not os.path.lexists(clone / "through")
 
 
 def test_a_restarted_container_goes_on_despite_a_lock_that_was_left(origin: Origin) -> None:

@@ -10,6 +10,7 @@ This module does not control who may move the ref in this clone.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from posixpath import dirname, join, normpath
@@ -109,5 +110,6 @@ def _iter_git_tree_entries(
 
 def _read_verified_symlink_target(path: Path, expected_hash: str) -> str:
     """Return the target of a symlink if it matches the hash in Git, or else ''."""
-    target = str(path.readlink()) if path.is_symlink() else ""
-    return target if has_blob_id(target.encode(), expected_hash) else ""
+    # `Path.readlink` would drop `./` and double slashes, which Git hashes.
+    target = os.readlink(path) if path.is_symlink() else ""  # noqa: PTH115
+    return target if has_blob_id(os.fsencode(target), expected_hash) else ""
