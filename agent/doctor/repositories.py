@@ -14,12 +14,14 @@ from interlock.agent.doctor.plans import PlanProbe
 from interlock.agent.health import Health, State
 from interlock.core.errors import InterlockError
 from interlock.core.process import sandbox_problem
+from interlock.core.text.wording import join_first_names
 from interlock.index.git import repository_of
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.trees import Tree, iter_source_trees
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.rendering.missing_inputs import select_missing_inputs
 
 _MAX_SAMPLES = 3
 """How many units of one deployer are tried, because a single unit can be broken by itself."""
@@ -52,6 +54,8 @@ def _summarize_abilities(name: str, abilities: Sequence[Ability]) -> Health:
 
 def _probe_repository(tree: Tree, folder: Path, plan_probe: PlanProbe) -> Iterator[Ability]:
     evaluator = tree.evaluator
+    if evaluator.missing_paths:
+        yield _describe_missing_paths(evaluator)
     samples = _choose_samples(evaluator)
     if not samples:
         yield Ability("values and previews are not tried: it has no chart, overlay, manifest or root module")
@@ -62,6 +66,23 @@ def _probe_repository(tree: Tree, folder: Path, plan_probe: PlanProbe) -> Iterat
     yield _probe_previews(evaluator, samples, plan_probe)
     if evaluator.terraform_targets:
         yield plan_probe.probe_folder(folder)
+
+
+def _describe_missing_paths(evaluator: Evaluator) -> Ability:
+    """Name the submodules and links that the clone lacks. They are a problem only if a unit can read them."""
+    names = join_first_names([f"{missing.path}: {missing.kind}" for missing in evaluator.missing_paths])
+    readers = dict.fromkeys(
+        _describe_target(target)
+        for target in evaluator.top_targets
+        if select_missing_inputs(evaluator.files, target, evaluator.missing_paths)
+    )
+    if not readers:
+        return Ability(f"some paths are not read, and no unit names them ({names})")
+    return Ability(
+        f"results are incomplete for {join_first_names(list(readers))} ({names})",
+        is_problem=True,
+        remedy="run `git submodule update --init`; with Helm, commit the files in place of the submodule or link",
+    )
 
 
 def _choose_samples(evaluator: Evaluator) -> list[Target]:

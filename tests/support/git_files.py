@@ -21,3 +21,10 @@ def commit_files(folder, files, message="Change files"):
     run_git(folder, "init", "-q", "-b", "main")
     run_git(folder, "add", "-A")
     run_git(folder, "commit", "-q", "-m", message)
+
+
+def commit_unfetched_submodule(folder, path):
+    """Add a submodule as a clone without `--recurse-submodules` has it: as an empty folder."""
+    (folder / path).mkdir(parents=True)
+    run_git(folder, "update-index", "--add", "--cacheinfo", f"160000,{'1' * 40},{path}")
+    run_git(folder, "commit", "-q", "-m", "Add a submodule")

@@ -16,8 +16,10 @@ from posixpath import join
 from weakref import WeakKeyDictionary
 
 from interlock.core.formats.file_tree import Files, FileTree, list_folder_files
+from interlock.core.formats.missing_paths import MissingPath, move_missing_paths
 from interlock.index.code.redacted_files import RedactedFileCache
 from interlock.index.folder import MAX_FILES
+from interlock.index.git.missing_paths import find_missing_paths
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.repositories import NamedSource
 from interlock.tools.rendering.evaluator import Evaluator
@@ -51,10 +53,14 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
     earlier_trees = _LATEST_TREES.setdefault(library.open_file_cache(named.source), {})
     real_paths = map_linked_paths(named.source.path.resolve(), files.texts)
     for name, source_paths in split_into_repositories(named, real_paths).items():
+        missing_paths = _find_shared_missing_paths(named, name)
+        for missing in missing_paths:
+            source_paths.pop(missing.path, None)  # Git can write a link as a file that holds its target
         texts = {path: files.texts[real_path] for path, real_path in source_paths.items()}
-        if name not in earlier_trees:
+        if name not in earlier_trees or earlier_trees[name][1].missing_paths != missing_paths:
             is_hidden = partial(is_path_hidden, named, name)
-            evaluator = Evaluator(texts, cache=library.open_result_cache(named.source), is_hidden=is_hidden)
+            cache = library.open_result_cache(named.source)
+            evaluator = Evaluator(texts, cache=cache, is_hidden=is_hidden, missing_paths=missing_paths)
         else:
             old_texts, evaluator = earlier_trees[name]
             if old_texts != texts:
@@ -62,6 +68,14 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
                 evaluator = evaluator.apply_changes({path: texts.get(path) for path in changed_paths})
         earlier_trees[name] = (texts, evaluator)
         yield Tree(name, named, source_paths, files.texts, evaluator)
+
+
+def _find_shared_missing_paths(named: NamedSource, repository_name: str) -> tuple[MissingPath, ...]:
+    """Return the missing submodules and links of a repository, without those that the source excludes."""
+    clone = repository_name.removeprefix(named.name).lstrip("/")
+    missing_paths = find_missing_paths(named.source.path / clone)
+    shared_paths = (missing for missing in missing_paths if named.source.holds(join(clone, missing.path)))
+    return move_missing_paths(shared_paths, new_folder=named.source.inside)
 
 
 def is_path_hidden(named: NamedSource, repository_name: str, path: str) -> bool:

@@ -17,7 +17,8 @@ from typing import TypeVar
 
 from interlock.core.errors import BadInput, InterlockError, Unreachable
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
-from interlock.core.formats.file_tree import Files, FileTree, ReadResults
+from interlock.core.formats.file_tree import Files, FileTree, ReadResults, is_in_folder
+from interlock.core.formats.missing_paths import MissingPath
 from interlock.core.progress import report_progress
 from interlock.index.code.cache_file import CacheFolder
 from interlock.tools.rendering.ansible.discovery import find_ansible_targets
@@ -32,6 +33,7 @@ from interlock.tools.rendering.basis.unknowns import prepare_redacted_file
 from interlock.tools.rendering.kubernetes.discovery import find_kubernetes_targets
 from interlock.tools.rendering.kubernetes.gitops import add_gitops_children
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
+from interlock.tools.rendering.missing_inputs import select_missing_inputs
 from interlock.tools.rendering.terraform.roots import find_terraform_targets
 from interlock.tools.rendering.terraform.terragrunt import find_terragrunt_targets
 
@@ -46,7 +48,7 @@ class Evaluator:
     """One tree of files, with the results computed so far. Creating it runs no program.
 
     A result is kept with what was read for it, which tells whether it holds after a change. `redact` is applied to a file when a target first reads it. Pass a `cache` only if the files are redacted,
-    before or by `redact`.
+    before or by `redact`. A target that can read one of `missing_paths` is incomplete.
     """
 
     def __init__(
@@ -56,11 +58,16 @@ class Evaluator:
         redact: Callable[[str, bytes], bytes] | None = None,
         cache: CacheFolder | None = None,
         is_hidden: Callable[[str], bool] = lambda _path: False,
+        missing_paths: Sequence[MissingPath] = (),
     ) -> None:
         def prepare_file(path: str, content: bytes) -> bytes:
             return prepare_redacted_file(path, redact(path, content) if redact else content)
 
-        self.files = FileTree(files, prepare_file, is_hidden)
+        def is_left_out(path: str) -> bool:
+            return is_hidden(path) or any(is_in_folder(path, missing.path) for missing in missing_paths)
+
+        self.files = FileTree(files, prepare_file, is_left_out)
+        self.missing_paths = missing_paths
         self._cache = cache
         self._discoveries: _Results[_Finder, Sequence[Target]] = {}
         self._renderings: _Results[str, Evaluation] = {}
@@ -172,6 +179,9 @@ class Evaluator:
             )
         except RecursionError:
             evaluation = Evaluation(notes=("not evaluated: it is nested too deeply",), is_complete=False)
+        if missing_inputs := select_missing_inputs(view, target, self.missing_paths):
+            missing_notes = (f"not read: {missing}" for missing in missing_inputs)
+            evaluation = replace(evaluation, notes=(*evaluation.notes, *missing_notes), is_complete=False)
         notes = tuple(dict.fromkeys((*target.notes, *evaluation.notes)))
         entry = (replace(evaluation, notes=notes), view.results)
         return self._evaluations.setdefault(target.fingerprint, entry)[0]

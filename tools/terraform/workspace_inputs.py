@@ -19,6 +19,7 @@ from interlock.core.text.wording import format_name_list
 from interlock.tools.terraform.code.file_reads import find_file_reads
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER, FETCHED_SANDBOX_PATH, build_module_tree
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
+from interlock.tools.terraform.missing_inputs import list_missing_input_gaps
 from interlock.tools.terraform.modules.fetcher import ModuleFetcher
 from interlock.tools.terraform.run.inputs import is_plan_input_file
 from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings
@@ -138,7 +139,10 @@ def fetch_workspace_modules(
 
 
 def add_gaps_for_unseen_files(workspace: Workspace) -> Workspace:
-    """Return the workspace with a gap for each path that its code reads and that the sandbox lacks."""
+    """Return the workspace with a gap for each path that its code reads and that the sandbox lacks.
+
+    Raises BadInput if a module is in a submodule, or behind a link, that the clone lacks.
+    """
     job = workspace.job
     files = job.inputs.files
     variable_files = [
@@ -150,7 +154,7 @@ def add_gaps_for_unseen_files(workspace: Workspace) -> Workspace:
         for name, value in (job.environment or {}).items()
         if value.startswith("../")
     }
-    gaps = list(workspace.gaps)
+    gaps = [*workspace.gaps, *list_missing_input_gaps(workspace)]
     for folder in dict.fromkeys((job.folder, job.code)):
         tree = build_module_tree(files, folder, job.inputs.links, job.variables)
         for read in find_file_reads(files, tree, variable_files, variables):

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from posixpath import join, normpath
+from posixpath import join, normpath, relpath
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
@@ -202,6 +202,7 @@ class Workspaces:
         name a missing path, or more data than may be copied. Raises NotServed if the workspace has a saved
         plan but no code.
         """
+        from interlock.tools.terraform.missing_inputs import require_paths_in_clone
         from interlock.tools.terraform.run.inputs import read_plan_input_files
         from interlock.tools.terraform.run.model import TerraformRun
 
@@ -212,6 +213,9 @@ class Workspaces:
             )
         folder = Path(workspace_settings.path).resolve()
         root = Path(workspace_settings.root).resolve() if workspace_settings.root else folder
+        if folder.is_relative_to(root):
+            named_paths = [folder, *(folder / file for file in workspace_settings.var_files)]
+            require_paths_in_clone(name, root, [relpath(path, root) for path in named_paths])
         if not folder.is_dir() or not folder.is_relative_to(root):
             raise BadInput(f"terraform.workspaces.{name}.path is no folder below its root")
         relative_folder = "" if folder == root else folder.relative_to(root).as_posix()
@@ -223,7 +227,7 @@ class Workspaces:
         ]:
             raise BadInput(
                 f"terraform.workspaces.{name}.var_files names {missing_var_files[0]}, which is not in {root}",
-                hint="it is named from `path`, and has to be below `root`",
+                hint="it is named from `path`, and has to be below `root`. The chart's clones have only the files that were pushed",
             )
         job = TerraformRun.from_settings(
             self.resolve_workspace_name(name), workspace_settings, inputs, relative_folder

@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 
 from interlock.core.drafts.preview import ChangePreview, FileDiff, TerraformCheck, UnitEffect
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.missing_paths import MissingPath
 from interlock.core.progress import report_progress
 from interlock.index.chunks import RedactText
 from interlock.index.code.cache_file import CacheFolder
@@ -105,6 +106,7 @@ class TreeComparison:
         redact: RedactText,
         cache: CacheFolder | None = None,
         is_hidden: Callable[[str], bool] = lambda _path: False,
+        missing_paths: Sequence[MissingPath] = (),
     ) -> TreeComparison:
         """Compare two trees of unredacted files. Only the files that an affected target reads are redacted.
 
@@ -126,7 +128,13 @@ class TreeComparison:
         readable_texts = {path: text for path, text in texts.items() if text is not None}
         new_texts = {file.path: extract_file_text(file.path, file.after) for file in changes}
         return cls(
-            Evaluator(readable_texts, redact=redact_text, cache=cache, is_hidden=is_hidden),
+            Evaluator(
+                readable_texts,
+                redact=redact_text,
+                cache=cache,
+                is_hidden=is_hidden,
+                missing_paths=missing_paths,
+            ),
             changes,
             redact,
             new_texts=new_texts,

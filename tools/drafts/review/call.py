@@ -49,7 +49,12 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
     trees = read_changed_trees(repository, repository.git, commits)
     cache = library.open_result_cache(repository.named.source)
     comparison = TreeComparison.from_trees(
-        trees.before, trees.after, repository.redact, cache, repository.is_hidden
+        trees.before,
+        trees.after,
+        repository.redact,
+        cache,
+        repository.is_hidden,
+        missing_paths=trees.missing_paths,
     )
     preview = comparison.build_preview(
         workspaces=context.get_backend(Workspaces),

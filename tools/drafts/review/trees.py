@@ -8,7 +8,13 @@ from dataclasses import dataclass
 from posixpath import dirname, join, normpath
 
 from interlock.core.errors import BadInput
-from interlock.core.formats.file_tree import Files
+from interlock.core.formats.file_tree import Files, is_in_folder, join_repository_path
+from interlock.core.formats.missing_paths import (
+    UNFETCHED_SUBMODULE,
+    UNRESTORED_LINK,
+    MissingPath,
+    add_linked_paths,
+)
 from interlock.core.text.wording import format_count
 from interlock.index.folder import walk_source_files
 from interlock.index.formats import find_file_refusal_reason
@@ -21,6 +27,7 @@ from interlock.tools.drafts.review.ranges import CommitRange
 
 MAX_CHANGED_FILES = 1_000
 _MAX_TREE_BYTES = 200_000_000
+_SUBMODULE_MODE = "160000"
 _LINK_MODE = "120000"
 
 
@@ -31,6 +38,7 @@ class ChangedTrees:
     before: Files
     after: Files
     gaps: tuple[str, ...]
+    missing_paths: tuple[MissingPath, ...] = ()
 
 
 @dataclass(repr=False)
@@ -59,7 +67,25 @@ def read_changed_trees(repository: DraftRepository, git: Repository, commits: Co
         gaps.append(
             f"{format_count(len(unread_paths), 'changed path')}: not shared, too large or a submodule"
         )
-    return ChangedTrees(_follow_links(before), _follow_links(after), tuple(gaps))
+    missing_paths = _list_missing_paths(repository, after)
+    return ChangedTrees(_follow_links(before), _follow_links(after), tuple(gaps), missing_paths)
+
+
+def _list_missing_paths(repository: DraftRepository, tree: _Tree) -> tuple[MissingPath, ...]:
+    """Return the submodules, whose files no commit holds, and the links that leave the repository."""
+    missing_paths = [
+        MissingPath(path, UNFETCHED_SUBMODULE)
+        for path, entry in tree.unread.items()
+        if entry and entry.mode == _SUBMODULE_MODE and not repository.is_hidden(path)
+    ]
+    inner_links = {}
+    for path, target in tree.links.items():
+        target_path = join_repository_path(dirname(path), target)
+        if target.startswith("/") or is_in_folder(target_path, ".."):
+            missing_paths.append(MissingPath(path, UNRESTORED_LINK))
+        else:
+            inner_links[path] = target_path
+    return tuple(add_linked_paths(missing_paths, inner_links))
 
 
 def _read_commit(

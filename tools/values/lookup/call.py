@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 
 from interlock.core.errors import UnknownName
 from interlock.core.evidence.model import FileLocator
+from interlock.core.text.wording import join_first_names
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import add_source_locators
 from interlock.tools.knowledge.trees import Tree, iter_trees
@@ -47,6 +48,8 @@ def look_up_values(args: IacValuesArgs, context: Context) -> TypedResult[ValuesR
         lookup.compare_settings(LiveReader(context, args.live_cluster))
     else:
         lookup.list_environments()
+    if not lookup.report.total:
+        lookup.limits += _describe_unsearched_paths(trees)
     return TypedResult(
         kind="report",
         subject="",
@@ -56,6 +59,12 @@ def look_up_values(args: IacValuesArgs, context: Context) -> TypedResult[ValuesR
         summary=f"{lookup.report.total} settings",
         says_none_found=not lookup.report.total,
     )
+
+
+def _describe_unsearched_paths(trees: Sequence[Tree]) -> list[str]:
+    """A unit or a setting that was not found may be in a submodule."""
+    descriptions = [f"{tree.name}/{missing}" for tree in trees for missing in tree.evaluator.missing_paths]
+    return [f"not searched: {join_first_names(descriptions)}"] if descriptions else []
 
 
 class _Lookup:

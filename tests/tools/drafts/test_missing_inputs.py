@@ -1,0 +1,79 @@
+"""Values, previews and reviews name the submodules and links that a unit can read and the clone lacks."""
+
+from __future__ import annotations
+
+import pytest
+
+from interlock.core.redaction import Redactor
+from interlock.tools.drafts.report import DraftReport
+from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.trees import iter_trees
+from tests.support.draft_previews import CHART, CONFIG_MAP
+from tests.support.git_files import commit_files, commit_unfetched_submodule
+from tests.tools.drafts.conftest import build_edit
+from tests.tools.values.conftest import programs  # noqa: F401
+
+pytestmark = pytest.mark.system
+CODE = 'resource "terraform_data" "db" {\n  input = "small"\n}\n'
+READING_CODE = CODE + 'locals { names = fileset("../vendor/mods", "*.json") }\n'
+NOTE = "not read: vendor/mods is a Git submodule that is not fetched"
+
+
+def open_library(repository):
+    return KnowledgeBase([KnowledgeSource(repository)], clean=Redactor().clean_text, rules="test")
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"prod/main.tf": READING_CODE},
+        {"prod/main.tf": 'module "a" {\n  source = "../vendor/mods"\n}\n'},
+        {"prod/terragrunt.hcl": 'terraform {\n  source = "../vendor/mods//db"\n}\n'},
+        {"prod/kustomization.yaml": "resources: [../vendor/mods/base]\n"},
+        {
+            "vendor/Chart.yaml": CHART,
+            "vendor/values.yaml": "a: 1\n",
+            "vendor/templates/a.yaml": CONFIG_MAP % "1",
+        },
+    ],
+)
+def test_only_a_unit_that_can_read_a_submodule_is_incomplete(repository, files):
+    commit_files(repository, files | {"other/main.tf": CODE})
+    commit_unfetched_submodule(repository, "vendor/mods")
+    (tree,) = iter_trees(open_library(repository))
+    assert len(tree.evaluator.top_targets) == 2
+    for target in tree.evaluator.top_targets:
+        evaluation = tree.evaluator.evaluate_target(target)
+        assert evaluation.is_complete == (target.folder == "other")
+        assert (NOTE in evaluation.notes) == (target.folder != "other")
+
+
+def test_a_value_that_is_not_found_may_be_in_a_submodule(calls, repository):
+    commit_files(repository, {"prod/main.tf": CODE})
+    commit_unfetched_submodule(repository, "vendor/mods")
+    runner = calls(open_library(repository))
+    assert "submodule" in " ".join(runner.call_tool("iac_values", {"setting": "replicas"}).limits)
+    assert "submodule" not in " ".join(runner.call_tool("iac_values", {"setting": "input"}).limits)
+
+
+def test_the_target_of_a_link_is_never_stated_as_a_value(repository):
+    link = repository / "prod/size.txt"
+    link.parent.mkdir(parents=True)
+    link.symlink_to("../shared/size.txt")
+    commit_files(repository, {"prod/main.tf": 'locals { size = file("${path.module}/size.txt") }\n'})
+    link.unlink()
+    link.write_text("../shared/size.txt")
+    (tree,) = iter_trees(open_library(repository))
+    evaluation = tree.evaluator.evaluate_target(tree.evaluator.top_targets[0])
+    assert not evaluation.is_complete
+    assert not any(setting.is_known for setting in evaluation.settings)
+
+
+def test_a_preview_and_a_review_name_the_submodule(calls, repository):
+    commit_files(repository, {"prod/main.tf": READING_CODE})
+    commit_unfetched_submodule(repository, "vendor/mods")
+    runner = calls(open_library(repository))
+    draft = {"title": "Grow", "edits": [build_edit("prod/main.tf", "small", "large")]}
+    assert NOTE in " ".join(runner.call_tool("iac_draft", draft).parse_data(DraftReport).preview.gaps)
+    (repository / "prod/main.tf").write_text(READING_CODE.replace("small", "large"))
+    assert NOTE in str(runner.call_tool("iac_review", {}).data)

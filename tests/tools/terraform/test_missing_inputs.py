@@ -1,0 +1,106 @@
+"""A submodule or a link that the clone lacks is a gap of the plans that can read it."""
+
+from __future__ import annotations
+
+import pytest
+
+from interlock.core.errors import BadInput
+from interlock.tools.terraform.run.inputs import read_plan_input_files
+from interlock.tools.terraform.run.protected_code import require_code_matches_protected_ref
+from interlock.tools.terraform.settings import TerraformSettings
+from interlock.tools.terraform.workspaces import Workspaces
+from tests.support.git_files import commit_files, commit_unfetched_submodule
+
+pytestmark = pytest.mark.sandbox
+READING_CODE = 'locals { a = fileset("${path.module}/../vendor/mods/policies", "*.json") }'
+
+
+def list_gaps(root, folder="prod", var_files=()):
+    workspace = {"path": str(root / folder), "root": str(root), "var_files": list(var_files)}
+    settings = TerraformSettings(workspaces={"prod": workspace})
+    return Workspaces(settings, {}).open_workspace("prod").gaps
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"prod/main.tf": READING_CODE},
+        {"prod/main.tf": 'locals { a = fileset("..", "**/*.json") }'},
+        {"prod/main.tf": 'locals {\n top = "../vendor"\n a = try(file("${local.top}/mods/a"), "")\n}'},
+        {"prod/main.tf": 'data "archive_file" "a" { source_dir = "${path.module}/../vendor" }'},
+        {"prod/main.tf": 'module "a" { source = "../child" }', "child/main.tf": READING_CODE},
+        {
+            "prod/terragrunt.hcl": 'include "root" { path = find_in_parent_folders("root.hcl") }',
+            "root.hcl": 'inputs = { a = try(file("${get_repo_root()}/vendor/mods/a"), "") }',
+        },
+    ],
+)
+def test_a_submodule_that_the_code_can_read_is_a_gap_until_it_is_fetched(tmp_path, files):
+    commit_files(tmp_path, files)
+    commit_unfetched_submodule(tmp_path, "vendor/mods")
+    (gap,) = list_gaps(tmp_path)
+    assert "vendor/mods" in gap
+    assert "submodule" in gap
+    (tmp_path / "vendor/mods/a").touch()
+    assert list_gaps(tmp_path) == ()
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "# see ../vendor/mods",
+        'locals { a = fileset(path.module, "**") }',
+        'locals { a = fileset("..", "*.json") }',
+        'locals { a = file("../vendor/mods2/a") }',
+        'locals { a = "${var.a}/${var.b}" }',
+    ],
+)
+def test_a_submodule_that_the_code_cannot_read_is_no_gap(tmp_path, code):
+    commit_files(tmp_path, {"prod/main.tf": code, "other/main.tf": READING_CODE})
+    commit_unfetched_submodule(tmp_path, "vendor/mods")
+    assert list_gaps(tmp_path) == ()
+
+
+@pytest.mark.parametrize("target", ["../vendor", "../vendor/mods/policies"])
+def test_a_submodule_behind_a_link_is_a_gap(tmp_path, target):
+    (tmp_path / "prod").mkdir()
+    (tmp_path / "prod/shared").symlink_to(target)
+    commit_files(tmp_path, {"prod/main.tf": 'locals { a = fileset("shared", "**") }'})
+    commit_unfetched_submodule(tmp_path, "vendor/mods")
+    (gap,) = list_gaps(tmp_path)
+    assert "a link to vendor/mods" in gap
+
+
+@pytest.mark.parametrize(
+    "options",
+    [{}, {"folder": "vendor/mods/prod"}, {"folder": "empty", "var_files": ["../vendor/mods/a.tfvars"]}],
+)
+def test_the_refusal_of_code_in_a_submodule_names_the_submodule(tmp_path, options):
+    commit_files(tmp_path, {"prod/main.tf": 'module "a" { source = "../vendor/mods" }', "empty/main.tf": ""})
+    commit_unfetched_submodule(tmp_path, "vendor/mods")
+    with pytest.raises(BadInput, match="vendor/mods, which is a Git submodule"):
+        list_gaps(tmp_path, **options)
+
+
+@pytest.mark.parametrize("name", ["size.txt", "terraform.tfvars", "shared.tf"])
+@pytest.mark.parametrize("is_plain_file", [True, False])
+def test_a_link_that_was_not_restored_is_a_gap(tmp_path, name, is_plain_file):
+    link = tmp_path / "prod" / name
+    link.parent.mkdir()
+    link.symlink_to("../../outside")
+    commit_files(tmp_path, {"prod/main.tf": 'locals { a = try(file("size.txt"), "small") }'})
+    link.unlink()
+    if is_plain_file:
+        link.write_text("../../outside")
+    (gap,) = list_gaps(tmp_path)
+    assert f"prod/{name}" in gap
+    assert "symbolic link" in gap
+
+
+@pytest.mark.parametrize("target", ["./../shared/size.txt", "..//shared/./size.txt", "../shared/"])
+def test_a_link_matches_its_protected_ref_however_it_is_spelled(tmp_path, target):
+    (tmp_path / "prod").mkdir()
+    (tmp_path / "prod/link").symlink_to(target)
+    commit_files(tmp_path, {"shared/size.txt": "large"})
+    inputs = read_plan_input_files(tmp_path)
+    assert require_code_matches_protected_ref(tmp_path, inputs, ["main"]).startswith("main at ")
