@@ -217,6 +217,7 @@ def init(
             ca_file=ca,
             builds_image=build,
             knowledge_urls=(*knowledge, *(clone.url for clone in clones)),
+            knowledge_refs={clone.url: clone.comparison.pulled.ref for clone in clones},
             model_url=model_url,
             loki_url=loki,
             tenant=tenant,

@@ -15,11 +15,14 @@ from pathlib import Path
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import join_repository_path
 from interlock.core.formats.git_address import GitAddress
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 from interlock.index.git.forge_links import find_local_clone
+from interlock.index.git.repository import repository_of
 from interlock.tools.terraform.setup.mirror import list_locked_zip_digests, read_locked_provider_hashes
+from interlock.tools.terraform.setup.pulled_commit import CloneComparison, choose_pulled_commit
 from interlock.tools.terraform.setup.section import iter_provider_advice
 from interlock.tools.terraform.setup.survey import Survey, scan_terraform_repository
 from interlock.tools.terraform.setup.workspaces import WorkspaceFinder
@@ -35,6 +38,7 @@ class TerraformClone:
     url: str
     root: Path
     survey: Survey
+    comparison: CloneComparison
 
 
 @dataclass
@@ -61,7 +65,8 @@ def open_terraform_clone(folder: Path, known_urls: Sequence[str]) -> TerraformCl
     """
     folder = folder.resolve()
     clone = find_local_clone(folder)
-    if clone is None:
+    repository = repository_of(folder) if clone else None
+    if clone is None or repository is None:
         raise BadInput(
             f"{folder} is not in a clone whose origin is on a server",
             hint="give --workspaces a clone of your Terraform repository",
@@ -69,7 +74,9 @@ def open_terraform_clone(folder: Path, known_urls: Sequence[str]) -> TerraformCl
     web_url = GitAddress.from_text(clone.remote_url).web_url
     url = re.sub("^http:", "https:", web_url)
     same_urls = (known for known in known_urls if GitAddress.from_text(known).web_url.lower() == url.lower())
-    return TerraformClone(next(same_urls, url), clone.root, scan_terraform_repository(folder))
+    survey = scan_terraform_repository(folder)
+    comparison = CloneComparison(repository, choose_pulled_commit(repository), survey)
+    return TerraformClone(next(same_urls, url), clone.root, survey, comparison)
 
 
 def build_planner_setup(
@@ -85,6 +92,8 @@ def build_planner_setup(
     providers: dict[str, JsonValue] = {}
     for clone in clones:
         repository = next(name for name in entries.raw if entries.get_text(name, "url") == clone.url)
+        if advice := clone.comparison.pulled.advice:
+            setup.open_tasks.append(f"knowledge.git.{repository}: {advice}")
         for name, workspace in _find_workspaces(clone, setup.open_tasks).items():
             full_name = f"{repository}-{name}" if len(clones) > 1 else name
             workspaces[full_name[:_MAX_WORKSPACE_NAME_CHARS]] = {"repository": repository, **workspace}
@@ -93,7 +102,7 @@ def build_planner_setup(
         setup.open_tasks += iter_provider_advice(clone.survey, hashes_by_provider)
     if not workspaces:
         raise BadInput(
-            "--workspaces names only modules, and no root module or unit",
+            "--workspaces names only modules or code that is not pushed, and no root module or unit to plan",
             hint="; ".join(setup.open_tasks[:5]) or "name the repository in which they are called",
         )
     setup.values = {"enabled": True, "workspaces": workspaces, "providers": providers}
@@ -118,8 +127,20 @@ def _find_workspaces(clone: TerraformClone, open_tasks: list[str]) -> dict[str, 
     section = JsonView(
         WorkspaceFinder(clone.survey, os.environ, open_tasks.append).build_workspaces_section()
     )
-    workspaces = {name: dict(section.get_child(name).raw) for name in section.raw}
-    for name, workspace in workspaces.items():
+    workspaces = {}
+    for name in section.raw:
+        settings = section.get_child(name)
+        folder = join_repository_path("", os.path.relpath(settings.get_text("path"), clone.survey.root))
+        comparison = clone.comparison.compare_workspace(
+            name, folder, list(settings.get_string_list("var_files"))
+        )
+        open_tasks += comparison.open_tasks
+        if not comparison.can_be_planned:
+            continue
+        workspace = dict(settings.raw)
+        workspaces[name] = workspace
+        if comparison.var_files:
+            workspace["var_files"] = [*comparison.var_files]
         for key in ("path", "root"):
             workspace[key] = Path(str(workspace[key])).relative_to(clone.root).as_posix()
         if workspace.pop("state", None):

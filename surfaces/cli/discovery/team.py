@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import chain, count
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -53,6 +53,8 @@ class TeamOptions:
     ca_file: Path | None
     builds_image: bool = False
     knowledge_urls: Sequence[str] = ()
+    knowledge_refs: Mapping[str, str] = field(default_factory=dict)
+    """The branch to pull for a URL, where it is not the default branch."""
     model_url: str = ""
     loki_url: str = ""
     """A Loki that needs a login. The user names it, because any Service could call itself Loki."""
@@ -192,7 +194,14 @@ def build_knowledge_entries(
         name = re.sub(r"[^a-z0-9]+", "-", repository.lower())[:_MAX_SOURCE_NAME_CHARS].strip("-") or "git"
         candidates = chain([name], (f"{name}-{number}" for number in count(2)))
         free_name = next(candidate for candidate in candidates if candidate not in entries)
-        entries[free_name] = {"url": url, "secret": _TEAM, "tokenKey": token_keys[_extract_origin(url)]}
+        entry: dict[str, JsonValue] = {
+            "url": url,
+            "secret": _TEAM,
+            "tokenKey": token_keys[_extract_origin(url)],
+        }
+        if ref := team.knowledge_refs.get(url):
+            entry["ref"] = ref
+        entries[free_name] = entry
     return entries
 
 

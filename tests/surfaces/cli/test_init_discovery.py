@@ -18,6 +18,7 @@ from interlock.surfaces.slack.manifest import build_app_manifest
 from interlock.tools.logs.settings import LogsSettings
 from tests.fakes.http_service import Reply, served
 from tests.support.chart import render_release
+from tests.support.git_files import commit_files, commit_unfetched_submodule, run_git
 from tests.tools.terraform.servers import written
 
 PORTS = {
@@ -334,3 +335,78 @@ def test_workspaces_outside_a_clone_are_refused_before_anything_is_written(inter
     assert result.code == 2
     assert "is not in a clone" in result.err
     assert not (tmp_path / "values.yaml").exists()
+
+
+@pytest.fixture
+def pushed_clone(tmp_path):
+    folder = tmp_path / "clone"
+    code = 'variable "size" { default = "small" }\n'
+    files = {f"{name}/main.tf": code for name in ("app", "db", "dns")}
+    commit_files(folder, files | {".gitignore": "terraform.tfvars\n", "app/a.auto.tfvars": 'size = "a"\n'})
+    run_git(folder, "remote", "add", "origin", "https://github.com/acme/infra.git")
+    run_git(folder, "update-ref", "refs/remotes/origin/main", "HEAD")
+    run_git(folder, "symbolic-ref", "refs/remotes/origin/HEAD", "refs/remotes/origin/main")
+    return folder
+
+
+@pytest.fixture
+def init_team(interlock, tmp_path, requested_paths):
+    def run_init():
+        result = interlock("init", *TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--workspaces=clone")
+        return yaml.safe_load((tmp_path / "values.yaml").read_text()), result.out
+
+    return run_init
+
+
+@pytest.mark.sandbox
+def test_a_clean_clone_of_the_default_branch_gets_no_ref_and_no_warning(pushed_clone, init_team):
+    written(pushed_clone, {"notes.txt": "", "app/.terraform.lock.hcl": "", "app/.terraform/a.tf": ""})
+    values, output = init_team()
+    assert "ref" not in values["knowledge"]["git"]["infra"]
+    assert list(values["planner"]["workspaces"]) == ["app", "db", "dns"]
+    assert "origin/main" not in output
+
+
+@pytest.mark.sandbox
+def test_an_ignored_variable_file_is_required_in_its_order(pushed_clone, init_team):
+    written(pushed_clone, {"app/terraform.tfvars": 'size = "large"\n'})
+    values, output = init_team()
+    assert values["planner"]["workspaces"]["app"]["var_files"] == ["terraform.tfvars", "a.auto.tfvars"]
+    assert "var_files" not in values["planner"]["workspaces"]["db"]
+    assert "to do: origin/main lacks app/terraform.tfvars, so plans of app are refused" in output
+
+
+@pytest.mark.sandbox
+def test_a_workspace_with_code_that_is_not_pushed_is_left_out(pushed_clone, init_team):
+    commit_files(pushed_clone, {"unpushed/main.tf": "", "dns/main.tf": "# edited\n"})
+    written(pushed_clone, {"untracked/main.tf": "", "db/override.tf": ""})
+    values, output = init_team()
+    assert list(values["planner"]["workspaces"]) == ["app", "dns"]
+    assert "db is left out, because origin/main lacks db/override.tf" in output
+    assert "unpushed is left out" in output
+    assert "untracked is left out" in output
+    assert "dns is planned with dns/main.tf as in origin/main" in output
+
+
+@pytest.mark.sandbox
+@pytest.mark.parametrize("is_pushed", [True, False])
+def test_the_pods_pull_the_branch_of_the_clone_if_the_origin_has_it(pushed_clone, init_team, is_pushed):
+    run_git(pushed_clone, "checkout", "-qb", "production")
+    commit_files(pushed_clone, {"cache/main.tf": ""})
+    if is_pushed:
+        run_git(pushed_clone, "update-ref", "refs/remotes/origin/production", "HEAD")
+    values, output = init_team()
+    assert values["knowledge"]["git"]["infra"].get("ref") == ("production" if is_pushed else None)
+    assert ("cache" in values["planner"]["workspaces"]) == is_pushed
+    assert "to do: knowledge.git.infra: the clone is on production" in output
+
+
+@pytest.mark.sandbox
+def test_only_a_workspace_that_reads_a_submodule_is_told_about_it(pushed_clone, init_team):
+    commit_files(pushed_clone, {"db/main.tf": 'locals { names = fileset("../vendor/mods", "*") }\n'})
+    commit_unfetched_submodule(pushed_clone, "vendor/mods")
+    written(pushed_clone, {"vendor/mods/a.json": "{}"})
+    run_git(pushed_clone, "update-ref", "refs/remotes/origin/main", "HEAD")
+    _, output = init_team()
+    assert "db can read vendor/mods, which in the pods is a Git submodule" in output
+    assert output.count("submodule") == 1
