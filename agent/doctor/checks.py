@@ -282,14 +282,12 @@ def _iter_sandbox_findings(runtime: SourceServices) -> Iterator[Health]:
 def is_sandbox_required(settings: Settings) -> bool:
     """Return whether the settings contain Git sources, or Terraform workspaces that Interlock plans itself."""
     sources = settings.get_section(KnowledgeSettings).sources
-    return any(source.git for source in sources) or _has_locally_planned_workspaces(settings)
+    return any(source.git for source in sources) or _has_planned_workspaces(settings)
 
 
-def _has_locally_planned_workspaces(settings: Settings) -> bool:
-    return not all(
-        workspace.is_planned_by_pipeline
-        for workspace in settings.get_section(TerraformSettings).workspaces.values()
-    )
+def _has_planned_workspaces(settings: Settings) -> bool:
+    workspaces = settings.get_section(TerraformSettings).workspaces
+    return not all(workspace.is_planned_by_pipeline for workspace in workspaces.values())
 
 
 def check_sandbox_health(settings: Settings) -> Health:
@@ -322,7 +320,11 @@ def check_sandbox_health(settings: Settings) -> Health:
     if any(source.git for source in settings.get_section(KnowledgeSettings).sources):
         consequences.append("Git sources are not fetched")
         workarounds.append("or let git-sync fill a folder, and name it under knowledge.folders")
-    if _has_locally_planned_workspaces(settings):
+    terraform_settings = settings.get_section(TerraformSettings)
+    if terraform_settings.planner.url:
+        if any(workspace.network for workspace in terraform_settings.workspaces.values()):
+            consequences.append("plans with a network are refused, because their Git ref cannot be checked")
+    elif _has_planned_workspaces(settings):
         consequences.append("Terraform plans are off")
         workarounds.append(
             "or let your pipeline post or save the plan: posted_by or plan in terraform.workspaces.NAME"

@@ -1,27 +1,28 @@
-"""Tries what a Terraform plan needs: the planner, the program, the providers, the code and the state.
+"""Says whether the workspaces of a repository can be planned.
 
-It makes no plan, because a plan can take minutes and may need the policy's permission. So it says "ready", not "works".
+Guarantee: "ready" is said only of a workspace whose trial plan succeeded, and every other workspace is named.
+A trial uses neither the state nor the cloud, because those need the policy's permission.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
 from interlock.agent.doctor.abilities import Ability
+from interlock.agent.doctor.plan_trials import PLAN_TRIALS, WAIT_SECONDS, TrialOutcome
 from interlock.core.errors import BadInput, InterlockError
-from interlock.core.text.wording import format_count
-from interlock.tools.terraform.code.requirements import find_missing_requirements
-from interlock.tools.terraform.code.tree import build_module_tree
 from interlock.tools.terraform.planner.client import PlannerClient
 from interlock.tools.terraform.planner.health import inspect_planner
 from interlock.tools.terraform.planner.messages import PlannerHealth
-from interlock.tools.terraform.run.protected_code import require_code_matches_protected_ref
 from interlock.tools.terraform.workspaces import Workspaces
 
-_MAX_TRIED_WORKSPACES = 3
-"""Each try downloads a whole state."""
+_MAX_EXPLAINED_FAILURES = 3
+_HELM_NAMES_REMARK = "with Helm, these are planner.providers and planner.moduleSources"
+_UNFINISHED_REMEDY = "reload the health page, or run `interlock review --workspace NAME`"
 _SETUP_REMEDY = "run `interlock init --terraform`; with Helm, set planner.enabled and planner.workspaces"
 _PROGRAM_REMEDY = (
     "install the program of terraform.binary, and see the check `sandbox`; with Helm, set planner.binary"
@@ -53,6 +54,10 @@ class PlanProbe:
         except InterlockError as error:
             return error
 
+    @cached_property
+    def _deadline(self) -> float:
+        return time.monotonic() + WAIT_SECONDS.get()
+
     @property
     def runner_problem(self) -> InterlockError | None:
         """Why Terraform cannot start, here or in the planner."""
@@ -63,7 +68,7 @@ class PlanProbe:
         return self._health
 
     def probe_folder(self, folder: Path) -> Ability:
-        """Try the first few workspaces whose code is in this folder."""
+        """Try the workspaces whose code is in this folder."""
         if self.workspaces is None:
             return Ability("plans are off in a replay")
         settings_by_name = {
@@ -79,28 +84,29 @@ class PlanProbe:
         if problem := self.runner_problem:
             return Ability(f"plans fail ({problem.message})", is_problem=True, remedy=problem.hint or "")
         assert isinstance(self._health, PlannerHealth)
-        return self._probe_workspaces(self.workspaces, self._health, names)
+        pipeline_names = [name for name in settings_by_name if name not in names]
+        return self._probe_workspaces(self.workspaces, self._health, names, pipeline_names)
 
-    def _probe_workspaces(self, workspaces: Workspaces, health: PlannerHealth, names: list[str]) -> Ability:
+    def _probe_workspaces(
+        self, workspaces: Workspaces, health: PlannerHealth, names: list[str], pipeline_names: list[str]
+    ) -> Ability:
         if health.missing_providers:
             return Ability(
                 f"plans fail ({health.missing_providers[0]})", is_problem=True, remedy=_PROVIDER_REMEDY
             )
-        tried_names = names[:_MAX_TRIED_WORKSPACES]
+        outcomes: dict[str, TrialOutcome] = {}
         for name in names:
             try:
                 self._require_workspace_settings(workspaces, health, name)
-                if name in tried_names:
-                    _require_workspace_inputs(workspaces, name)
             except InterlockError as error:
-                remedy = error.hint or f"check the settings of the workspace {name}"
-                return Ability(f"plans of {name} fail ({error.message})", is_problem=True, remedy=remedy)
+                outcomes[name] = TrialOutcome(error)
+        trial_names = [name for name in names if name not in outcomes]
+        setup = workspaces.settings.model_dump_json() + health.model_dump_json()
+        outcomes |= PLAN_TRIALS.collect_outcomes(
+            workspaces, trial_names, setup=setup, deadline=self._deadline
+        )
         place = "in the planner" if workspaces.settings.planner.url else "here"
-        inputs = f"the code and state of {', '.join(tried_names)} were read"
-        if untried_count := len(names) - len(tried_names):
-            inputs += f", but not those of {format_count(untried_count, 'other workspace')}"
-        program = f"{health.program} {health.version} starts {place}"
-        return Ability(f"plans are ready ({program}, and {inputs}; no plan was made)")
+        return _summarize_trials(names, outcomes, pipeline_names=pipeline_names, place=place)
 
     def _require_workspace_settings(self, workspaces: Workspaces, health: PlannerHealth, name: str) -> None:
         if name not in health.workspaces:
@@ -116,16 +122,34 @@ class PlanProbe:
             )
 
 
-def _require_workspace_inputs(workspaces: Workspaces, name: str) -> None:
-    if network := workspaces.settings.workspaces[name].network:
-        local_copy = workspaces.load_local_files(name, with_modules=False)
-        require_code_matches_protected_ref(local_copy.root, local_copy.job.inputs, network.refs)
-    workspace = workspaces.open_workspace(name)
-    if workspace.missing_state_reason:
-        raise BadInput(workspace.missing_state_reason, hint="name its state in the workspace's `backend`")
-    job = workspace.job
-    module_tree = build_module_tree(job.inputs.files, job.code, job.inputs.links, job.variables)
-    # A missing module is a gap of the plan, which the review reports.
-    provider_tree = replace(module_tree, missing_modules=())
-    if missing_providers := find_missing_requirements(provider_tree, workspaces.settings.providers):
-        raise BadInput(str(missing_providers[0]), hint=_PROVIDER_REMEDY)
+def _summarize_trials(
+    names: list[str], outcomes: Mapping[str, TrialOutcome], *, pipeline_names: list[str], place: str
+) -> Ability:
+    errors_by_name = {name: outcome.error for name, outcome in outcomes.items() if outcome.error}
+    sentences = []
+    remedies = []
+    for name, error in list(errors_by_name.items())[:_MAX_EXPLAINED_FAILURES]:
+        sentences.append(f"plans of {name} fail ({error.message})")
+        remedies.append(error.hint or f"check the settings of the workspace {name}")
+    if other_failed_names := list(errors_by_name)[_MAX_EXPLAINED_FAILURES:]:
+        sentences.append(f"plans of {', '.join(other_failed_names)} fail too")
+    if ready_names := [name for name, outcome in outcomes.items() if outcome.is_success]:
+        trial = f"opening the code and state, then `init` and a trial plan {place}, which uses neither state nor cloud"
+        sentences.append(f"plans are ready for {', '.join(ready_names)} (tried: {trial})")
+    unfinished_names = [name for name in names if name not in outcomes]
+    untried_names_by_reason = {
+        "the trial has not ended yet": unfinished_names,
+        "they come from your pipeline": pipeline_names,
+    }
+    for name, outcome in outcomes.items():
+        if outcome.untried_reason:
+            untried_names_by_reason.setdefault(outcome.untried_reason, []).append(name)
+    for reason, untried_names in untried_names_by_reason.items():
+        if untried_names:
+            sentences.append(f"plans of {', '.join(untried_names)} are not tried ({reason})")
+    if unfinished_names or any(outcome.untried_reason for outcome in outcomes.values()):
+        remedies.append(_UNFINISHED_REMEDY)
+    if any("terraform.providers" in remedy for remedy in remedies):
+        remedies.append(_HELM_NAMES_REMARK)
+    remedy = "; ".join(dict.fromkeys(remedies))
+    return Ability("; ".join(sentences), is_problem=bool(errors_by_name), remedy=remedy)

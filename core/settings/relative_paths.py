@@ -19,6 +19,7 @@ _PATH_SETTINGS = (
     "serve.session_key", "team.instructions.*.file", "team.skills.*.folder", "terraform.mirror", "terraform.rules",
     "terraform.readable", "terraform.workspaces.*.path", "terraform.workspaces.*.root", "terraform.workspaces.*.plan",
     "terraform.workspaces.*.state", "terraform.workspaces.*.credential_files.*",
+    "terraform.workspaces.*.secret_variables.*",
 )  # fmt: skip
 _PROGRAM_SETTINGS = (
     "terraform.binary",

@@ -19,6 +19,7 @@ MAX_PULL_REQUEST_NUMBER = 2**31 - 1
 Name = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$")]
 ProviderAddress = Annotated[str, StringConstraints(pattern=r"^[\w.-]+/[\w-]+/[\w-]+/\d[\w.+-]*$")]
 Ref = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9][\w./-]*$")]
+VariableName = Annotated[str, StringConstraints(pattern=r"^[A-Za-z_][A-Za-z0-9_]*$")]
 Sha256 = Annotated[str, StringConstraints(pattern=r"^[0-9a-f]{64}$")]
 BackendType = Literal["s3", "azurerm", "gcs", "cloud", "remote"]
 REQUIRED_BACKEND_KEYS: Mapping[str, tuple[str, ...]] = {
@@ -180,7 +181,11 @@ class WorkspaceSettings(BaseModel):
     )
     var_files: list[str] = Field(default_factory=list)
     environment: Annotated[dict[str, str], AfterValidator(_validate_env_mapping)] = Field(
-        default_factory=dict
+        default_factory=dict, description="plain values, and no place for secrets"
+    )
+    secret_variables: dict[VariableName, str] = Field(
+        default_factory=dict,
+        description="for each sensitive variable, the file that holds its value where Terraform runs",
     )
     refresh: bool | None = Field(None, description="without a value, where the workspace has a network")
     network: NetworkSettings | None = None
@@ -282,7 +287,7 @@ def locate_default_mirror(environment: Mapping[str, str]) -> Path:
 def collect_terraform_secrets(settings: TerraformSettings, environment: Mapping[str, str]) -> list[str]:
     """Return the credentials in `network.credentials`, those that read states and modules, and the planner's key.
 
-    The secrets of `network.credential_files` and `network.aws_profile` are not included.
+    The secrets of `secret_variables`, `network.credential_files` and `network.aws_profile` are not included.
     """
     logins = [workspace.backend for workspace in settings.workspaces.values() if workspace.backend]
     module_logins = [source.access for source in settings.module_sources]

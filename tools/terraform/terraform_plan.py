@@ -155,7 +155,7 @@ def _add_workspace_gaps_to_plan(document: PlanDocument, workspace: Workspace) ->
 
 def _run_terraform_plan(workspaces: Workspaces, workspace: Workspace) -> PlanResult:
     try:
-        return workspaces.create_runner().make_plan(workspace.job)
+        return workspaces.create_runner().make_plan(workspace.job.grant_secret_variables())
     except InterlockError as error:
         network = workspace.job.network
         if network and network.log.refusal_counts:

@@ -41,7 +41,11 @@ planner:
 {{- with $planner.workspaces }}
 workspaces:
   {{- range $name, $given := . }}
-  {{- $workspace := omit $given "repository" }}
+  {{- $workspace := omit $given "repository" "secretVariables" }}
+  {{- range $variable, $_ := $given.secretVariables }}
+  {{- $file := printf "/etc/interlock/secrets/variables/%s/%s" $name $variable }}
+  {{- $_ := set $workspace "secret_variables" (merge (dict $variable $file) ($workspace.secret_variables | default dict)) }}
+  {{- end }}
   {{- range $key := list "path" "root" }}
   {{- $_ := set $workspace $key (printf "/knowledge/%s/%s" $given.repository (get $given $key) | clean) }}
   {{- end }}
@@ -78,6 +82,18 @@ binary: {{ ternary "terraform" "tofu" $plansItself }}
 - secret:
     name: {{ include "interlock.keys" . | quote }}
     items: [{key: planner-key, path: planner-key}]
+{{- end }}
+
+{{/* The planner's sources of the volume `secrets`. No other pod gets the values of the secret variables. */}}
+{{- define "interlock.plannerSecrets" -}}
+{{ include "interlock.plannerKey" . }}
+{{- range $name, $workspace := .Values.planner.workspaces }}
+{{- range $variable, $source := $workspace.secretVariables }}
+- secret:
+    name: {{ quote $source.secret }}
+    items: [{key: {{ $source.secretKey | default $variable | quote }}, path: {{ printf "variables/%s/%s" $name $variable | quote }}}]
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{/* A client's sources of the volume `secrets`. The client fetches the modules, so the planner needs no Git token. */}}

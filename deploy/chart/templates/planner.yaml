@@ -61,7 +61,7 @@ spec:
         - name: secrets
           projected:
             defaultMode: 288 # 0440
-            sources: {{- include "interlock.plannerKey" . | nindent 14 }}
+            sources: {{- include "interlock.plannerSecrets" . | nindent 14 }}
         # Each running plan unpacks its providers here.
         - {name: tmp, emptyDir: {sizeLimit: {{ mul ($terraform.disk_mb | default 2000) $terraform.planner.concurrency | add 1024 }}Mi}}
         {{- with .Values.ca }}

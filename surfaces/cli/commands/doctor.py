@@ -54,10 +54,11 @@ def _run_health_checks(runtime_options: RuntimeOptions) -> list[Health]:
     If the policy bundle prevents the runtime from opening, run the checks without it and report its error.
     The checks of Slack and of shared keys are then skipped.
     """
+    from interlock.agent.doctor.plan_trials import finish_plan_trials
     from interlock.surfaces.health import collect_health_findings
 
     try:
-        with runtime_options.open_runtime() as runtime:
+        with runtime_options.open_runtime() as runtime, finish_plan_trials():
             return collect_health_findings(runtime, ask_models=True)
     except InterlockError as error:
         from interlock.agent.doctor.checks import run_health_checks

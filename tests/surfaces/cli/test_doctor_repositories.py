@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
+import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -49,8 +51,8 @@ def test_each_ability_is_named_with_what_was_tried(check_repository: Doctor) -> 
     assert finding["detail"].startswith(
         "infra: values work (tried: terraform in staging); history works; previews work"
     )
-    assert "plans are ready" in finding["detail"]
-    assert "no plan was made" in finding["detail"]
+    assert "plans are ready for staging" in finding["detail"]
+    assert "neither state nor cloud" in finding["detail"]
 
 
 def test_what_is_not_set_up_is_off_and_gets_its_next_step(check_repository: Doctor, tmp_path: Path) -> None:
@@ -107,9 +109,28 @@ def test_a_workspace_that_cannot_be_planned_is_named_with_the_remedy(
 def test_plans_are_ready_only_while_the_planner_answers(check_repository: Doctor) -> None:
     with run_planner({"workspaces": WORKSPACES}) as planner:
         address = {"url": f"http://127.0.0.1:{planner.port}", "secret_variable": KEY_VARIABLE}
-        assert "starts in the planner" in check_repository(workspaces=WORKSPACES, planner=address)["detail"]
+        assert (
+            "trial plan in the planner" in check_repository(workspaces=WORKSPACES, planner=address)["detail"]
+        )
     finding = check_repository(workspaces=WORKSPACES, planner=address)
     assert finding["state"] == "warn"
     assert "values work" in finding["detail"]
     assert "previews lack" in finding["detail"]
     assert "plans fail" in finding["detail"]
+
+
+@pytest.mark.parametrize("has_planner", [True, False])
+def test_a_missing_sandbox_turns_plans_off_only_without_a_planner(has_planner: bool) -> None:
+    planner = {"url": "http://127.0.0.1:1", "secret_variable": KEY_VARIABLE} if has_planner else {}
+    settings = {"terraform": {"workspaces": WORKSPACES, "planner": planner}}
+    code = (
+        "from interlock.agent.doctor.checks import check_sandbox_health\n"
+        "from interlock.core.settings import Settings\n"
+        f"print(check_sandbox_health(Settings({settings!r})).detail)"
+    )
+    denials = Path(__file__).parents[2] / "support/container_denials.py"
+    command = [sys.executable, "-IS", str(denials), sys.executable, "-c", code]
+    environment = {**os.environ, "INTERLOCK_LANDLOCK_MAX_VERSION": "0"}
+    detail = subprocess.run(command, env=environment, capture_output=True, text=True, check=True).stdout
+    assert "refused" in detail
+    assert ("Terraform plans are off" in detail) is not has_planner

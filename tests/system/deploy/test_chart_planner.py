@@ -62,6 +62,19 @@ def test_the_planner_gets_one_key_and_nothing_of_the_chat() -> None:
         assert text not in json.dumps(planner_objects)
 
 
+def test_only_the_planner_mounts_the_secret_of_a_variable() -> None:
+    variables = {"db_password": {"secret": "planted", "secretKey": "db"}, "token": {"secret": "planted"}}
+    workspaces = {"staging": {"repository": "infra", "secretVariables": variables}}
+    release = render_release(build_values({"workspaces": workspaces}))
+    holders = [manifest for manifest in release.objects if "planted" in json.dumps(manifest)]
+    mounted_files = list_secret_files(release.pods()["planner"])
+    assert holders == [release.one("Deployment", "planner")]
+    assert read_terraform_settings(release, "planner").workspaces["staging"].secret_variables == {
+        "db_password": f"/etc/interlock/secrets/{mounted_files['db']}",
+        "token": f"/etc/interlock/secrets/{mounted_files['token']}",
+    }
+
+
 def test_only_the_planner_gets_its_cloud_identity() -> None:
     identity = {"azure.workload.identity/client-id": "planted"}
     release = render_release(build_values({"serviceAccountAnnotations": identity, "podLabels": {"a": "b"}}))

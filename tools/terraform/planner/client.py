@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from typing import TypeVar
 
 from pydantic import ValidationError
@@ -58,6 +58,11 @@ class PlannerClient:
             planned = self._wait_for_result(channel, messages.Planned, job.network)
             return PlanResult(channel.receive(_MAX_PLAN_BYTES), planned.warnings, planned.program)
 
+    def try_plan(self, job: TerraformRun) -> None:
+        stateless_job = replace(job, state_digest="")
+        with self._start_request(self._build_request(stateless_job, "try"), job.inputs) as channel:
+            self._wait_for_result(channel, messages.Tried, job.network)
+
     def validate_configuration(self, job: TerraformRun) -> ValidationResult:
         with self._start_request(self._build_request(job, "validate"), job.inputs) as channel:
             validated = self._wait_for_result(channel, messages.Validated)
@@ -75,7 +80,7 @@ class PlannerClient:
             return self._wait_for_result(channel, messages.PlannerHealth)
 
     def _build_request(self, job: TerraformRun, verb: messages.RunVerb) -> messages.RunRequest:
-        fields = {
+        fields: dict[str, object] = {
             "verb": verb,
             "workspace": job.configured_name or None,
             "folder": job.folder,
@@ -85,7 +90,8 @@ class PlannerClient:
         if self.is_draft:
             hashes = [messages.hash_variable(name, value) for name, value in (job.environment or {}).items()]
             return messages.DraftRequest.model_validate({**fields, "harmless_variables": hashes})
-        if job.network and verb == "plan":
+        fields["uses_secret_variables"] = job.uses_secret_variables
+        if job.network and verb != "validate":
             protected_ref = job.network.protected_ref
             return messages.ConnectedPlanRequest.model_validate({**fields, "protected_ref": protected_ref})
         return messages.OfflineRequest.model_validate({**fields, "skips_refresh": not job.refresh})

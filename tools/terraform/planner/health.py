@@ -13,6 +13,7 @@ from interlock.tools.terraform.planner.messages import PlannerHealth
 from interlock.tools.terraform.run.network import build_plan_network
 from interlock.tools.terraform.run.providers import load_verified_providers
 from interlock.tools.terraform.run.runner import TerraformRunner, derive_run_settings
+from interlock.tools.terraform.run.secret_variables import read_secret_variables
 from interlock.tools.terraform.settings import BackendSettings, TerraformSettings, WorkspaceSettings
 
 
@@ -50,6 +51,10 @@ def _iter_workspace_problems(settings: WorkspaceSettings, environment: Mapping[s
         yield f"there is no program {settings.binary} in the planner"
     if settings.state and not Path(settings.state).is_file():
         yield f"there is no state file {settings.state} in the planner"
+    try:
+        read_secret_variables(settings.secret_variables)
+    except InterlockError as error:
+        yield error.message
     try:
         if settings.backend:
             _require_backend_credentials(settings.backend, environment)

@@ -42,10 +42,12 @@ class JobBuilder:
         workspace_settings = self._get_workspace_settings(request.workspace)
         job = TerraformRun.from_settings(request.workspace, workspace_settings, inputs, request.folder)
         job = self._add_states(list_variables_file(job), request)
-        if isinstance(request, ConnectedPlanRequest):
-            return self._add_network(job, request, record)
         if isinstance(request, DraftRequest):
             return _restrict_to_draft(job, request)
+        if request.uses_secret_variables:
+            job = job.grant_secret_variables()
+        if isinstance(request, ConnectedPlanRequest):
+            return self._add_network(job, request, record)
         return replace(job, refresh=job.refresh and not request.skips_refresh)
 
     def read_state(self, name: str) -> State:

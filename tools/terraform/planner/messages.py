@@ -1,7 +1,7 @@
 """Defines every message between the chat and a planner.
 
 Guarantee: a request names a workspace and carries files. No field can hold a host, a credential, a program, a
-variable or an argument, and the only verbs are `plan` and `validate`. Only `ConnectedPlanRequest` gets a network.
+variable or an argument, and the only verbs are `plan`, `try` and `validate`. Only `ConnectedPlanRequest` gets a network.
 
 One connection carries one request. The planner answers `Waiting` until it sends `Started`, and the chat confirms with
 a `FileList` and the files. `Progress` and `ConnectionRequested` may follow. A result or a `Failure` ends it.
@@ -55,7 +55,7 @@ def _validate_folder_path(path: str) -> str:
 
 FilePath = Annotated[str, StringConstraints(max_length=4096), AfterValidator(_validate_file_path)]
 FolderPath = Annotated[str, StringConstraints(max_length=4096), AfterValidator(_validate_folder_path)]
-RunVerb = Literal["plan", "validate"]
+RunVerb = Literal["plan", "try", "validate"]
 
 
 def hash_variable(name: str, value: str) -> str:
@@ -99,10 +99,11 @@ class OfflineRequest(_RunRequest):
     verb: RunVerb
     workspace: Name
     skips_refresh: bool = False
+    uses_secret_variables: bool = False
 
 
 class DraftRequest(_RunRequest):
-    """Plans or validates drafted code, without a network, credentials, a refresh or `readable` files.
+    """Plans or validates drafted code, without a network, credentials, secret variables, a refresh or `readable` files.
 
     Of the workspace's `environment`, it gets only the entries whose `hash_variable` is in `harmless_variables`.
     """
@@ -117,8 +118,9 @@ class ConnectedPlanRequest(_RunRequest):
     """Plans a workspace with its network. The chat has asked the policy, and found the code in `protected_ref`."""
 
     kind: Literal["connected"] = "connected"
-    verb: Literal["plan"] = "plan"
+    verb: Literal["plan", "try"] = "plan"
     workspace: Name
+    uses_secret_variables: bool = False
     protected_ref: str = Field(min_length=1, max_length=500)
 
 
@@ -175,6 +177,12 @@ class Planned(StrictModel):
     kind: Literal["planned"] = "planned"
     warnings: tuple[str, ...]
     program: Literal["Terraform", "OpenTofu"]
+
+
+class Tried(StrictModel):
+    """Says that a trial plan has succeeded."""
+
+    kind: Literal["tried"] = "tried"
 
 
 class Validated(StrictModel):
@@ -246,6 +254,7 @@ PlannerMessage = (
     | Progress
     | ConnectionRequested
     | Planned
+    | Tried
     | Validated
     | StateSummary
     | PlannerHealth

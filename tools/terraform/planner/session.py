@@ -193,6 +193,10 @@ class _Session:
         if verb == "validate":
             self._send(messages.Validated(**asdict(runner.validate_configuration(job))))
             return
+        if verb == "try":
+            runner.try_plan(job)
+            self._send(messages.Tried())
+            return
         plan = runner.make_plan(job)
         self._send(messages.Planned(warnings=plan.warnings, program=plan.program), plan.document)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from posixpath import join
 from typing import Literal, Protocol
 
@@ -46,6 +46,8 @@ class TerraformRun:
     configured_name: str = ""
     state_digest: str = ""
     dependency_states: Sequence[DependencyState] = ()
+    secret_variable_files: Mapping[str, str] = field(default_factory=dict)
+    uses_secret_variables: bool = False
 
     @classmethod
     def from_settings(
@@ -61,7 +63,12 @@ class TerraformRun:
             workspace=settings.selected_workspace,
             binary=settings.binary,
             configured_name=name,
+            secret_variable_files=settings.secret_variables,
         )
+
+    def grant_secret_variables(self) -> TerraformRun:
+        """Return the run with the right to the workspace's `secret_variables`. Never call it for changed code."""
+        return replace(self, uses_secret_variables=True)
 
     @property
     def variables(self) -> RootVariables:
@@ -108,5 +115,7 @@ class Runner(Protocol):
     """Runs Terraform on this machine or in a planner."""
 
     def make_plan(self, job: TerraformRun) -> PlanResult: ...
+
+    def try_plan(self, job: TerraformRun) -> None: ...
 
     def validate_configuration(self, job: TerraformRun) -> ValidationResult: ...

@@ -46,6 +46,7 @@ from interlock.tools.terraform.run.network import (
     mask_secrets_in_output,
 )
 from interlock.tools.terraform.run.providers import load_verified_providers
+from interlock.tools.terraform.run.secret_variables import apply_secret_variables
 from interlock.tools.terraform.settings import TerraformSettings, locate_default_mirror
 from interlock.tools.terraform.terragrunt.needs import (
     list_unmet_unit_requirements,
@@ -83,6 +84,15 @@ plan {
 """
 _UNENCRYPTED_WARNING = "Unencrypted method configured"
 _WRONG_PROGRAM_PATTERN = re.compile(r"Unsupported \w+ Core version|does not support (?:Terraform|OpenTofu) v")
+_VARIABLE_ERROR_PATTERN = re.compile(
+    r"No value for required variable|Invalid value for (?:input )?variable|Required variable not set"
+)
+_CLOUD_ERROR_PATTERN = re.compile(
+    r"provider configuration:|credential|auth|token|connect|network|dial |lookup |request|remote state|https?://",
+    re.IGNORECASE,
+)
+_NEEDS_STATE_PATTERN = re.compile(r"Invalid (?:count|for_each) argument|Cannot import")
+_ABSENT_RESOURCE = "terraform_data.interlock_trial"
 _OUT_OF_MEMORY_PATTERN = re.compile(
     rb"^fatal error: (?:runtime: )?(?:out of|cannot allocate) memory", re.MULTILINE
 )
@@ -135,21 +145,38 @@ class TerraformRunner:
         Raises InterlockError with Terraform's first error, file and line if the plan fails. Raises
         PolicyDenied if no sandbox is available, and Unreachable if the plan takes too long.
         """
+        return self._run_plan(job, targets=[])
+
+    def try_plan(self, job: TerraformRun) -> None:
+        """Run the steps of `make_plan` without the state, and raise the same errors.
+
+        A run with a network plans no resource, so that it asks no cloud. Terraform still installs the providers and
+        modules, and checks the code and its variables. The same goes for code that cannot be planned without its state.
+        """
+        stateless_job = replace(job, state=b"", refresh=False)
+        if not job.network:
+            try:
+                self._run_plan(stateless_job, targets=[])
+                return
+            except InterlockError as error:
+                if not _NEEDS_STATE_PATTERN.search(error.message):
+                    raise
+        self._run_plan(stateless_job, targets=[_ABSENT_RESOURCE])
+
+    def _run_plan(self, job: TerraformRun, *, targets: list[str]) -> PlanResult:
         terraform, programs = self._create_command_builder(job)
+        job = apply_secret_variables(job)
         sandbox_folder = f"{_WORK_FOLDER}/{job.folder}".rstrip("/.")
         # Terragrunt plans in a copy of the folder.
         var_files = [
             normpath(f"{sandbox_folder}/{name}") if job.uses_terragrunt else name for name in job.var_files
         ]
-        steps = [
-            *self._build_unpack_and_init_steps(terraform, sandbox_folder),
-            Step(
-                terraform.argv(
-                    Verb.PLAN, sandbox_folder, refresh=job.refresh, var_file=var_files, out=_PLAN_FILE
-                )
-            ),
-            Step(terraform.argv(Verb.SHOW, sandbox_folder, files=(_PLAN_FILE,))),
-        ]
+        plan_arguments = terraform.argv(
+            Verb.PLAN, sandbox_folder, refresh=job.refresh, var_file=var_files, target=targets, out=_PLAN_FILE
+        )
+        steps = [*self._build_unpack_and_init_steps(terraform, sandbox_folder), Step(plan_arguments)]
+        if not targets:
+            steps.append(Step(terraform.argv(Verb.SHOW, sandbox_folder, files=(_PLAN_FILE,))))
         finished = self._run_steps_in_sandbox(job, steps, programs)
         log_records = list(parse_json_log_lines(finished.out))
         diagnostic_nodes = [
@@ -180,6 +207,7 @@ class TerraformRunner:
         Raises InterlockError if Terraform cannot be initialized for it.
         """
         terraform, programs = self._create_command_builder(job)
+        job = replace(job, state=b"") if job.secret_variable_files else job  # the state can hold their values
         sandbox_folder = f"{_WORK_FOLDER}/{job.folder}".rstrip("/.")
         steps = [
             *self._build_unpack_and_init_steps(terraform, sandbox_folder),
@@ -417,21 +445,33 @@ def _build_failed_step_error(
     argv = steps[step_index].argv if step_index else ()
     command_name = next((argument for argument in argv if argument in tuple(Verb)), "the sandbox")
     error_text = "; ".join(map(truncate_message, errors[:3])) or extract_first_error(finished.err)
-    hints = {
-        Verb.INIT.value: "only providers in terraform.providers may run, and modules come from the files, "
-        "terraform.module_sources or an earlier `terraform init`: see docs/guides/terraform-plans.md",
-        Verb.PLAN.value: "a provider that needs its cloud needs a `network` in the workspace, or your pipeline's plan",
-    }
-    hint = hints.get(command_name)
+    return InterlockError(
+        f"terraform {command_name} failed: {error_text or f'it ended with {finished.code}'}",
+        hint=_suggest_step_remedy(command_name, error_text),
+    )
+
+
+def _suggest_step_remedy(command_name: str, error_text: str) -> str | None:
     if _WRONG_PROGRAM_PATTERN.search(error_text):
-        hint = (
+        return (
             "the code needs another version of Terraform or OpenTofu: "
             "name that program in terraform.workspaces.NAME.binary, or for all in terraform.binary"
         )
-    return InterlockError(
-        f"terraform {command_name} failed: {error_text or f'it ended with {finished.code}'}",
-        hint=hint,
-    )
+    if _VARIABLE_ERROR_PATTERN.search(error_text):
+        return (
+            "set the variable in a file of the workspace's `var_files`, or as TF_VAR_name in its `environment`; "
+            "a secret goes into its `secret_variables` (with Helm, `secretVariables`)"
+        )
+    if command_name == Verb.INIT:
+        return (
+            "only providers in terraform.providers may run, and modules come from the files, "
+            "terraform.module_sources or an earlier `terraform init`: see docs/guides/terraform-plans.md"
+        )
+    if command_name != Verb.PLAN:
+        return None
+    if _CLOUD_ERROR_PATTERN.search(error_text):
+        return "a provider that needs its cloud needs a `network` in the workspace, or your pipeline's plan"
+    return "correct the code or the values that the error names"
 
 
 def _split_leading_json_document(stdout: bytes) -> tuple[JsonView, str]:
