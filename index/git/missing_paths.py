@@ -8,7 +8,7 @@ from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 
-from interlock.core.errors import NotServed, PolicyDenied
+from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.formats.missing_paths import (
     UNFETCHED_SUBMODULE,
     UNRESTORED_LINK,
@@ -33,7 +33,9 @@ def find_missing_paths(folder: Path) -> tuple[MissingPath, ...]:
     try:
         repository = _open_repository(folder, root)
         entries = _list_links_and_submodules(repository) if repository else {}
-    except (NotServed, PolicyDenied):
+    except Unreachable:  # a busy machine must not hide a gap
+        raise
+    except InterlockError:
         repository = None
     if repository is None:
         entries = _list_declared_submodules(root)

@@ -104,3 +104,12 @@ def test_a_link_matches_its_protected_ref_however_it_is_spelled(tmp_path, target
     commit_files(tmp_path, {"shared/size.txt": "large"})
     inputs = read_plan_input_files(tmp_path)
     assert require_code_matches_protected_ref(tmp_path, inputs, ["main"]).startswith("main at ")
+
+
+def test_a_declared_submodule_is_a_gap_without_git_too(tmp_path, monkeypatch):
+    declaration = '[submodule "mods"]\n\tpath = vendor/mods\n'
+    commit_files(tmp_path, {"prod/main.tf": READING_CODE, ".gitmodules": declaration})
+    commit_unfetched_submodule(tmp_path, "vendor/mods")
+    monkeypatch.setenv("PATH", str(tmp_path))
+    (gap,) = list_gaps(tmp_path)
+    assert "vendor/mods" in gap
