@@ -99,13 +99,13 @@ def first_answer(company: Company, tab: browser.Tab) -> Iterator[Figure]:
 
 
 def runbooks(company: Company) -> Iterator[Figure]:
-    """A running replica finds the page of the repository, and its symbolic link leads nowhere."""
+    """A running replica finds the page of the repository, and its link to a secret is left out."""
     client = company.client()
     client.sign_in(CHAT, REQUESTER)
     question = {"question": "which runbook covers the quince price list?"}
     until("the runbook", lambda: "price-list.md" in client.post(f"{CHAT}/api/v1/ask", question).text, 90)
-    link = company.lab.kubectl("exec", "interlock-chat-0", "--", "cat", "/knowledge/runbooks/link.md")
-    yield fact("runbooks come from Git, no links", link == "/etc/interlock/secrets/model-key")
+    listing = company.lab.kubectl("exec", "interlock-chat-0", "--", "ls", "/knowledge/runbooks")
+    yield fact("runbooks come from Git, no links", listing.split() == ["price-list.md"])
 
 
 def slack(workspace: Any, channel: str = stand_ins.SLACK_CHANNEL) -> Iterator[Figure]:  # noqa: ANN401 - a stand-in of the tests
