@@ -184,7 +184,7 @@ def _explain_unconfigured_state(workspace: Workspace, code_backend: DeclaredBack
 def _add_hcp_terraform_variables(workspace: Workspace, state: State) -> Workspace:
     """Return the workspace with the variables stored in HCP Terraform.
 
-    HCP Terraform does not return sensitive values. Those that the environment does not set are noted in the
+    HCP Terraform does not return sensitive values. Those that the settings do not supply are noted in the
     workspace's `gaps`.
     """
     job = workspace.job
@@ -193,10 +193,11 @@ def _add_hcp_terraform_variables(workspace: Workspace, state: State) -> Workspac
         for variable in state.variables
         if variable.get_text("category") == "terraform"
     }
-    environment_names = {name.removeprefix("TF_VAR_") for name in job.environment or ()}
+    supplied_names = {name.removeprefix("TF_VAR_") for name in job.environment or ()}
+    supplied_names.update(job.secret_variable_files)
     sensitive_names = [name for name, variable in variables.items() if variable.get_bool("sensitive")]
-    if missing_names := [name for name in sensitive_names if name not in environment_names]:
-        gap = f"{state.source} does not give out the sensitive {format_name_list(missing_names)}: set TF_VAR_{missing_names[0]} in `environment`"
+    if missing_names := [name for name in sensitive_names if name not in supplied_names]:
+        gap = f"{state.source} does not give out the sensitive {format_name_list(missing_names)}: name the file of {missing_names[0]} in `secret_variables`"
         workspace = replace(workspace, gaps=(*workspace.gaps, gap))
     lines = [
         f"{name} = {variable.get_text('value') if variable.get_bool('hcl') else format_hcl_string(variable.get_text('value'))}\n"

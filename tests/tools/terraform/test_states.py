@@ -312,6 +312,9 @@ def test_the_variables_of_hcp_terraform_are_planned_with(tmp_path: Path, tools: 
             .call_tool("terraform_plan", {})
             .text
         )
+        (tmp_path / "c").write_text("planted-value-of-c")
+        supplied = held(tmp_path / "w", backend=settings, secret_variables={"c": str(tmp_path / "c")})
+        assert "does not give out" not in tools(supplied).call_tool("terraform_plan", {}).text
     assert (
         "${text} 2 shop" in said
         and "On state serial 7 of lineage x, read from app.terraform.io/acme/shop, written 2026-12-01" in said
