@@ -400,12 +400,18 @@ def check_repository_health(company: Company) -> Figure:
     """The health page names all four abilities for both repositories."""
     client = company.client()
     client.sign_in(CHAT, APPROVER)
-    text = client.send(f"{CHAT}/health").text
+
+    def read_finished_page() -> str:
+        page_text = client.send(f"{CHAT}/health").text
+        return "" if "the trial has not ended yet" in page_text else page_text
+
+    text = until("the trial plans", read_finished_page, 400)
+    findings = "\n".join(re.findall(r"<strong>repository</strong>: ([^\n]{0,600})", text))
     counts = [
         text.count(ability)
         for ability in ("values work", "history works", "previews work", "plans are ready")
     ]
-    return fact("the health page says what works", counts == [2] * 4)
+    return fact("the health page says what works", counts == [2] * 4, findings)
 
 
 def compare_code_calls(installation: Installation) -> Iterator[Figure]:
