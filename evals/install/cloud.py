@@ -111,7 +111,7 @@ def open_cloud(company: Company) -> Iterator[Cloud]:
         "AWS_ENDPOINT_URL": cloud.url,
         "AWS_EC2_METADATA_DISABLED": "true",
     }
-    moto = [cache / "moto-5.2.5/bin/moto_server", "--host=127.0.0.1", f"--port={port}"]
+    moto: list[str | Path] = [cache / "moto-5.2.5/bin/moto_server", "--host=127.0.0.1", f"--port={port}"]
     with (
         lab.background(moto, cloud.request_log, {"S3_IGNORE_SUBDOMAIN_BUCKETNAME": "true"}),
         _serve_registry(package) as registry_url,

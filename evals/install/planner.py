@@ -19,6 +19,7 @@ from urllib.parse import urlsplit
 
 import click
 import yaml
+from pydantic import JsonValue
 
 from evals.bench.report import Figure, report
 from evals.install import code_calls, one_pod, page, stand_ins
@@ -424,7 +425,10 @@ def compare_code_calls(installation: Installation) -> Iterator[Figure]:
         stdin=code_calls.build_job(clone, {"binary": "tofu"}),
         environment=laptop_environment,
     )
-    planner = {"url": "http://interlock-planner:8080", "secret_file": "/etc/interlock/secrets/planner-key"}
+    planner: JsonValue = {
+        "url": "http://interlock-planner:8080",
+        "secret_file": "/etc/interlock/secrets/planner-key",
+    }
     pod_output = lab.kubectl(
         *("exec", "-i", "interlock-chat-0", "--"),
         *("env", "-u", "KUBERNETES_SERVICE_HOST"),  # the laptop has no cluster either
