@@ -109,8 +109,9 @@ _HINTS_BY_RULE = {
     "access.ask": "policy.access.ask names the groups that may ask; sign in again if you just joined one",
     "access.request": "policy.access.request names the groups that may, once policy.access.approve names any",
     "access.approve": "policy.access.approve names the groups that may; sign in again if you just joined one",
+    "access.connect": "policy.access.connect names the groups that may plan with a network",
     "needs-a-bundle": "only a rule of policy.bundle allows this: see docs/operate/policy.md",
-    "networks-need-a-rule": "policy.bundle names the rules that say who may plan with a network: see docs/operate/policy.md",
+    "networks-need-a-rule": "policy.access.connect or policy.bundle says who may plan with a network: see docs/operate/policy.md",
     "services-need-a-rule": "policy.bundle names the rules that say which service may",
 }
 

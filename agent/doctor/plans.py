@@ -40,7 +40,7 @@ class PlanProbe:
     """The probes of one health check. The planner is asked once. `workspaces` is None in a replay."""
 
     workspaces: Workspaces | None
-    has_policy_bundle: bool
+    may_grant_network: bool
 
     @cached_property
     def _health(self) -> PlannerHealth | InterlockError | None:
@@ -115,10 +115,10 @@ class PlanProbe:
             )
         if problems := health.workspaces[name]:
             raise BadInput(problems[0], hint=_IDENTITY_REMEDY)
-        if workspaces.has_network(name) and not self.has_policy_bundle:
+        if workspaces.has_network(name) and not self.may_grant_network:
             raise BadInput(
                 "nobody may plan with a network",
-                hint="grant `connect` in a policy bundle: see docs/guides/terraform-plans.md",
+                hint="name a group in policy.access.connect (Helm: access.connect), or in a bundle: see docs/guides/terraform-plans.md",
             )
 
 

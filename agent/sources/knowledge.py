@@ -164,8 +164,9 @@ class KnowledgeBaseSource(Source):
         workspaces = None
         if not runtime.replay:
             workspaces = open_terraform_workspaces(runtime.settings, runtime.environment, runtime.store)
-        has_policy_bundle = runtime.settings.get_section(PolicySettings).bundle is not None
-        yield from check_repositories(runtime.knowledge, PlanProbe(workspaces, has_policy_bundle))
+        policy = runtime.settings.get_section(PolicySettings)
+        may_grant_network = bool(policy.bundle or policy.access.connect)
+        yield from check_repositories(runtime.knowledge, PlanProbe(workspaces, may_grant_network))
 
     def _check_index_health(self) -> Iterator[Health]:
         from interlock.index.maintenance import read_index_status

@@ -8,7 +8,7 @@ the SCIM directory count. Without a directory, only the groups of a login that t
 count.
 
 Guarantee: the quorum, fresh logins and the ban on approving one's own request apply as they do under a policy
-bundle (a team's own policy files). Nobody may use break-glass or run a Terraform plan with network access.
+bundle (a team's own policy files). Nobody may use break-glass. Only `connect` allows a Terraform plan with a network.
 """
 
 from __future__ import annotations
@@ -43,11 +43,11 @@ def is_in_access_list(entries: Collection[str], principal: str, groups: Iterable
 
 
 def compute_access_digest(access: AccessSettings) -> str:
-    """Return the digest of the access lists, excluding `operate`.
+    """Return the digest of the access lists, excluding `operate` and `connect`, which decide no change.
 
     A proposal is void under a different digest.
     """
-    return compute_json_digest(access.model_dump(mode="json", exclude={"operate"}))
+    return compute_json_digest(access.model_dump(mode="json", exclude={"operate", "connect"}))
 
 
 def audit_access_lists(access: AccessSettings, audit_log: AuditLog, side: str) -> None:
@@ -99,8 +99,7 @@ class AccessPolicy:
     def rule(self, principal: Principal, ask: AuthzRequest) -> AuthzDecision:
         """Decide on a request. The decision's rule names the access list that applied.
 
-        A principal without an id is refused as `no-identity`. Break-glass and network access are refused as
-        `needs-a-bundle`.
+        A principal without an id is refused as `no-identity`. Break-glass is refused as `needs-a-bundle`.
         """
         if not principal.id:
             return AuthzDecision(allowed=False, rule="no-identity", version=self.version)
@@ -120,6 +119,9 @@ class AccessPolicy:
                 self.access.approve, principal.id, groups
             )
             rule = "access.approve"
+        elif ask.act == "connect":
+            groups = self._get_groups_for_requests(principal)
+            allowed, rule = is_in_access_list(self.access.connect, principal.id, groups), "access.connect"
         else:
             allowed, rule = False, "needs-a-bundle"
         return AuthzDecision(allowed, rule, self.version)
@@ -145,14 +147,16 @@ class AccessPolicy:
             (*(access.ask or ()), *(access.request or ()), *access.approve), principal.id, groups
         )
 
+    def _get_groups_for_requests(self, principal: Principal) -> frozenset[str]:
+        if self._directory:
+            return self.get_directory_groups(principal.id)
+        return frozenset(principal.groups) or self._get_last_signin_groups(principal.id)
+
     def _can_request_changes(self, principal: Principal) -> bool:
         access = self.access
         if not access.approve:
             return False
-        if self._directory:
-            groups = self.get_directory_groups(principal.id)
-        else:
-            groups = frozenset(principal.groups) or self._get_last_signin_groups(principal.id)
+        groups = self._get_groups_for_requests(principal)
         if access.request is None:
             return self._can_ask_questions(principal, groups)
         return is_in_access_list(access.request, principal.id, groups)

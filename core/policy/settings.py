@@ -24,6 +24,9 @@ class AccessSettings(StrictModel):
     approve: tuple[str, ...] = Field(
         default=(), description="who may decide on changes; empty: nobody, so nothing is changed"
     )
+    connect: tuple[str, ...] = Field(
+        default=(), description="who may plan a Terraform workspace that has a `network`; empty: nobody"
+    )
     operate: tuple[str, ...] = Field(
         default=(), description="who may open the health and audit pages; also applies when a bundle is used"
     )
@@ -31,7 +34,7 @@ class AccessSettings(StrictModel):
     @property
     def replaces_default_policy(self) -> bool:
         """Whether these lists are used instead of the default policy."""
-        return self.ask is not None or self.request is not None or bool(self.approve)
+        return self.ask is not None or self.request is not None or bool(self.approve or self.connect)
 
 
 class PolicySettings(BaseModel):

@@ -34,7 +34,7 @@ oidc:                           # without it: one token, admin-token of the keys
   secret: ""
   clientSecretKey: oidc-client-secret
 
-access: {}                      # groups of the identity provider, for ask, request, approve and operate
+access: {}                      # groups of the identity provider, for ask, request, approve, connect and operate
 policyBundle: ""                # or a ConfigMap with a signed bundle (docs/operate/policy.md)
 
 approvals:                      # the service that previews, takes decisions and executes

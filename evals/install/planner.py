@@ -70,19 +70,6 @@ _CALLS: dict[str, tuple[str, dict[str, object]]] = {
     ),
 }
 _QUOTED_PATTERN = re.compile(rf"{_REASON}|\b500\b|aws_sqs_queue\.orders|the planner [^.;\n\"\\]*|memory")
-_POLICY = {
-    "policy.yaml": json.dumps(
-        {
-            "version": 1,
-            "name": "lab",
-            "second_signature": "off",
-            "groups": {"sre": [f"oidc:{REQUESTER}", f"oidc:{APPROVER}"]},
-        }
-    ),
-    "main.cedar": '@id("sre")\npermit(principal in Interlock::Group::"sre", action, resource);\n',
-}
-_PEOPLE = {f"oidc:{name}": () for name in (REQUESTER, APPROVER)}
-"""With a bundle, only the people whom the settings name may request a change."""
 _PLANNER = "app.kubernetes.io/component=planner"
 
 
@@ -248,19 +235,15 @@ def upgrade_with_planner(installation: Installation, slack_values: dict[str, obj
         "READ_TOKEN": installation.cloud_repository.token(READER),
         "WRITE_TOKEN": installation.cloud_repository.token(WRITER),
     }
-    (lab.home / "policy").mkdir(exist_ok=True)
-    for name, text in _POLICY.items():
-        (lab.home / "policy" / name).write_text(text, encoding="utf-8")
     values = yaml.safe_load((lab.home / "values.yaml").read_text(encoding="utf-8"))
     new_values = _build_values(installation) | slack_values
     new_values["approvals"] |= values["approvals"]
-    new_values["settings"] = new_values["settings"] | {"identity": {"people": _PEOPLE}}
+    new_values["access"] |= values["access"]
     values |= new_values
     (lab.home / "planner.yaml").write_text(json.dumps(values), encoding="utf-8")
     report_progress("switching the planner on")
     lab.shell(
         'create() { kubectl -n interlock create "$@" --dry-run=client -o yaml | kubectl apply -f -; }\n'
-        "create configmap policy --from-file=policy\n"
         'create secret generic aws --from-literal=id="$AWS_ACCESS_KEY_ID" --from-literal=key="$AWS_SECRET_ACCESS_KEY"\n'
         'create secret generic services --from-literal=model-key=lab-model-key --from-literal=git-token="$READ_TOKEN" '
         '--from-literal=gitea-write-token="$WRITE_TOKEN" --from-literal=slack-bot-token="$SLACK_BOT_TOKEN" '
@@ -281,8 +264,7 @@ def _build_values(installation: Installation) -> dict[str, Any]:
     return {
         "model": {"name": "openai:gpt-5", "url": "https://models.example.com/v1", "secret": "services"},
         "slack": {"secret": "services"},
-        "policyBundle": "policy",
-        "access": {"operate": ["sre"]},
+        "access": {"connect": ["sre"]},
         "knowledge": {"git": clones},
         "approvals": {
             "forges": {"gitea": forge | {"editable": [{"repository": repository, "paths": ["staging"]}]}}

@@ -185,7 +185,7 @@ class _Session:
             self._send_result(runner, request.verb, job)
         except MemoryExceeded:
             raise PlannerUnavailable(
-                f"the plan needed more than the {settings.memory_mb} MB of terraform.memory_mb, and was ended",
+                f"the plan ran out of memory and was ended; it may use the {settings.memory_mb} MB of terraform.memory_mb, if the planner has as much",
                 hint="raise terraform.memory_mb together with the planner's memory limit, or plan modules apart",
             ) from None
 

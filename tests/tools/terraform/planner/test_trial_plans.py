@@ -31,7 +31,7 @@ def end_trials() -> Iterator[None]:
 
 
 def probe_plans(configured_workspaces: Workspaces, folder: Path) -> Ability:
-    return PlanProbe(configured_workspaces, has_policy_bundle=True).probe_folder(folder)
+    return PlanProbe(configured_workspaces, may_grant_network=True).probe_folder(folder)
 
 
 @pytest.mark.parametrize(
