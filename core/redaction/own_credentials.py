@@ -12,7 +12,7 @@ from interlock.core.redaction.literals import build_literals_pattern
 from interlock.core.redaction.model import SecretMatch
 
 _MIN_SECRET_LENGTH = 4
-_GO_JSON_ESCAPES = {ord(char): f"\\u{ord(char):04x}" for char in "<>&"}
+_GO_JSON_ESCAPES = {ord(char): f"\\u{ord(char):04x}" for char in "<>&\u2028\u2029"}
 """The JSON escapes that Go programs, such as Terraform and kubectl, write for these characters."""
 
 
@@ -23,9 +23,10 @@ def list_secret_encodings(value: str) -> set[str]:
     inner form is included only if it has at least eight characters.
     """
     raw = value.encode()
-    json_escaped = json.dumps(value)[1:-1]
-    encodings = {value, json_escaped, quote(value, safe=""), quote(value), quote_plus(value)}
-    encodings.add(json_escaped.translate(_GO_JSON_ESCAPES))
+    encodings = {value, quote(value, safe=""), quote(value), quote_plus(value)}
+    for is_ascii in (True, False):  # Go and JavaScript leave other letters as they are
+        json_escaped = json.dumps(value, ensure_ascii=is_ascii)[1:-1]
+        encodings |= {json_escaped, json_escaped.translate(_GO_JSON_ESCAPES)}
     for encode in (base64.b64encode, base64.urlsafe_b64encode):
         encodings.add(encode(raw).decode())
         encodings |= {

@@ -15,7 +15,7 @@ from tests.support.planners import run_planner
 from tests.tools.terraform.runs import configuration, program, state_of, workspaces
 
 pytestmark = pytest.mark.sandbox
-SECRET = 'planted"<value>'
+SECRET = 'planted"<välue>'
 CODE = """
 variable "login" { default = "none" }
 output "length" { value = length(var.login) }
