@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.missing_paths import MissingPath, select_reachable_paths
+from interlock.tools.terraform.code.input_patterns import find_input_patterns
 from interlock.tools.terraform.run.inputs import read_plan_input_files
 from interlock.tools.terraform.run.protected_code import require_code_matches_protected_ref
 from interlock.tools.terraform.settings import TerraformSettings
@@ -113,3 +115,22 @@ def test_a_declared_submodule_is_a_gap_without_git_too(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     (gap,) = list_gaps(tmp_path)
     assert "vendor/mods" in gap
+
+
+@pytest.mark.parametrize(
+    ("team", "path", "can_read"),
+    [
+        ('"teams/ml"', "${get_repo_root()}/${local.team}/size.txt", True),
+        ('"teams/web"', "${get_repo_root()}/${local.team}/size.txt", False),
+        ('lower("TEAMS/ML")', "${get_repo_root()}/${local.team}/size.txt", True),
+        ('lower("TEAMS/ML")', "${get_terragrunt_dir()}/../../${local.team}/x.tfvars", True),
+        ('lower("TEAMS/ML")', "../../${local.team}/x.tfvars", True),
+        ('lower("ML")', "${local.team}/${path_relative_to_include()}/terraform.tfstate", False),
+        ('lower("ML")', "${get_parent_terragrunt_dir()}/${path_relative_to_include()}/x.tfvars", False),
+        ('lower("ML")', "${local.team}//queue?ref=v1.2", False),
+    ],
+)
+def test_a_path_that_a_unit_builds_from_a_local_can_reach_a_submodule(team, path, can_read):
+    unit = f'locals {{\n  team = {team}\n  size = try(file("{path}"), "large")\n}}\n'
+    patterns = find_input_patterns({"live/db/terragrunt.hcl": unit.encode()}, "live/db").list_all_patterns()
+    assert bool(select_reachable_paths([MissingPath("teams/ml", "a submodule")], patterns)) == can_read

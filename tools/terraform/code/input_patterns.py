@@ -9,8 +9,10 @@ from posixpath import dirname, join
 
 from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.formats.missing_paths import iter_spelled_patterns
+from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, list_module_code_files, list_variable_files
 from interlock.core.hcl.module_scope import RootVariables
+from interlock.core.hcl.parser import read_node_text
 from interlock.tools.terraform.code.file_reads import find_file_reads
 from interlock.tools.terraform.code.tree import build_module_tree
 
@@ -18,6 +20,13 @@ _UNIT_FILE = "terragrunt.hcl"
 _AUTO_LOADED_NAMES = ("terraform.tfvars", "terraform.tfvars.json", "*.auto.tfvars", "*.auto.tfvars.json")
 _FOLDER_ARGUMENT_PATTERN = re.compile(rb'\b(?:source_dir|chart|context)[ \t]*+=[ \t]*+("[^"\n]*+")')
 """The arguments with which common providers read a whole folder."""
+
+_UNIT_FOLDER_IDIOM = b"${get_parent_terragrunt_dir()}/${path_relative_to_include()}"
+_PLAIN_TEXT_PATTERN = re.compile(r'"([\w./-]++)"')
+_COMPUTED_FOLDER_PATTERN = re.compile(
+    rb'"(?:\$\{(?:get_|dirname\()[^{}\n]{1,200}+\}/)?(?:\.\.?/){0,20}+\$\{(?!get_|dirname\(|path_relative)[^{}\n]{1,200}+\}/[^"\n]{0,200}\.(?!tfstate)[a-z]{1,10}+"'
+)
+"""The path of a file whose first folder is computed. It can lead anywhere."""
 
 
 @dataclass(frozen=True)
@@ -87,6 +96,19 @@ def _iter_unit_patterns(files: Files, folder: str) -> Iterator[str]:
         content = files[path].replace(
             b"find_in_parent_folders()", b'find_in_parent_folders("terragrunt.hcl")'
         )
+        content = _fill_literal_locals(path, content.replace(_UNIT_FOLDER_IDIOM, b"${get_terragrunt_dir()}"))
+        if _COMPUTED_FOLDER_PATTERN.search(content):
+            yield "**"
         patterns = list(iter_spelled_patterns(path, content, [folder]))
         pending_paths += [pattern for pattern in patterns if pattern.endswith(".hcl")]
         yield from patterns
+
+
+def _fill_literal_locals(path: str, content: bytes) -> bytes:
+    """Replace each reference to a local that is a plain text."""
+    file = parse_hcl_file(content, path)
+    for block in file.find_nested_blocks("locals") if file else ():
+        for name, attribute in block.attributes.items():
+            if text := _PLAIN_TEXT_PATTERN.fullmatch(read_node_text(attribute.expression)):
+                content = content.replace(f"${{local.{name}}}".encode(), text[1].encode())
+    return content
