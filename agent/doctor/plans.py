@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 
@@ -106,7 +106,11 @@ class PlanProbe:
             workspaces, trial_names, setup=setup, deadline=self._deadline
         )
         place = "in the planner" if workspaces.settings.planner.url else "here"
-        return _summarize_trials(names, outcomes, pipeline_names=pipeline_names, place=place)
+        ability = _summarize_trials(names, outcomes, pipeline_names=pipeline_names, place=place)
+        if network_names := ", ".join(filter(workspaces.has_network, trial_names)):
+            caveat = f"to plan {network_names}, the asker also needs the right `connect`, which is not tried"
+            return replace(ability, summary=f"{ability.summary}; {caveat}")
+        return ability
 
     def _require_workspace_settings(self, workspaces: Workspaces, health: PlannerHealth, name: str) -> None:
         if name not in health.workspaces:

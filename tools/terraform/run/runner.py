@@ -91,7 +91,7 @@ _CLOUD_ERROR_PATTERN = re.compile(
     r"provider configuration:|credential|auth|token|connect|network|dial |lookup |request|remote state|https?://",
     re.IGNORECASE,
 )
-_NEEDS_STATE_PATTERN = re.compile(r"Invalid (?:count|for_each) argument|Cannot import")
+_NEEDS_STATE_PATTERN = re.compile(r"(?:depends on|derived from) resource attributes|Cannot import")
 _ABSENT_RESOURCE = "terraform_data.interlock_trial"
 _OUT_OF_MEMORY_PATTERN = re.compile(
     rb"^fatal error: (?:runtime: )?(?:out of|cannot allocate) memory", re.MULTILINE

@@ -40,6 +40,11 @@ def probe_plans(configured_workspaces: Workspaces, folder: Path) -> Ability:
         ({"main.tf": 'module "m" {\n  source = "../lost"\n}\n'}, "module.m is in ../lost", "module_sources"),
         ({"main.tf": 'terraform {\n  required_version = "~> 0.15.0"\n}\n'}, "version", "terraform.binary"),
         ({"main.tf": 'variable "size" {}\n'}, "No value for required variable", "`var_files`"),
+        (
+            {"main.tf": 'variable "n" { default = null }\nresource "terraform_data" "a" { count = var.n }\n'},
+            "Invalid count argument",
+            "",
+        ),
         ({"main.tf": NEEDS.replace("9.9.9", "~> 10.0")}, "terraform init failed", "terraform.providers"),
         (
             {"main.tf": CODE, "terragrunt.hcl": DEPENDENT_UNIT},
@@ -47,7 +52,7 @@ def probe_plans(configured_workspaces: Workspaces, folder: Path) -> Ability:
             "each unit as a workspace",
         ),
     ],
-    ids=["module", "program version", "variable", "provider version", "dependency"],
+    ids=["module", "program version", "variable", "null count", "provider version", "dependency"],
 )
 def test_what_stops_a_plan_stops_its_trial(
     tmp_path: Path, files: dict[str, str], problem: str, remedy: str
