@@ -41,7 +41,7 @@ planner:
 {{- with $planner.workspaces }}
 workspaces:
   {{- range $name, $given := . }}
-  {{- $workspace := omit $given "repository" "secretVariables" }}
+  {{- $workspace := omit $given "repository" "secretVariables" "sharesAllFiles" }}
   {{- range $variable, $_ := $given.secretVariables }}
   {{- $file := printf "/etc/interlock/secrets/variables/%s/%s" $name $variable }}
   {{- $_ := set $workspace "secret_variables" (merge (dict $variable $file) ($workspace.secret_variables | default dict)) }}

@@ -37,6 +37,10 @@
 {{- if not (hasKey $.Values.knowledge.git $workspace.repository) }}
 {{- fail (printf "planner.workspaces.%s.repository is %s: add that name to knowledge.git, or use one of [%s]" $name $workspace.repository (keys $.Values.knowledge.git | sortAlpha | join ", ")) }}
 {{- end }}
+{{- $source := get $.Values.knowledge.git $workspace.repository }}
+{{- if and (or $source.readers $source.include $source.exclude) (not $workspace.sharesAllFiles) }}
+{{- fail (printf "the readers, include and exclude of knowledge.git.%s do not limit plans, which can quote any file below their root: see docs/operate/planner.md, and accept that with planner.workspaces.%s.sharesAllFiles: true" $workspace.repository $name) }}
+{{- end }}
 {{- $root := printf "/%s/" ($workspace.root | default "") | clean | trimSuffix "/" }}
 {{- if not (hasPrefix (printf "%s/" $root) (printf "%s/" (printf "/%s" ($workspace.path | default "") | clean))) }}
 {{- fail (printf "planner.workspaces.%s.path must be below its root: both start at the top of the repository" $name) }}

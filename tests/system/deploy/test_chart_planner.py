@@ -184,3 +184,13 @@ def test_an_upgrade_that_reuses_the_released_defaults_works_or_names_the_fix(tmp
 def test_a_team_that_plans_with_its_own_image_keeps_terraform() -> None:
     release = render_release("settings: {terraform: {workspaces: {prod: {path: /code}}}}")
     assert read_terraform_settings(release, "chat").binary == "terraform"
+
+
+@pytest.mark.parametrize("limit", ["readers", "include", "exclude"])
+def test_a_workspace_in_a_limited_repository_needs_consent(limit: str) -> None:
+    knowledge = {"git": {"infra": {"url": "https://git.example.com/ops/infra.git", limit: ["private"]}}}
+    refusal = run_helm("template", "interlock", values=build_values(knowledge=knowledge))
+    assert "planner.workspaces.staging.sharesAllFiles: true" in refusal.stderr
+    workspaces = {"staging": {"repository": "infra", "path": "envs/staging", "sharesAllFiles": True}}
+    release = render_release(build_values({"workspaces": workspaces}, knowledge=knowledge))
+    assert list(read_terraform_settings(release, "chat").workspaces) == ["staging"]
