@@ -53,12 +53,12 @@ def apply_secret_variables(job: TerraformRun) -> TerraformRun:
 
 
 def _list_escaped_forms(values: Iterable[str]) -> list[str]:
-    """List the values with their JSON forms, because the plan escapes the result of `jsonencode` once more."""
+    """List the values as `jsonencode` and an address spell them, because the plan escapes those once more."""
     forms = []
     for value in values:
         forms.append(value)
         forms += [form for form in list_secret_encodings(value) if "\\" in form]
-    return forms
+    return [*forms, *(form.replace("${", "$${").replace("%{", "%%{") for form in forms)]
 
 
 def _require_string_types(job: TerraformRun) -> None:

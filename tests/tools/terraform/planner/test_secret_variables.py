@@ -94,3 +94,13 @@ def test_a_value_that_cannot_be_masked_is_refused(
     job = local_workspaces.open_workspace("w").job.grant_secret_variables()
     with pytest.raises(BadInput, match=message):
         local_workspaces.create_runner().make_plan(job)
+
+
+@pytest.mark.parametrize("secret", ["planted%{value", 'planted${"välue'])
+def test_an_address_does_not_spell_the_value(tmp_path: Path, secret: str) -> None:
+    code = 'variable "login" {}\nresource "terraform_data" "user" {\n  for_each = toset([var.login])\n}\n'
+    local_workspaces = open_local_workspace(tmp_path, code, secret)
+    job = replace(local_workspaces.open_workspace("w").job, state=b"").grant_secret_variables()
+    document = local_workspaces.create_runner().make_plan(job).document
+    assert b"terraform_data.user" in document
+    assert b"planted" not in document
