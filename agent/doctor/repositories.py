@@ -81,7 +81,7 @@ def _describe_missing_paths(evaluator: Evaluator) -> Ability:
     return Ability(
         f"results are incomplete for {join_first_names(list(readers))} ({names})",
         is_problem=True,
-        remedy="run `git submodule update --init`; with Helm, commit the files in place of the submodule or link",
+        remedy="share an excluded variable file; for a submodule, run `git submodule update --init`; with Helm, commit the files in place of the submodule or link",
     )
 
 

@@ -10,12 +10,14 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
-from posixpath import dirname, join
+from posixpath import basename, dirname, join
 
 from interlock.core.formats.file_tree import is_in_folder, iter_parent_folders, join_repository_path
 
+AUTO_LOADED_NAMES = ("terraform.tfvars", "terraform.tfvars.json", "*.auto.tfvars", "*.auto.tfvars.json")
 UNFETCHED_SUBMODULE = "a Git submodule that is not fetched"
 UNRESTORED_LINK = "a symbolic link that this clone lacks or does not follow"
+EXCLUDED_VARIABLE_FILE = "a variable file that the source excludes"
 _COMMENT_PATTERN = re.compile(r"(?:#(?<!\S#)|//(?<!\S//)).*")
 _KNOWN_FOLDER_PATTERN = re.compile(r"\$\{(?:path\.\w+|get_terragrunt_dir\(\))\}|file://(?=\.)")
 _COMPUTED_PATTERN = re.compile(r"\{\{[^{}]*+\}\}|\$\{[^{}]*+\}|%[sdv]")
@@ -33,6 +35,17 @@ class MissingPath:
 
     def __str__(self) -> str:
         return f"{self.path} is {self.kind}"
+
+
+def list_excluded_variable_files(excluded_paths: Iterable[str]) -> list[MissingPath]:
+    """Return those that Terraform loads by itself. No code names them, so a chosen name stays hidden."""
+    patterns = [
+        join(dirname(path), name)
+        for path in excluded_paths
+        for name in AUTO_LOADED_NAMES
+        if fnmatchcase(basename(path), name)
+    ]
+    return [MissingPath(pattern, EXCLUDED_VARIABLE_FILE) for pattern in sorted(set(patterns))]
 
 
 def add_linked_paths(missing_paths: Sequence[MissingPath], links: Mapping[str, str]) -> list[MissingPath]:

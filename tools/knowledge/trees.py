@@ -12,11 +12,11 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from posixpath import join
+from posixpath import dirname, join
 from weakref import WeakKeyDictionary
 
 from interlock.core.formats.file_tree import Files, FileTree, list_folder_files
-from interlock.core.formats.missing_paths import MissingPath, move_missing_paths
+from interlock.core.formats.missing_paths import MissingPath, list_excluded_variable_files, move_missing_paths
 from interlock.index.code.redacted_files import RedactedFileCache
 from interlock.index.folder import MAX_FILES
 from interlock.index.git.missing_paths import find_missing_paths
@@ -53,7 +53,11 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
     earlier_trees = _LATEST_TREES.setdefault(library.open_file_cache(named.source), {})
     real_paths = map_linked_paths(named.source.path.resolve(), files.texts)
     for name, source_paths in split_into_repositories(named, real_paths).items():
-        missing_paths = _find_shared_missing_paths(named, name)
+        excluded_paths = _iter_excluded_neighbours(named, name, source_paths)
+        missing_paths = (
+            *_find_shared_missing_paths(named, name),
+            *list_excluded_variable_files(excluded_paths),
+        )
         for missing in missing_paths:
             source_paths.pop(missing.path, None)  # Git can write a link as a file that holds its target
         texts = {path: files.texts[real_path] for path, real_path in source_paths.items()}
@@ -76,6 +80,21 @@ def _find_shared_missing_paths(named: NamedSource, repository_name: str) -> tupl
     missing_paths = find_missing_paths(named.source.path / clone)
     shared_paths = (missing for missing in missing_paths if named.source.holds(join(clone, missing.path)))
     return move_missing_paths(shared_paths, new_folder=named.source.inside)
+
+
+def _iter_excluded_neighbours(
+    named: NamedSource, repository_name: str, source_paths: Mapping[str, str]
+) -> Iterator[str]:
+    """Yield the variable files beside Terraform code that the source leaves out."""
+    if not (named.source.include or named.source.exclude):
+        return
+    clone = repository_name.removeprefix(named.name).lstrip("/")
+    folders = {dirname(path) for path in source_paths if path.endswith((".tf", ".tofu", ".tf.json", ".hcl"))}
+    for folder in folders:
+        source_folder = join(folder, "").removeprefix(join(named.source.inside, ""))
+        for file in (named.source.path / clone / source_folder).glob("*.tfvars*"):
+            if is_path_hidden(named, repository_name, join(folder, file.name)):
+                yield join(folder, file.name)
 
 
 def is_path_hidden(named: NamedSource, repository_name: str, path: str) -> bool:

@@ -77,3 +77,30 @@ def test_a_preview_and_a_review_name_the_submodule(calls, repository):
     assert NOTE in " ".join(runner.call_tool("iac_draft", draft).parse_data(DraftReport).preview.gaps)
     (repository / "prod/main.tf").write_text(READING_CODE.replace("small", "large"))
     assert NOTE in str(runner.call_tool("iac_review", {}).data)
+
+
+@pytest.mark.parametrize("name", ["private.auto.tfvars", "terraform.tfvars", "private.tfvars"])
+def test_an_excluded_file_that_terraform_loads_makes_its_unit_incomplete(repository, name):
+    code = 'variable "size" { default = "small" }\n' + CODE.replace('"small"', "var.size")
+    commit_files(
+        repository, {"prod/main.tf": code, f"prod/{name}": 'size = "large"\n', "other/main.tf": code}
+    )
+    source = KnowledgeSource(repository, exclude=(name,))
+    (tree,) = iter_trees(KnowledgeBase([source], clean=Redactor().clean_text, rules="test"))
+    evaluations = {
+        target.folder: tree.evaluator.evaluate_target(target) for target in tree.evaluator.top_targets
+    }
+    assert evaluations["other"].is_complete
+    assert evaluations["prod"].is_complete == (name == "private.tfvars")
+    assert "private" not in " ".join(evaluations["prod"].notes)
+
+
+def test_a_preview_and_a_review_say_that_a_variable_file_is_excluded(calls, repository):
+    commit_files(repository, {"prod/main.tf": CODE, "prod/private.auto.tfvars": "size = 1\n"})
+    source = KnowledgeSource(repository, exclude=("private.*",))
+    runner = calls(KnowledgeBase([source], clean=Redactor().clean_text, rules="test"))
+    note = "prod/*.auto.tfvars is a variable file that the source excludes"
+    draft = {"title": "Grow", "edits": [build_edit("prod/main.tf", "small", "large")]}
+    assert note in " ".join(runner.call_tool("iac_draft", draft).parse_data(DraftReport).preview.gaps)
+    (repository / "prod/main.tf").write_text(CODE.replace("small", "large"))
+    assert note in str(runner.call_tool("iac_review", {}).data)

@@ -125,12 +125,27 @@ def test_a_declared_submodule_is_a_gap_without_git_too(tmp_path, monkeypatch):
         ('lower("TEAMS/ML")', "${get_repo_root()}/${local.team}/size.txt", True),
         ('lower("TEAMS/ML")', "${get_terragrunt_dir()}/../../${local.team}/x.tfvars", True),
         ('lower("TEAMS/ML")', "../../${local.team}/x.tfvars", True),
-        ('lower("ML")', "${local.team}/${path_relative_to_include()}/terraform.tfstate", False),
+        ("get_repo_root()", "${local.team}/docs/size.txt", False),
+        ("get_repo_root()", "${local.team}/teams/ml/size.txt", True),
         ('lower("ML")', "${get_parent_terragrunt_dir()}/${path_relative_to_include()}/x.tfvars", False),
-        ('lower("ML")', "${local.team}//queue?ref=v1.2", False),
     ],
 )
 def test_a_path_that_a_unit_builds_from_a_local_can_reach_a_submodule(team, path, can_read):
     unit = f'locals {{\n  team = {team}\n  size = try(file("{path}"), "large")\n}}\n'
+    patterns = find_input_patterns({"live/db/terragrunt.hcl": unit.encode()}, "live/db").list_all_patterns()
+    assert bool(select_reachable_paths([MissingPath("teams/ml", "a submodule")], patterns)) == can_read
+
+
+@pytest.mark.parametrize(
+    ("expression", "can_read"),
+    [
+        ('fileset(local.team.folder, "*.yaml")', True),
+        ('["${get_repo_root()}/${local.team}/x.tfvars"]', True),
+        ('"${local.bucket}/lambda.zip"', False),
+        ('"${local.team}/${path_relative_to_include()}/terraform.tfstate"', False),
+    ],
+)
+def test_a_computed_path_counts_only_where_a_unit_reads_it(expression, can_read):
+    unit = f"inputs = {{\n  value = {expression}\n}}\n"
     patterns = find_input_patterns({"live/db/terragrunt.hcl": unit.encode()}, "live/db").list_all_patterns()
     assert bool(select_reachable_paths([MissingPath("teams/ml", "a submodule")], patterns)) == can_read

@@ -14,6 +14,7 @@ from interlock.core.formats.missing_paths import (
     UNRESTORED_LINK,
     MissingPath,
     add_linked_paths,
+    list_excluded_variable_files,
 )
 from interlock.core.text.wording import format_count
 from interlock.index.folder import walk_source_files
@@ -72,12 +73,13 @@ def read_changed_trees(repository: DraftRepository, git: Repository, commits: Co
 
 
 def _list_missing_paths(repository: DraftRepository, tree: _Tree) -> tuple[MissingPath, ...]:
-    """Return the submodules, whose files no commit holds, and the links that leave the repository."""
+    """Return the submodules, the excluded variable files, and the links that leave the repository."""
     missing_paths = [
         MissingPath(path, UNFETCHED_SUBMODULE)
         for path, entry in tree.unread.items()
         if entry and entry.mode == _SUBMODULE_MODE and not repository.is_hidden(path)
     ]
+    missing_paths += list_excluded_variable_files(filter(repository.is_hidden, tree.unread))
     inner_links = {}
     for path, target in tree.links.items():
         target_path = join_repository_path(dirname(path), target)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from posixpath import dirname, join
 
 from interlock.core.formats.file_tree import Files, join_repository_path
-from interlock.core.formats.missing_paths import iter_spelled_patterns
+from interlock.core.formats.missing_paths import AUTO_LOADED_NAMES, iter_spelled_patterns
 from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, list_module_code_files, list_variable_files
 from interlock.core.hcl.module_scope import RootVariables
@@ -17,16 +17,20 @@ from interlock.tools.terraform.code.file_reads import find_file_reads
 from interlock.tools.terraform.code.tree import build_module_tree
 
 _UNIT_FILE = "terragrunt.hcl"
-_AUTO_LOADED_NAMES = ("terraform.tfvars", "terraform.tfvars.json", "*.auto.tfvars", "*.auto.tfvars.json")
 _FOLDER_ARGUMENT_PATTERN = re.compile(rb'\b(?:source_dir|chart|context)[ \t]*+=[ \t]*+("[^"\n]*+")')
 """The arguments with which common providers read a whole folder."""
 
 _UNIT_FOLDER_IDIOM = b"${get_parent_terragrunt_dir()}/${path_relative_to_include()}"
 _PLAIN_TEXT_PATTERN = re.compile(r'"([\w./-]++)"')
+
+_FOLDER_FUNCTION_PATTERN = re.compile(r"get_\w++\(\)")
+_READING_CALL = rb"\b(?:\w{0,8}file\w{0,12}|read_terragrunt_config)\(\s{0,80}+"
+_COMPUTED_START = rb'"(?:\$\{(?:get_|dirname\()[^{}\n]{1,200}+\}/)?(?:\.\.?/){0,20}+\$\{(?!get_(?!env)|dirname\(|path_relative)[^{}\n]{1,200}+\}'
 _COMPUTED_FOLDER_PATTERN = re.compile(
-    rb'"(?:\$\{(?:get_|dirname\()[^{}\n]{1,200}+\}/)?(?:\.\.?/){0,20}+\$\{(?!get_|dirname\(|path_relative)[^{}\n]{1,200}+\}/[^"\n]{0,200}\.(?!tfstate)[a-z]{1,10}+"'
+    rb'%s(?:%s["/]|local\.\w{1,80}+[.\[])|%s/[^"\n]{0,200}\.tfvars'
+    % (_READING_CALL, _COMPUTED_START, _COMPUTED_START)
 )
-"""The path of a file whose first folder is computed. It can lead anywhere."""
+"""A read, or a variable file, whose first folder is computed. It can lead anywhere."""
 
 
 @dataclass(frozen=True)
@@ -66,7 +70,7 @@ def find_input_patterns(
             for call in tree.missing_modules
             if call.is_local
         ]
-        reads += [join(root_folder, name) for name in _AUTO_LOADED_NAMES]
+        reads += [join(root_folder, name) for name in AUTO_LOADED_NAMES]
         reads += [read.path for read in find_file_reads(files, tree, variable_files)]
         for module_folder in {module.folder for module in tree.modules}:
             reads += [join(module_folder, f"*{suffix}") for suffix in CODE_FILE_SUFFIXES]
@@ -105,10 +109,14 @@ def _iter_unit_patterns(files: Files, folder: str) -> Iterator[str]:
 
 
 def _fill_literal_locals(path: str, content: bytes) -> bytes:
-    """Replace each reference to a local that is a plain text."""
+    """Replace each reference to a local that is a plain text or a folder that Terragrunt supplies."""
     file = parse_hcl_file(content, path)
     for block in file.find_nested_blocks("locals") if file else ():
         for name, attribute in block.attributes.items():
-            if text := _PLAIN_TEXT_PATTERN.fullmatch(read_node_text(attribute.expression)):
-                content = content.replace(f"${{local.{name}}}".encode(), text[1].encode())
+            reference = f"${{local.{name}}}".encode()
+            expression = read_node_text(attribute.expression)
+            if text := _PLAIN_TEXT_PATTERN.fullmatch(expression):
+                content = content.replace(reference, text[1].encode())
+            elif _FOLDER_FUNCTION_PATTERN.fullmatch(expression):
+                content = content.replace(reference, f"${{{expression}}}".encode())
     return content
