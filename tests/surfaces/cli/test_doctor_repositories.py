@@ -87,7 +87,12 @@ def test_without_the_programs_nothing_is_said_to_work(
         ('resource "aws_vpc" "a" {}\n', {}, "hashicorp/aws is needed", "planner.providers"),
         ('terraform {\n  backend "gcs" {}\n}\n', {}, "stores it in gcs", "`backend`"),
         ("", {"state": "lost.json"}, "no state file", "planner.extra"),
-        ("", {"network": {"hosts": ["a.test"], "refs": ["main"]}}, "nobody may plan", "`connect`"),
+        (
+            "",
+            {"network": {"hosts": ["a.test"], "refs": ["main"]}},
+            "nobody may plan",
+            "policy.access.connect",
+        ),
     ],
     ids=["provider", "backend", "state file", "policy"],
 )

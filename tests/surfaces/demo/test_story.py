@@ -121,6 +121,7 @@ def test_the_alert_is_explained_by_the_rollout_and_not_by_a_few_retried_calls(in
 def test_without_a_sandbox_the_demo_says_why_it_cites_no_commit(tmp_path):
     (tmp_path / "git").symlink_to(shutil.which("git"))
     environment = {**os.environ, "PATH": str(tmp_path), "INTERLOCK_STATE_DIR": str(tmp_path / "state")}
+    environment["INTERLOCK_LANDLOCK_MAX_VERSION"] = "0"
     command = [Path(sys.executable).with_name("interlock"), "ask", "--demo", QUESTION]
     output = subprocess.run(command, env=environment, capture_output=True, text=True, check=True).stdout
     assert "No commit can be cited" in output
