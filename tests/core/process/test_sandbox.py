@@ -19,6 +19,8 @@ from tests.support.confinements import BUBBLEWRAP
 pytestmark = pytest.mark.sandbox
 
 Shell = Callable[..., Finished]
+OWN_SECONDS = f"300.{os.getpid()}"
+"""Other workers run the same tests under another confinement at the same time."""
 CANARY = "canary-7391"
 
 
@@ -157,19 +159,23 @@ def test_nothing_it_started_outlives_it(inside: Shell, folder: Path, tmp_path: P
     try:
         # The descendant leaves its session and process group and holds a file of ours open.
         (folder / "mark").write_text("x")
-        done = inside("setsid sh -c 'exec sleep 300' >/dev/null 2>&1 & echo started")
+        done = inside(f"setsid sh -c 'exec sleep {OWN_SECONDS}' >/dev/null 2>&1 & echo started")
     finally:
         os.close(held)
         os.close(write)
     assert done.out == b"started\n"
-    alive = [path for path in Path("/proc").glob("[0-9]*/cmdline") if _said(path) == b"sleep\x00300\x00"]
-    assert alive == []
+    assert list_own_sleepers() == []
 
 
 def test_at_the_deadline_all_of_it_ends(inside: Shell) -> None:
     with pytest.raises(Unreachable, match="did not finish"):
-        inside("setsid sleep 301 & setsid sleep 301 & wait", seconds=0.5)
-    assert [path for path in Path("/proc").glob("[0-9]*/cmdline") if _said(path) == b"sleep\x00301\x00"] == []
+        inside(f"setsid sleep {OWN_SECONDS} & setsid sleep {OWN_SECONDS} & wait", seconds=0.5)
+    assert list_own_sleepers() == []
+
+
+def list_own_sleepers() -> list[Path]:
+    command_line = f"sleep\0{OWN_SECONDS}\0".encode()
+    return [path for path in Path("/proc").glob("[0-9]*/cmdline") if _said(path) == command_line]
 
 
 def _said(path: Path) -> bytes:
