@@ -24,6 +24,8 @@ from tests.support.lanes import missing
 from tests.support.processes import list_process_ids, wait_for
 
 pytestmark = pytest.mark.usefixtures("landlock")
+OWN_SECONDS = f"302.{os.getpid()}"
+"""Other workers run the same tests at the same time."""
 TOKEN = "only-a-fake-write-token"
 PYTHON = str(Path(sys.executable).resolve())
 PROXY = ConnectProxy(Destinations(("a.localhost",), loopback=True), lambda _: True)
@@ -178,15 +180,17 @@ def test_a_link_beside_a_covered_file_opens_nothing(chart):
 @pytest.mark.parametrize(
     ("script", "reason"),
     [
-        ("for n in {1..30}; do sleep 302 & done", b"more than 20 processes"),
+        ("for n in {1..30}; do sleep $seconds & done", b"more than 20 processes"),
         ("for n in {1..30}; do head -c 400000 /dev/urandom > ~/$n; done", b"more than 2 MB"),
     ],
 )
 def test_a_run_that_passes_a_limit_is_ended(chart, script, reason):
-    finished = run_script(f"{script}; sleep 302", chart, processes=20, bytes=2_000_000)
+    finished = run_script(
+        f"seconds={OWN_SECONDS}; {script}; sleep $seconds", chart, processes=20, bytes=2_000_000
+    )
     assert reason in finished.err
     assert finished.code == 128 + signal.SIGKILL
-    assert not list_process_ids("302")
+    assert not list_process_ids(OWN_SECONDS)
 
 
 def test_a_program_cannot_close_a_folder_to_the_measurement(chart):
@@ -243,9 +247,9 @@ def test_no_process_is_left_if_the_supervisor_is_killed(chart):
     def kill_supervisor(output: bytes) -> None:
         os.kill(int(output), signal.SIGKILL)
 
-    argv = ["sh", "-c", "setsid sleep 303 & echo $PPID; wait"]
+    argv = ["sh", "-c", f"setsid sleep {OWN_SECONDS} & echo $PPID; wait"]
     assert run(argv, sandbox=Sandbox(), follow=kill_supervisor).code == -signal.SIGKILL
-    wait_for(lambda: not list_process_ids("303"), seconds=10)
+    wait_for(lambda: not list_process_ids(OWN_SECONDS), seconds=10)
 
 
 def test_kustomize_renders_without_bubblewrap():
