@@ -29,6 +29,7 @@ from interlock.tools.rendering.basis.environments import (
 )
 from interlock.tools.rendering.basis.model import Evaluation, Target, Unsupported
 from interlock.tools.rendering.basis.programs import use_result_cache
+from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup, use_setup
 from interlock.tools.rendering.basis.unknowns import prepare_redacted_file
 from interlock.tools.rendering.kubernetes.discovery import find_kubernetes_targets
 from interlock.tools.rendering.kubernetes.gitops import add_gitops_children
@@ -36,6 +37,7 @@ from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.missing_inputs import select_missing_inputs
 from interlock.tools.rendering.terraform.roots import find_terraform_targets
 from interlock.tools.rendering.terraform.terragrunt import find_terragrunt_targets
+from interlock.tools.upstream.packages import PackageUnavailable
 
 _MAX_DEPTH = 5
 _KeyT = TypeVar("_KeyT")
@@ -59,6 +61,7 @@ class Evaluator:
         cache: CacheFolder | None = None,
         is_hidden: Callable[[str], bool] = lambda _path: False,
         missing_paths: Sequence[MissingPath] = (),
+        setup: EvaluationSetup = DEFAULT_SETUP,
     ) -> None:
         def prepare_file(path: str, content: bytes) -> bytes:
             return prepare_redacted_file(path, redact(path, content) if redact else content)
@@ -68,6 +71,7 @@ class Evaluator:
 
         self.files = FileTree(files, prepare_file, is_left_out)
         self.missing_paths = missing_paths
+        self.setup = setup
         self._cache = cache
         self._discoveries: _Results[_Finder, Sequence[Target]] = {}
         self._renderings: _Results[str, Evaluation] = {}
@@ -166,8 +170,13 @@ class Evaluator:
             with use_result_cache(self._cache):
                 if target.fingerprint not in self._renderings:
                     own_view = self.files.open_view()
-                    self._renderings[target.fingerprint] = (target.evaluate(own_view), own_view.results)
-                evaluation = add_gitops_children(view, target, self._renderings[target.fingerprint][0])
+                    with use_setup(self.setup) as packages:
+                        rendering = replace(target.evaluate(own_view), packages=tuple(packages))
+                    self._renderings[target.fingerprint] = (rendering, own_view.results)
+                rendering = self._renderings[target.fingerprint][0]
+                with use_setup(self.setup) as packages:
+                    evaluation = add_gitops_children(view, target, rendering)
+                evaluation = replace(evaluation, packages=(*rendering.packages, *packages))
         except Unreachable as error:  # a busy machine may succeed next time
             return Evaluation(notes=(f"not evaluated: {error.message}",), is_complete=False)
         except InterlockError as error:
@@ -175,7 +184,7 @@ class Evaluator:
                 notes=(f"not evaluated: {error.message}",),
                 is_complete=False,
                 error=error.message if isinstance(error, BadInput) else "",
-                is_unsupported=isinstance(error, Unsupported),
+                is_unsupported=isinstance(error, (Unsupported, PackageUnavailable)),
             )
         except RecursionError:
             evaluation = Evaluation(notes=("not evaluated: it is nested too deeply",), is_complete=False)
@@ -189,7 +198,7 @@ class Evaluator:
     def _discover_targets(self, find_targets: _Finder) -> Sequence[Target]:
         if find_targets not in self._discoveries:
             view = self.files.open_view()
-            with use_result_cache(self._cache):
+            with use_result_cache(self._cache), use_setup(self.setup):
                 self._discoveries[find_targets] = (find_targets(view), view.results)
         return self._discoveries[find_targets][0]
 

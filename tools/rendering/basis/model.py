@@ -14,6 +14,7 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.rendering.basis.manifests import Manifest
+from interlock.tools.upstream.packages import Package
 
 Deployer = Literal[
     "terraform", "terragrunt", "helm", "helmfile", "kustomize", "argocd", "flux", "manifests", "ansible"
@@ -65,6 +66,7 @@ class Evaluation:
     `followed_subjects` are the Argo CD and Flux objects whose chart or folders are in the repository and were
     followed. `gaps` say what was not checked or rendered although the settings are complete. `is_unsupported` says
     that the `error` may be no fault of the code. `releases` are the charts that its HelmReleases render.
+    `packages` were fetched for it.
     """
 
     settings: tuple[Setting, ...] = ()
@@ -77,6 +79,7 @@ class Evaluation:
     gaps: tuple[str, ...] = ()
     is_unsupported: bool = False
     releases: Mapping[str, tuple[Target, Evaluation]] = field(default_factory=dict)
+    packages: tuple[Package, ...] = ()
     _unknown_keys: dict[str, list[str]] = field(init=False, repr=False, default_factory=dict)
 
     def __post_init__(self) -> None:

@@ -7,11 +7,11 @@ from collections.abc import Iterator, Sequence
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
 from interlock.tools.rendering.basis.model import Evaluation, FailedTarget, Setting, Target, Unsupported
+from interlock.tools.rendering.kubernetes.application_sets import iter_generated_applications
 from interlock.tools.rendering.kubernetes.argocd import (
     is_argo_application,
     iter_application_inputs,
     iter_application_targets,
-    iter_generated_applications,
 )
 from interlock.tools.rendering.kubernetes.deployment import DeployingObject
 from interlock.tools.rendering.kubernetes.flux import evaluate_helm_release, iter_kustomization_targets

@@ -1,0 +1,49 @@
+"""What an evaluation gets from trusted settings: the packages that it may fetch, and the declared layout."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+
+from interlock.core.context_variables import set_for_block
+from interlock.tools.rendering.settings import RenderingSettings
+from interlock.tools.upstream.packages import Package, PackageRequest, PackageUnavailable, Upstream
+
+
+@dataclass(frozen=True)
+class EvaluationSetup:
+    """Without an `upstream`, nothing is fetched."""
+
+    upstream: Upstream | None = None
+    settings: RenderingSettings = field(default_factory=RenderingSettings)
+
+
+DEFAULT_SETUP = EvaluationSetup()
+_SETUP: ContextVar[EvaluationSetup] = ContextVar("evaluation_setup", default=DEFAULT_SETUP)
+_FETCHED_PACKAGES: ContextVar[list[Package] | None] = ContextVar("fetched_packages", default=None)
+
+
+@contextmanager
+def use_setup(setup: EvaluationSetup) -> Iterator[list[Package]]:
+    """Yield the list that collects the packages which are fetched in this block."""
+    packages: list[Package] = []
+    with set_for_block(_SETUP, setup), set_for_block(_FETCHED_PACKAGES, packages):
+        yield packages
+
+
+def get_rendering_settings() -> RenderingSettings:
+    return _SETUP.get().settings
+
+
+def fetch_package(request: PackageRequest) -> Package:
+    """Return a package, and record that the current evaluation depends on it. Raises PackageUnavailable."""
+    upstream = _SETUP.get().upstream
+    if upstream is None:
+        raise PackageUnavailable("it is outside the repository, and nothing is fetched here")
+    package = upstream.fetch_package(request)
+    packages = _FETCHED_PACKAGES.get()
+    if packages is not None and package not in packages:
+        packages.append(package)
+    return package

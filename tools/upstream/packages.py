@@ -1,0 +1,84 @@
+"""What code can ask for outside its repository, and what it gets."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Protocol
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.file_tree import Files
+
+
+@dataclass(frozen=True, slots=True)
+class ChartRequest:
+    """A chart in a Helm repository (`https://…`) or below a path of an OCI registry (`oci://…`).
+
+    `version` is exact, a range in Helm's syntax, or '' for the newest. `digest` pins an OCI manifest.
+    """
+
+    repository: str
+    name: str
+    version: str = ""
+    digest: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ArtifactRequest:
+    """An OCI artifact whose layer is an archive of files, as `flux push artifact` writes it."""
+
+    url: str
+    version: str = ""
+    digest: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class GitRequest:
+    """A Git repository at a commit, tag or branch; '' is its default branch."""
+
+    url: str
+    revision: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class FileRequest:
+    """One file at an HTTPS address, such as a manifest that a kustomization lists."""
+
+    url: str
+
+
+@dataclass(frozen=True, slots=True)
+class ModuleRequest:
+    """The `source` and `version` of a Terraform module call, or the `source` of a Terragrunt unit."""
+
+    source: str
+    version: str = ""
+
+
+PackageRequest = ChartRequest | ArtifactRequest | GitRequest | FileRequest | ModuleRequest
+
+
+@dataclass(frozen=True, slots=True)
+class Package:
+    """Fetched files. A chart's `Chart.yaml` is at their root, and a module's code is in `folder`.
+
+    `version` is what the request resolved to, and `digest` identifies the content. Files that needed a login
+    are redacted. `can_move` says that the request named a range or a branch.
+    """
+
+    address: str
+    version: str
+    digest: str
+    files: Files = field(compare=False, repr=False)
+    folder: str = ""
+    can_move: bool = False
+
+
+class PackageUnavailable(BadInput):
+    """A package is unlisted, unreachable or refused. The code may be right. The message names the remedy."""
+
+
+class Upstream(Protocol):
+    """The place from which packages come."""
+
+    def fetch_package(self, request: PackageRequest) -> Package:
+        """Return the package, from the cache if it is there. Raises PackageUnavailable."""
