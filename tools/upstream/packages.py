@@ -77,6 +77,10 @@ class PackageUnavailable(BadInput):
     """A package is unlisted, unreachable or refused. The code may be right. The message names the remedy."""
 
 
+class PackageNotFound(PackageUnavailable):
+    """A listed source answered, and has no such package or version. The code is wrong."""
+
+
 class Upstream(Protocol):
     """The place from which packages come."""
 
