@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -9,6 +10,9 @@ import click
 
 from evals.result import current_result
 from evals.rows import Measurement
+
+_LOCATION_PATTERN = re.compile(r"(?<![^\s\"=])(?:/\w+/|\w+://)[^\s\",]*")
+"""A path or an address, which a committed row must not hold."""
 
 
 @dataclass(frozen=True)
@@ -37,7 +41,7 @@ def report(figures: Sequence[Figure]) -> None:
             unit=f.unit,
             target=f.target,
             holds=bool(f.holds),
-            peer=f.peer,
+            peer=_LOCATION_PATTERN.sub("<location>", f.peer),
         )
         for f in figures
     ]

@@ -7,8 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from evals.bench.report import Figure, report
 from evals.entries import ENTRIES
 from evals.places import RESULTS
+from evals.result import collecting
 from evals.rows import Counts, Row, read_rows
 from evals.tables import BLOCK, PAGES, unseen_table, with_tables
 
@@ -64,6 +66,12 @@ def test_committed_rows_have_their_intervals_and_no_location() -> None:
     for each in read_rows(RESULTS):
         assert each.interval == (each.counts.interval if each.counts else None), each
         assert not re.search(r'["= ](/\w+/|\w+://)', each.line()), each
+
+
+def test_a_reported_figure_loses_the_locations_in_its_note() -> None:
+    with collecting() as run:
+        report([Figure("plan", 1, "s", "none", "read from s3://states/a, copied to /srv/b in 1/2 s", True)])
+    assert run.figures[0].peer == "read from <location>, copied to <location> in 1/2 s"
 
 
 def test_the_docs_name_only_entries_that_exist(repo_root: Path) -> None:
