@@ -280,6 +280,7 @@ def open_runtime(
                     environment,
                     authority.build_embedding_permission_check(principal),
                     store,
+                    audit,
                 ),
                 cache_dir=cache_dir,
                 model=model,

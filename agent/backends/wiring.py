@@ -7,12 +7,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NoReturn
 
+from interlock.core.audit.log import AuditLog
 from interlock.core.errors import StoreFailed
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
 from interlock.core.store import Store, open_configured_store
 from interlock.replay.manifest import Replay
 from interlock.tools.knowledge import factory
+from interlock.tools.knowledge.evaluation_setups import EvaluationSetups
 from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
 from interlock.tools.knowledge.settings import KnowledgeSettings
 from interlock.tools.mcp.servers import McpServers
@@ -71,6 +73,7 @@ def open_knowledge_base(
     environment: Mapping[str, str] | None = None,
     may_embed: Callable[[str, str], bool] = lambda _provider, _source: True,
     store: Store | None = None,
+    audit: AuditLog | None = None,
 ) -> KnowledgeBase:
     """Open the knowledge base over `extra_folders`, the configured folders, a replay's code and the shipped
     runbooks, in that order.
@@ -101,6 +104,8 @@ def open_knowledge_base(
     )
     # Without the database the marker key is random, so no other process could use what this one stores.
     options = replace(options, read_only=isinstance(store, UnavailableStore))
+    setups = EvaluationSetups(settings, environment or {}, cache_dir, audit, can_fetch=replay is None)
+    options = replace(options, setups=setups)
     return KnowledgeBase(
         [
             *extra_sources,

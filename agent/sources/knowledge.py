@@ -24,6 +24,7 @@ from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import KnowledgeBase, shipped_folder
 from interlock.tools.knowledge.settings import KnowledgeSettings, list_source_secret_values
 from interlock.tools.registry import ToolRunner
+from interlock.tools.upstream.settings import UpstreamSettings, collect_upstream_secrets
 
 MAX_NOTES = 20
 _UNKNOWN_PAGE = ("", "")
@@ -40,8 +41,11 @@ class KnowledgeBaseSource(Source):
 
     @classmethod
     def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
-        """Return the tokens of wikis, drives and repositories."""
-        return list_source_secret_values(settings.get_section(KnowledgeSettings), environment)
+        """Return the tokens of wikis, drives, repositories and upstream packages."""
+        return [
+            *list_source_secret_values(settings.get_section(KnowledgeSettings), environment),
+            *collect_upstream_secrets(settings.get_section(UpstreamSettings), environment),
+        ]
 
     def bind_backends_to_question(self, question_scope: QuestionScope) -> Iterable[object]:
         """Return the knowledge base, limited to the sources that the question selects.

@@ -56,12 +56,14 @@ SECTIONS: dict[str, str] = {
     "policy": "interlock.core.policy.settings:PolicySettings",
     "queues": "interlock.tools.queues.settings:QueuesSettings",
     "registries": "interlock.tools.images.settings:RegistriesSettings",
+    "rendering": "interlock.tools.rendering.settings:RenderingSettings",
     "serve": "interlock.surfaces.serve_settings:ServeSettings",
     "slack": "interlock.surfaces.slack.settings:SlackSettings",
     "store": "interlock.core.store.settings:StoreSettings",
     "team": "interlock.agent.team.settings:TeamSettings",
     "terraform": "interlock.tools.terraform.settings:TerraformSettings",
     "traces": "interlock.tools.traces.settings:TracesSettings",
+    "upstream": "interlock.tools.upstream.settings:UpstreamSettings",
 }
 OWN_FOLDER_KEY = "paths_relative_to_file"
 """With this key, a file's relative paths count from its own folder, also under `--config`."""

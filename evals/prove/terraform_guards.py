@@ -99,7 +99,7 @@ GUARDS = (
          (("tools/terraform/state/backends.py", "if download_url.netloc not in", "if False and download_url.netloc not in"),)),
     Gone("own: dependency", "tests/tools/terraform/test_unit_plans.py", "may_not_read", (("tools/terraform/workspace_inputs.py", "permit(name)", "pass"),)),
     Gone("own: listed modules", "tests/tools/terraform/test_modules.py", "is_not_listed",
-         (("tools/terraform/modules/sources.py", "if address_segments[: len(_split_source_url(source))] == _split_source_url(source)", ""),)),
+         (("tools/upstream/addresses.py", " and self.segments[: len(prefix.segments)] == prefix.segments", ""),)),
     Gone("own: programs of a unit", "tests/tools/terraform/test_unit_plans.py", "could_start_a_program",
          (("tools/terraform/terragrunt/programs.py", "find_program_execution_points(files, folder)", "[]"),)),
     Gone("own: linked folders", "tests/tools/terraform/test_layouts.py", "no_ref_holds",

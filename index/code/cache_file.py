@@ -14,10 +14,11 @@ _MAX_FOLDER_BYTES = 100_000_000
 
 
 class CacheFolder:
-    """Results by the digest of their inputs. Past 100 MB, those that were not used for longest are deleted."""
+    """Results by the digest of their inputs. Past `max_bytes`, those that were not used for longest are deleted."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, max_bytes: int = _MAX_FOLDER_BYTES) -> None:
         self._folder = folder
+        self._max_bytes = max_bytes
         self._free_bytes = 0
 
     def read_or_compute(self, inputs: Sequence[bytes], compute: Callable[[], bytes]) -> bytes:
@@ -46,13 +47,13 @@ class CacheFolder:
         return self._folder / digest.hexdigest()
 
     def _delete_oldest_files(self) -> None:
-        self._free_bytes = _MAX_FOLDER_BYTES // 10
+        self._free_bytes = self._max_bytes // 10
         kept_bytes = self._free_bytes
         with suppress(OSError):  # another process may be deleting too
             statuses = {cache_file: cache_file.stat() for cache_file in self._folder.iterdir()}
             for cache_file in sorted(statuses, key=lambda cache_file: -statuses[cache_file].st_mtime):
                 kept_bytes += max(statuses[cache_file].st_size, statuses[cache_file].st_blksize)
-                if kept_bytes > _MAX_FOLDER_BYTES:
+                if kept_bytes > self._max_bytes:
                     cache_file.unlink()
 
 

@@ -18,7 +18,7 @@ import hashlib
 import os
 import re
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 from urllib.parse import urlsplit
@@ -60,13 +60,19 @@ class Remote:
     """A Git repository to read. `ref` is a branch, tag or commit, or '' for the default branch.
 
     `token_variable` names the environment variable that holds an access token for HTTPS. `token` gives the
-    token directly.
+    token directly. `config` holds further settings of Git. With `allows_http`, the caller vouches that a URL with
+    plain HTTP is on this machine.
     """
 
     url: str
     ref: str = ""
     token_variable: str = ""
     token: str = field(default="", repr=False)
+    user: str = ""
+    ca_file: str = ""
+    config: tuple[tuple[str, str], ...] = field(default=(), repr=False)
+    allows_http: bool = False
+    seconds: float = FETCH_TIMEOUT_SECONDS
 
 
 @dataclass(frozen=True)
@@ -148,8 +154,78 @@ def fetch_extra_refs(source: Remote, mirror: Repository, refs: Sequence[str]) ->
         _fetch_refspecs(source, protocol, source_dir, refspecs)
 
 
-def _fetch_refspecs(source: Remote, protocol: str, source_dir: Path, refspecs: Sequence[str]) -> None:
-    command = [f"--git-dir={source_dir / MIRROR_DIR_NAME}", "fetch", "--quiet", "--force", "--no-tags"]
+def list_remote_refs(source: Remote) -> dict[str, str]:
+    """Return the commits of the refs that end in `source.ref`, or of all branches and tags, by full name."""
+    protocol = _validate_remote_and_get_protocol(source)
+    patterns = [source.ref, f"{source.ref}^{{}}"] if source.ref else []
+    options = [] if source.ref.startswith(("HEAD", "refs/")) else ["--heads", "--tags"]
+    output = _run_git_with_network(
+        source,
+        protocol,
+        "--git-dir=/dev/null",
+        "ls-remote",
+        *options,
+        "--end-of-options",
+        source.url,
+        *patterns,
+    )
+    lines = (line.partition("\t") for line in output.decode(errors="replace").splitlines())
+    # The commit of an annotated tag follows the tag, and replaces it.
+    return {name.removesuffix("^{}"): commit for commit, _, name in lines}
+
+
+def fetch_commit_files(
+    source: Remote, empty_dir: Path, *, is_wanted: Callable[[str, int], bool], max_files: int, max_bytes: int
+) -> tuple[str, dict[str, bytes], list[str]]:
+    """Fetch one commit without its history. Return it, its files and the omitted paths.
+
+    `is_wanted` gets each file's path and size. Raises BadInput if the wanted files exceed a limit.
+    """
+    protocol = _validate_remote_and_get_protocol(source)
+    _create_mirror(source, protocol, empty_dir)
+    refspecs = [f"+{source.ref or 'HEAD'}:{_LOCAL_REF}"]
+    try:
+        _fetch_refspecs(source, protocol, empty_dir, refspecs, "--depth=1")
+    except Unreachable as error:
+        if "does not support shallow" not in error.message:  # a server of static files does not
+            raise
+        _fetch_refspecs(source, protocol, empty_dir, refspecs)
+    repository = Repository(empty_dir / MIRROR_DIR_NAME, empty_dir / MIRROR_DIR_NAME, empty_dir, "")
+    commit = repository.read("rev-parse", "--verify", f"{_LOCAL_REF}^{{commit}}").decode().strip()
+    blobs = []
+    omitted_paths = []
+    for path, (mode, sha, size) in list_tree_entries(repository, "--long", commit).items():
+        if _find_reason_to_omit_file(mode, path, 0, 0, 0) or not is_wanted(path, size or 0):
+            omitted_paths.append(path)
+        else:
+            blobs.append(_Blob(sha.encode(), size or 0, path))
+    if len(blobs) > max_files or sum(blob.size for blob in blobs) > max_bytes:
+        raise BadInput(
+            f"{_strip_url_credentials(source.url)} is too large: it has more than {max_files:,} files or {max_bytes:,} bytes",
+            hint="copy what you need into the repository",
+        )
+    files: dict[str, bytes] = {}
+    for batch in _batch_blobs_by_size(blobs):
+        files.update(_iter_blob_contents(repository, batch))
+    return commit, files, omitted_paths
+
+
+def _create_mirror(source: Remote, protocol: str, source_dir: Path) -> None:
+    options = ["--quiet", "--bare", "--template=", "--shared=0644"]
+    _run_git_with_network(source, protocol, "init", *options, str(source_dir / MIRROR_DIR_NAME))
+
+
+def _fetch_refspecs(
+    source: Remote, protocol: str, source_dir: Path, refspecs: Sequence[str], *options: str
+) -> None:
+    command = [
+        f"--git-dir={source_dir / MIRROR_DIR_NAME}",
+        "fetch",
+        "--quiet",
+        "--force",
+        "--no-tags",
+        *options,
+    ]
     command += ["--no-recurse-submodules", "--no-auto-maintenance", "--no-write-fetch-head"]
     _run_git_with_network(source, protocol, *command, "--end-of-options", source.url, *refspecs)
 
@@ -160,7 +236,8 @@ def _validate_remote_and_get_protocol(source: Remote) -> str:
     if _SCP_URL_PATTERN.fullmatch(source.url):
         return "ssh"
     scheme = urlsplit(source.url).scheme
-    if scheme not in ("https", "ssh", "file") or any(char.isspace() for char in source.url):
+    is_allowed = scheme in ("https", "ssh", "file") or (scheme == "http" and source.allows_http)
+    if not is_allowed or any(char.isspace() for char in source.url):
         raise BadInput(
             f"{_strip_url_credentials(source.url)!r} is no URL that git sources may have",
             hint="use https://, ssh:// or file://",
@@ -197,16 +274,7 @@ def _fetch_into_mirror(
 ) -> tuple[str, ...]:
     try:
         if not (source_dir / MIRROR_DIR_NAME / "HEAD").is_file():
-            _run_git_with_network(
-                source,
-                protocol,
-                "init",
-                "--quiet",
-                "--bare",
-                "--template=",
-                "--shared=0644",
-                str(source_dir / MIRROR_DIR_NAME),
-            )
+            _create_mirror(source, protocol, source_dir)
         # A fetch that was killed leaves this file, and Git then refuses every later one. We hold the lock.
         (source_dir / MIRROR_DIR_NAME / f"{_LOCAL_REF}.lock").unlink(missing_ok=True)
         _fetch_refspecs(source, protocol, source_dir, [f"+{source.ref or 'HEAD'}:{_LOCAL_REF}"])
@@ -219,7 +287,7 @@ def _fetch_into_mirror(
     return ()
 
 
-def _run_git_with_network(source: Remote, protocol: str, *args: str) -> None:
+def _run_git_with_network(source: Remote, protocol: str, *args: str) -> bytes:
     fsck_options = [part for name in _TOLERATED_FSCK_ERRORS for part in ("-c", f"fetch.fsck.{name}=warn")]
     config_options = [
         "-c",
@@ -235,16 +303,20 @@ def _run_git_with_network(source: Remote, protocol: str, *args: str) -> None:
         environment={
             **SAFE_GIT_ENVIRONMENT,
             **_build_network_environment(),
-            **_build_git_auth_environment(source),
+            **({"GIT_SSL_CAINFO": source.ca_file} if source.ca_file else {}),
+            **_build_config_environment([*source.config, *_list_auth_config(source)]),
             "GIT_ALLOW_PROTOCOL": protocol,
         },
-        seconds=FETCH_TIMEOUT_SECONDS,
+        seconds=source.seconds,
     )
     if finished_process.code != 0:
         error_lines = finished_process.err.decode("utf-8", "replace").strip().splitlines()
         raise Unreachable(
             f"git cannot fetch {_strip_url_credentials(source.url)}: {_select_error_line(error_lines)}"
         )
+    if finished_process.cut:
+        raise NotServed(f"{_strip_url_credentials(source.url)} sent more text than is read")
+    return finished_process.out
 
 
 def _build_network_environment() -> dict[str, str]:
@@ -257,27 +329,31 @@ def _build_network_environment() -> dict[str, str]:
     }
 
 
-def _build_git_auth_environment(source: Remote) -> dict[str, str]:
-    """Return environment variables that make git send the token to the URL's server and to no other.
+def _build_config_environment(config: Sequence[tuple[str, str]]) -> dict[str, str]:
+    environment = {"GIT_CONFIG_COUNT": str(len(config))}
+    for index, (name, value) in enumerate(config):
+        environment |= {f"GIT_CONFIG_KEY_{index}": name, f"GIT_CONFIG_VALUE_{index}": value}
+    return environment
+
+
+def _list_auth_config(source: Remote) -> list[tuple[str, str]]:
+    """Return the settings that make git send the token to the URL's server and to no other.
 
     The result is empty if no token is configured. Raises BadInput if the token's variable is empty or the URL
     is not HTTPS.
     """
     if not (source.token_variable or source.token):
-        return {}
+        return []
     token = source.token or os.environ.get(source.token_variable, "")
     url_parts = urlsplit(source.url)
-    if not token or url_parts.scheme != "https":
+    if not token or url_parts.scheme not in ("https", "http"):
         raise BadInput(
             f"{_strip_url_credentials(source.url)}: the variable {source.token_variable} holds no token for an https URL",
             hint="set the variable, or leave token_variable out",
         )
-    basic_credentials = base64.b64encode(f"x-access-token:{token}".encode()).decode()
-    return {
-        "GIT_CONFIG_COUNT": "1",
-        "GIT_CONFIG_KEY_0": f"http.https://{url_parts.netloc.rpartition('@')[2]}/.extraHeader",
-        "GIT_CONFIG_VALUE_0": f"Authorization: Basic {basic_credentials}",
-    }
+    basic_credentials = base64.b64encode(f"{source.user or 'x-access-token'}:{token}".encode()).decode()
+    origin = f"{url_parts.scheme}://{url_parts.netloc.rpartition('@')[2]}"
+    return [(f"http.{origin}/.extraHeader", f"Authorization: Basic {basic_credentials}")]
 
 
 def _write_commit_files(repository: Repository, source_dir: Path) -> dict[str, str]:
@@ -346,6 +422,13 @@ def _batch_blobs_by_size(blobs: Sequence[_Blob]) -> Iterator[list[_Blob]]:
 
 
 def _write_blobs_to_folder(repository: Repository, blobs: Sequence[_Blob], target_dir: Path) -> None:
+    for path, content in _iter_blob_contents(repository, blobs):
+        target = target_dir / path
+        target.parent.mkdir(parents=True, exist_ok=True)
+        target.write_bytes(content)
+
+
+def _iter_blob_contents(repository: Repository, blobs: Sequence[_Blob]) -> Iterator[tuple[str, bytes]]:
     requested_shas = b"".join(blob.sha + b"\n" for blob in blobs)
     output = repository.read(
         "cat-file", "--batch", given=requested_shas, seconds=120, limit=2 * _MAX_BATCH_BYTES
@@ -357,9 +440,7 @@ def _write_blobs_to_folder(repository: Repository, blobs: Sequence[_Blob], targe
             raise InterlockError(
                 f"{blob.path}: git printed {blob_header.decode('ascii', 'replace')!r} instead of the file"
             )
-        target = target_dir / blob.path
-        target.parent.mkdir(parents=True, exist_ok=True)
-        target.write_bytes(output[offset : offset + blob.size])
+        yield blob.path, output[offset : offset + blob.size]
         offset += blob.size + 1
 
 

@@ -64,7 +64,7 @@ OTHER = {
     "tools/terraform/plan/document.py": "bytes for decode_text: a binary plan is named, and the digest is the file's",
     "tools/rendering/terraform/terragrunt.py": "our own source code, for a digest",
     "tools/terraform/run/": "bytes of a workspace and of packages, for the sandbox and their hashes",
-    "tools/terraform/modules/registry.py": "archives in memory",
+    "tools/upstream/archives.py": "archives in memory",
     "tools/terraform/setup/": "bytes for the parser of HCL, and of packages",
     "tools/logs/jsonl.py": "bytes for text_stream",
 }

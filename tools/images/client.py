@@ -5,15 +5,15 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
-from fnmatch import fnmatch
 
 from interlock.core.errors import NotServed, Unreachable
-from interlock.core.formats.image_names import DIGEST_REGEX, DOCKER_HUB
+from interlock.core.formats.image_names import DIGEST_REGEX
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused, ServiceResponse
-from interlock.tools.images.login import RegistryLogin
 from interlock.tools.images.settings import RegistriesSettings, RegistrySettings
 from interlock.tools.named_sources import NamedSources
+from interlock.tools.upstream.registry_login import RegistryLogin
+from interlock.tools.upstream.routes import list_storage_hosts
 
 _MAX_DOCUMENT_BYTES = 4 * 2**20
 _READ_PATH_REGEX = (
@@ -30,13 +30,6 @@ _MEDIA_TYPES = (
 _EMPTY_CONFIG_DIGEST = f"sha256:{hashlib.sha256(b'{}').hexdigest()}"
 """An OCI artifact has `{}` as its configuration. No other response of a registry is empty."""
 _ABSENCE_CODES = (b'"MANIFEST_UNKNOWN"', b'"NAME_UNKNOWN"', b'"NOT_FOUND"')
-_STORAGE_HOSTS = {
-    DOCKER_HUB: ("*.docker.com", "docker-images-prod.*.r2.cloudflarestorage.com"),
-    "ghcr.io": ("pkg-containers.githubusercontent.com",),
-    "quay.io": ("*.quay.io",),
-    "*.azurecr.io": ("*.blob.core.windows.net", "*.data.azurecr.io"),
-    "*.dkr.ecr.*.amazonaws.com": ("prod-*-starport-layer-bucket.s3*.amazonaws.com",),
-}
 
 
 @dataclass(frozen=True)
@@ -89,10 +82,7 @@ class RepositoryClient:
         """Return an image's configuration. It holds environment values, so copy only named fields from it."""
         if digest == _EMPTY_CONFIG_DIGEST:
             return JsonView({})
-        hosts = list(self._settings.download_hosts)
-        for registry_pattern, storage_hosts in _STORAGE_HOSTS.items():
-            if fnmatch(self._settings.host, registry_pattern):
-                hosts += storage_hosts
+        hosts = [*self._settings.download_hosts, *list_storage_hosts(self._settings.host)]
         try:
             body = self._reader.download(f"/v2/{self._repository}/blobs/{digest}", hosts)
         except ServiceRefused as error:

@@ -8,22 +8,16 @@ from urllib.parse import urlsplit
 from pydantic import Field, model_validator
 
 from interlock.core.formats.image_names import normalize_host
-from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
 from interlock.tools.telemetry.settings import EntryName
+from interlock.tools.upstream.settings import RegistryAccess
 
 
-class RegistrySettings(ServiceAccess):
+class RegistrySettings(RegistryAccess):
     """One OCI registry. Log in with `user` and a secret, `azure` for ACR, or `aws` (service `ecr`) for ECR."""
 
     readers: list[str] = Field(default_factory=list, description="groups; empty: everybody who may ask")
     image_hosts: tuple[str, ...] = Field((), description="other names of this registry in image references")
-    token_url: str = Field(
-        "", description="the token service or ECR endpoint, if it is not at the usual address"
-    )
-    download_hosts: tuple[str, ...] = Field(
-        (), description="storage hosts to which the registry may redirect; * is a wildcard"
-    )
 
     @model_validator(mode="after")
     def _validate_url_and_login(self) -> Self:
@@ -33,10 +27,6 @@ class RegistrySettings(ServiceAccess):
         if self.oauth or self.google or self.via_cluster:
             raise ValueError("a registry has no oauth, google or via_cluster: use user, azure or aws")
         return self
-
-    @property
-    def host(self) -> str:
-        return normalize_host(urlsplit(self.url).netloc)
 
     def has_host(self, host: str) -> bool:
         return host == self.host or host in map(normalize_host, self.image_hosts)

@@ -50,6 +50,8 @@ if TYPE_CHECKING:
     from interlock.index.store.embedded_chroma import EmbeddedChroma
     from interlock.index.store.folder_lease import FolderLease
     from interlock.index.store.shared_location import SharedIndexes
+    from interlock.tools.knowledge.evaluation_setups import EvaluationSetups
+    from interlock.tools.rendering.basis.setup import EvaluationSetup
 
 __all__ = ["NOT_SEARCHED", "KnowledgeBase", "KnowledgeOptions", "KnowledgeSource", "Page", "shipped_folder"]
 
@@ -78,6 +80,7 @@ class KnowledgeOptions:
     use_embedded_chroma: bool = True
     refresh: RefreshIntervals = field(default_factory=RefreshIntervals)
     read_only: bool = False
+    setups: EvaluationSetups | None = None
 
 
 @dataclass
@@ -307,6 +310,12 @@ class KnowledgeBase:
             cache_file = locate_redactor_folder(cache_dir, self.means.rules) / file_name
         empty_cache = RedactedFileCache(self.means.clean, self.means.rules, cache_file)
         return self._shared_state.file_caches.setdefault(source_id, empty_cache)
+
+    def open_evaluation_setup(self) -> EvaluationSetup:
+        """Return the settings and the upstream packages of a new evaluator."""
+        from interlock.tools.rendering.basis.setup import DEFAULT_SETUP
+
+        return self.means.setups.open_setup(self.means.clean) if self.means.setups else DEFAULT_SETUP
 
     def open_result_cache(self, source: KnowledgeSource) -> CacheFolder | None:
         """Return the folder for what is computed from a source's redacted files, if that may be stored."""

@@ -23,6 +23,7 @@ from interlock.index.git.missing_paths import find_missing_paths
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.repositories import NamedSource
 from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.upstream.session import UpstreamSession
 
 _LATEST_TREES: WeakKeyDictionary[RedactedFileCache, dict[str, tuple[Files, Evaluator]]] = WeakKeyDictionary()
 """The files and results of each repository, for as long as its source is followed."""
@@ -61,10 +62,13 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
         for missing in missing_paths:
             source_paths.pop(missing.path, None)  # Git can write a link as a file that holds its target
         texts = {path: files.texts[real_path] for path, real_path in source_paths.items()}
-        if name not in earlier_trees or earlier_trees[name][1].missing_paths != missing_paths:
+        if name not in earlier_trees or not _is_reusable(earlier_trees[name][1], missing_paths):
             is_hidden = partial(is_path_hidden, named, name)
             cache = library.open_result_cache(named.source)
-            evaluator = Evaluator(texts, cache=cache, is_hidden=is_hidden, missing_paths=missing_paths)
+            setup = library.open_evaluation_setup()
+            evaluator = Evaluator(
+                texts, cache=cache, is_hidden=is_hidden, missing_paths=missing_paths, setup=setup
+            )
         else:
             old_texts, evaluator = earlier_trees[name]
             if old_texts != texts:
@@ -72,6 +76,13 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
                 evaluator = evaluator.apply_changes({path: texts.get(path) for path in changed_paths})
         earlier_trees[name] = (texts, evaluator)
         yield Tree(name, named, source_paths, files.texts, evaluator)
+
+
+def _is_reusable(evaluator: Evaluator, missing_paths: tuple[MissingPath, ...]) -> bool:
+    """A range can resolve to a newer version, and a server that did not answer can be back."""
+    upstream = evaluator.setup.upstream
+    has_expired = isinstance(upstream, UpstreamSession) and upstream.has_expired()
+    return evaluator.missing_paths == missing_paths and not has_expired
 
 
 def _find_shared_missing_paths(named: NamedSource, repository_name: str) -> tuple[MissingPath, ...]:

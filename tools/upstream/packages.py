@@ -62,7 +62,8 @@ class Package:
     """Fetched files. A chart's `Chart.yaml` is at their root, and a module's code is in `folder`.
 
     `version` is what the request resolved to, and `digest` identifies the content. Files that needed a login
-    are redacted. `can_move` says that the request named a range or a branch.
+    are redacted, and `is_private` says so. `can_move` says that the request named a range or a branch. `omitted_paths` are a Git
+    repository's links, submodules and large files.
     """
 
     address: str
@@ -71,6 +72,8 @@ class Package:
     files: Files = field(compare=False, repr=False)
     folder: str = ""
     can_move: bool = False
+    is_private: bool = False
+    omitted_paths: tuple[str, ...] = field(default=(), compare=False, repr=False)
 
 
 class PackageUnavailable(BadInput):

@@ -14,10 +14,11 @@ import pytest
 
 from interlock.core.errors import BadInput, InterlockError, Unreachable
 from interlock.core.hcl.blocks import apply_hcl_edits, parse_hcl_file
-from interlock.tools.terraform.modules.registry import select_newest_allowed_version
-from interlock.tools.terraform.modules.sources import find_allowed_module_source, parse_module_address
+from interlock.tools.terraform.modules.sources import is_module_listed
 from interlock.tools.terraform.settings import ModuleSource
 from interlock.tools.terraform.workspaces import Workspaces
+from interlock.tools.upstream.module_addresses import parse_module_address
+from interlock.tools.upstream.module_registry import select_newest_allowed_version
 from tests.fakes.git_server import GitServer
 from tests.fakes.http_service import Reply, Request
 from tests.tools.terraform.runs import configuration, with_environment, workspaces
@@ -162,10 +163,13 @@ def test_a_module_of_a_private_registry_is_planned(tmp_path: Path, monkeypatch: 
     ("registry", "said"),
     [
         (Registry(entry="../../w/main.tf"), "holds a path that leads out of it"),
-        (Registry(location="https://localhost:1/m.zip"), "keeps a module at localhost, which is not asked"),
+        (
+            Registry(location="https://localhost:1/m.zip"),
+            "leads to another host, localhost:1, which was not called",
+        ),
         (
             Registry(location="git::https://localhost:1/a/b.git"),
-            "which terraform.module_sources does not list",
+            "localhost:1/a/b.git, which is not listed",
         ),
     ],
 )
@@ -196,12 +200,9 @@ def test_the_newest_version_that_a_constraint_allows_is_taken(constraint: str, v
 def test_every_spelling_of_a_repository_is_covered_by_its_url(source: str) -> None:
     address, wanted = parse_module_address(source), ModuleSource(url="https://github.com/acme/m")
     assert address and (address.folder, address.ref) == ("a", "v1")
-    assert find_allowed_module_source(address, [ModuleSource(url="https://github.com"), wanted]) is wanted
-    assert (
-        find_allowed_module_source(
-            address, [ModuleSource(url="https://github.com/ac"), ModuleSource(url="https://github.co")]
-        )
-        is None
+    assert is_module_listed(address, [wanted])
+    assert not is_module_listed(
+        address, [ModuleSource(url="https://github.com/ac"), ModuleSource(url="https://github.co")]
     )
 
 

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from interlock.core.context_variables import set_for_block
+from interlock.core.formats.file_tree import FileTree
+from interlock.tools.rendering.basis.unknowns import prepare_redacted_file
 from interlock.tools.rendering.settings import RenderingSettings
 from interlock.tools.upstream.packages import Package, PackageRequest, PackageUnavailable, Upstream
 
@@ -43,6 +45,8 @@ def fetch_package(request: PackageRequest) -> Package:
     if upstream is None:
         raise PackageUnavailable("it is outside the repository, and nothing is fetched here")
     package = upstream.fetch_package(request)
+    if package.is_private:
+        package = replace(package, files=FileTree(package.files, prepare_redacted_file))
     packages = _FETCHED_PACKAGES.get()
     if packages is not None and package not in packages:
         packages.append(package)

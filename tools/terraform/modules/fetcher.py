@@ -9,9 +9,10 @@ sandbox never receives the credential.
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from pathlib import Path
+from functools import cached_property
 from posixpath import dirname, relpath
 
 from interlock.core.errors import BadInput, InterlockError
@@ -19,7 +20,6 @@ from interlock.core.hcl.blocks import apply_hcl_edits, parse_hcl_file
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, list_module_code_files
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.core.text.wording import format_name_list
-from interlock.index.git import clone
 from interlock.tools.terraform.code.tree import (
     FETCHED_FOLDER,
     FETCHED_SANDBOX_PATH,
@@ -27,21 +27,19 @@ from interlock.tools.terraform.code.tree import (
     AbsentModule,
     build_module_tree,
 )
-from interlock.tools.terraform.modules.registry import download_module_archive, resolve_module_download
-from interlock.tools.terraform.modules.sources import (
-    ModuleAddress,
-    find_allowed_module_source,
-    get_source_base_url,
-    parse_module_address,
-)
-from interlock.tools.terraform.run.inputs import MAX_INPUT_BYTES, is_plan_input_file, read_plan_input_files
+from interlock.tools.terraform.modules.sources import is_module_listed, list_module_prefixes
+from interlock.tools.terraform.run.inputs import MAX_INPUT_BYTES, is_plan_input_file
 from interlock.tools.terraform.settings import ModuleSource
 from interlock.tools.terraform.terragrunt.needs import find_unit_source_folder
 from interlock.tools.terraform.terragrunt.units import read_terragrunt_unit
+from interlock.tools.upstream.fetcher import PackageFetcher
+from interlock.tools.upstream.module_addresses import ModuleAddress, parse_module_address
+from interlock.tools.upstream.packages import ModuleRequest
+from interlock.tools.upstream.settings import UpstreamSettings
 
 _MAX_PACKAGES, _MAX_MODULE_DEPTH = 200, 20
-_GITHUB_SOURCE = ModuleSource(url="https://github.com")
-"""GitHub as a module source, because the public registries host their modules there."""
+_MAX_FETCH_SECONDS = 600
+_SOURCES_HINT = "see its entry and secret under terraform.module_sources"
 
 
 @dataclass
@@ -121,85 +119,58 @@ class ModuleFetcher:
         source is local, of an unsupported type, or not listed in the settings.
         """
         address = parse_module_address(source)
-        allowed_source = find_allowed_module_source(address, self.sources) if address else None
-        if address is None or allowed_source is None:
+        if address is None or not is_module_listed(address, self.sources):
             return ""
         key = (address.host, address.path, address.ref or version)
         if key not in self._packages:
             try:
-                self._packages[key] = self._download_package(address, allowed_source, version)
+                self._packages[key] = self._add_package(address, ModuleRequest(source, version))
             except InterlockError as error:
                 error.message = f"{call_location}: {error.message}"
                 error.args = (error.message,)
-                error.hint = (
-                    error.hint or f"check {allowed_source.url} and its secret under terraform.module_sources"
-                )
+                error.hint = "; ".join(filter(None, (_SOURCES_HINT, error.hint)))
                 raise
         package, package_folder = self._packages[key]
         folder = "/".join(filter(None, (package_folder, address.folder)))
         return f"{package}//{folder}" if folder else package
 
-    def _download_package(
-        self, address: ModuleAddress, allowed_source: ModuleSource, version: str
-    ) -> tuple[str, str]:
-        """Download a package and add its files. Return the package's name and the module's folder in it."""
+    def _add_package(self, address: ModuleAddress, request: ModuleRequest) -> tuple[str, str]:
+        """Fetch a package and add its files. Return the package's name and the folder of its root module."""
         if len(self._packages) >= _MAX_PACKAGES or sum(map(len, self.files.values())) > MAX_INPUT_BYTES:
             raise BadInput(f"the modules are more than {_MAX_PACKAGES} packages or {MAX_INPUT_BYTES:,} bytes")
-        files, package_folder = (
-            self._download_from_registry(address, allowed_source, address.ref or version)
-            if address.is_registry
-            else (self._download_from_git(address, allowed_source), "")
-        )
-        package = f"{len(self._packages)}-{address.path.rpartition('/')[2].removesuffix('.git')}"
-        self.files |= {
-            f"{FETCHED_FOLDER}/{package}/{name}": content
-            for name, content in files.items()
-            if is_plan_input_file(name)
-        }
-        return package, package_folder
-
-    def _download_from_registry(
-        self, address: ModuleAddress, allowed_source: ModuleSource, constraint: str
-    ) -> tuple[Mapping[str, bytes], str]:
-        service = allowed_source.access.build_service(
-            address.host, self.environment, default_url=get_source_base_url(allowed_source)
-        )
-        version, location = resolve_module_download(service, address.path, constraint)
-        self.fetched.append(f"{address.host}/{address.path} {version}")
-        repository = parse_module_address(location)
-        if repository is None or repository.is_registry:
-            return download_module_archive(service, location), ""
-        repository_source = find_allowed_module_source(repository, [*self.sources, _GITHUB_SOURCE])
-        if repository_source is None:
-            raise BadInput(
-                f"{address.path} is hosted at {repository.host}/{repository.path}, which terraform.module_sources does not list"
-            )
-        return self._download_from_git(repository, repository_source), repository.folder
-
-    def _download_from_git(self, address: ModuleAddress, allowed_source: ModuleSource) -> Mapping[str, bytes]:
-        remote = clone.Remote(
-            f"{get_source_base_url(allowed_source)}/{address.path}",
-            address.ref,
-            token=allowed_source.access.read_secret(self.environment),
-        )
-        checkout = clone.opened(remote, self._get_cache_dir())
-        self.fetched.append(f"{checkout.url} at {checkout.commit[:12]}")
-        if checkout.is_stale:
+        # A plan shows what Terraform would get now, even from a tag that has moved.
+        fetched = self._fetcher.fetch_package(request, fresh_since=time.time(), follows_moves=True)
+        package = fetched.package
+        if address.is_registry:
+            self.fetched.append(f"{package.address} {package.version}")
+        else:
+            self.fetched.append(f"{package.address} at {package.digest[:12]}")
+        if fetched.failure:
+            short_digest = package.digest.removeprefix("sha256:")[:12]
             self.gaps.append(
-                f"{checkout.url} could not be fetched, so its module is that of {checkout.commit[:12]}"
+                f"{package.address} could not be fetched, so its module is that of {short_digest}"
             )
         if omitted_code_files := [
             name
-            for name in checkout.left_out
-            if name.endswith(CODE_FILE_SUFFIXES) and _is_file_used_in_plan(name, address.folder)
+            for name in package.omitted_paths
+            if name.endswith(CODE_FILE_SUFFIXES) and _is_file_used_in_plan(name, package.folder)
         ]:
             self.gaps.append(
-                f"{format_name_list(omitted_code_files)} of {checkout.url} was not fetched: links and large files are left out"
+                f"{format_name_list(omitted_code_files)} of {package.address} was not fetched: links and large files are left out"
             )
-        return read_plan_input_files(checkout.path, with_modules=False).files
+        package_name = f"{len(self._packages)}-{address.path.rpartition('/')[2].removesuffix('.git')}"
+        self.files |= {
+            f"{FETCHED_FOLDER}/{package_name}/{name}": content
+            for name, content in package.files.items()
+            if is_plan_input_file(name)
+        }
+        return package_name, package.folder.removesuffix(address.folder).rstrip("/")
 
-    def _get_cache_dir(self) -> Path:
-        return resolve_cache_dir(self.environment) / "terraform"
+    @cached_property
+    def _fetcher(self) -> PackageFetcher:
+        prefixes = list_module_prefixes(self.sources)
+        settings = UpstreamSettings.model_validate({"prefixes": prefixes, "seconds": _MAX_FETCH_SECONDS})
+        return PackageFetcher(settings, self.environment, resolve_cache_dir(self.environment))
 
 
 def _is_file_used_in_plan(name: str, folder: str) -> bool:

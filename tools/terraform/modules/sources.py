@@ -1,100 +1,20 @@
-"""Parses a module's `source` into an address, and finds the configured source that allows it.
-
-Guarantee: an allowed address begins with the host and path of a URL from the settings. The Terraform code can
-append only plain names to it.
-"""
+"""Turns `terraform.module_sources` into prefixes of `upstream`."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
-from dataclasses import dataclass
-from urllib.parse import parse_qsl, urlsplit
 
-from interlock.core.formats.git_address import GitAddress, split_module_folder
 from interlock.tools.terraform.settings import ModuleSource
-
-_PATH_SEGMENT_PATTERN = re.compile(r"[\w~][\w.~-]*")
-_FETCHED_GIT_SOURCE_PATTERN = re.compile(
-    r"(?:git::(?:https|ssh)://(?:[\w.-]+@)?[\w.-]+(?::[0-9]+)?/|(?:git::)?[\w.-]+@[\w.-]+[:/])[\w~][\w./~-]*"
-)
-_SHORTHAND_PATTERN = re.compile(
-    r"(?:git::)?(?P<host>github\.com|bitbucket\.org)/(?P<path>[^/]+/[^/]+)(?:/(?P<folder>.+))?"
-)
-_REGISTRY_ADDRESS_PATTERN = re.compile(
-    r"(?:(?P<host>[\w-]+\.[\w.-]+(?::\d+)?)/)?(?P<path>[\w-]+/[\w-]+/[a-z0-9]+)"
-)
-PUBLIC_REGISTRY = "registry.terraform.io"
+from interlock.tools.upstream.module_addresses import ModuleAddress
+from interlock.tools.upstream.routes import find_prefix
+from interlock.tools.upstream.settings import UpstreamPrefix, UpstreamSettings
 
 
-@dataclass(frozen=True)
-class ModuleAddress:
-    """The address of a Git repository or a registry module, and a folder in it.
-
-    `ref` is a Git ref, or the version in a Terragrunt source.
-    """
-
-    host: str
-    path: str
-    folder: str
-    ref: str
-    is_registry: bool = False
-    uses_ssh: bool = False
+def list_module_prefixes(sources: Sequence[ModuleSource]) -> tuple[UpstreamPrefix, ...]:
+    return tuple(UpstreamPrefix.model_validate(source.model_dump()) for source in sources)
 
 
-def parse_module_address(source: str) -> ModuleAddress | None:
-    """Parse a module's `source`.
-
-    Return None for a local path, for sources that are not fetched, such as archives and buckets, and for a
-    path with a segment that is not a plain name, such as `..`.
-    """
-    location, _, query = source.partition("?")
-    options = dict(parse_qsl(query))
-    if location.startswith("tfr://"):
-        location = location.removeprefix("tfr://").lstrip("/")
-    package, folder = split_module_folder(location)
-    if match := _SHORTHAND_PATTERN.fullmatch(package):
-        subfolder = "/".join(filter(None, (match["folder"], folder)))
-        address = ModuleAddress(match["host"], match["path"], subfolder, options.get("ref", ""))
-    elif _FETCHED_GIT_SOURCE_PATTERN.fullmatch(package):
-        remote = GitAddress.from_text(package.removeprefix("git::"))
-        uses_ssh = remote.scheme == "ssh"
-        address = ModuleAddress(
-            remote.host_and_port, remote.clone_path, folder, options.get("ref", ""), uses_ssh=uses_ssh
-        )
-    elif match := _REGISTRY_ADDRESS_PATTERN.fullmatch(package):
-        host = match["host"] or PUBLIC_REGISTRY
-        address = ModuleAddress(host, match["path"], folder, options.get("version", ""), is_registry=True)
-    else:
-        return None
-    segments = [
-        *address.path.split("/"),
-        *(name for name in address.folder.split("/") if name not in ("", ".")),
-    ]
-    return address if all(map(_PATH_SEGMENT_PATTERN.fullmatch, segments)) else None
-
-
-def find_allowed_module_source(
-    address: ModuleAddress, sources: Sequence[ModuleSource]
-) -> ModuleSource | None:
-    """Return the most specific configured source that contains the address, or None.
-
-    The scheme is ignored, so a repository written with SSH may be fetched with HTTPS.
-    """
-    address_segments = GitAddress.from_text(f"https://{address.host}/{address.path}").segments
-    matching_sources = [
-        source
-        for source in sources
-        if address_segments[: len(_split_source_url(source))] == _split_source_url(source)
-    ]
-    return max(matching_sources, key=lambda source: len(_split_source_url(source)), default=None)
-
-
-def get_source_base_url(source: ModuleSource) -> str:
-    """Return the scheme, user, host and port of a configured source."""
-    url = urlsplit(source.url)
-    return f"{url.scheme}://{url.netloc}"
-
-
-def _split_source_url(source: ModuleSource) -> tuple[str, ...]:
-    return GitAddress.from_text(source.url).segments
+def is_module_listed(address: ModuleAddress, sources: Sequence[ModuleSource]) -> bool:
+    """The scheme is ignored, so a repository written with SSH may be fetched with HTTPS."""
+    settings = UpstreamSettings.model_validate({"prefixes": list_module_prefixes(sources)})
+    return find_prefix(address.location, settings, is_git=not address.is_registry) is not None

@@ -26,9 +26,9 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.http.service_reader import Service, ServiceReader
 from interlock.core.services.settings import ServiceAccess
-from interlock.tools.terraform.modules.registry import discover_registry_api_path
 from interlock.tools.terraform.setup.backend_values import format_token_variable_name
 from interlock.tools.terraform.state.backend_declarations import read_literal_attributes
+from interlock.tools.upstream.module_registry import DISCOVERY_PATH, get_registry_api_path
 
 LOCK_FILE = ".terraform.lock.hcl"
 _PROVIDER_ADDRESS_PATTERN = re.compile(r"\w[\w.-]*/[\w-]+/[\w-]+/\d[\w.+-]*")
@@ -137,7 +137,8 @@ class Mirror:
             {"url": url, "secret_variable": variable if variable in self.environment else ""}
         )
         with closing(ServiceReader(access.build_service("the registry", self.environment))) as reader:
-            path = f"{discover_registry_api_path(reader, 'providers.v1')}/{path}"
+            discovery = JsonView(reader.get_json(DISCOVERY_PATH))
+            path = f"{get_registry_api_path(discovery, 'providers.v1', reader.name)}/{path}"
             download_url = urlsplit(
                 urljoin(url + path, JsonView(reader.get_json(path)).get_text("download_url"))
             )

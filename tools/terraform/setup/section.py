@@ -13,12 +13,13 @@ from pydantic import JsonValue, ValidationError
 from interlock.core.errors import BadInput
 from interlock.core.text.wording import format_name_list
 from interlock.tools.terraform.code.requirements import find_required_providers
-from interlock.tools.terraform.modules.sources import ModuleAddress, find_allowed_module_source
+from interlock.tools.terraform.modules.sources import is_module_listed
 from interlock.tools.terraform.settings import ModuleSource
 from interlock.tools.terraform.setup.backend_values import format_token_variable_name
 from interlock.tools.terraform.setup.mirror import Mirror, read_locked_provider_hashes
 from interlock.tools.terraform.setup.survey import Survey
 from interlock.tools.terraform.setup.workspaces import WorkspaceFinder
+from interlock.tools.upstream.module_addresses import ModuleAddress
 
 _TOKEN_VARIABLES_BY_HOST = {"github.com": ("GH_TOKEN", "GITHUB_TOKEN"), "gitlab.com": ("GITLAB_TOKEN",)}
 _CLOUD_PROVIDERS = ("aws", "azurerm", "google", "kubernetes", "helm")
@@ -56,7 +57,7 @@ def build_terraform_settings(
         section["binary"] = "tofu"
     sources = [*logins]
     for address in survey.list_remote_modules():
-        if find_allowed_module_source(address, sources) is None:
+        if not is_module_listed(address, sources):
             sources.append(_build_module_source(address, mirror.environment))
     if sources:
         section["module_sources"] = [source.model_dump(exclude_defaults=True) for source in sources]

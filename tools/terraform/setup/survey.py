@@ -15,7 +15,6 @@ from interlock.core.errors import BadInput
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, VARIABLE_FILE_SUFFIXES
 from interlock.tools.terraform.code.file_reads import find_file_reads
 from interlock.tools.terraform.code.tree import ModuleTree, build_module_tree
-from interlock.tools.terraform.modules.sources import ModuleAddress, parse_module_address
 from interlock.tools.terraform.run.inputs import MAX_INPUT_BYTES, MAX_INPUT_FILES
 from interlock.tools.terraform.setup.templates import (
     GENERATED_STACK_FOLDER,
@@ -27,6 +26,7 @@ from interlock.tools.terraform.state.backend_declarations import find_declared_b
 from interlock.tools.terraform.terragrunt.configs import STACK_FILE, UNIT_FILE
 from interlock.tools.terraform.terragrunt.needs import find_unit_source_folder
 from interlock.tools.terraform.terragrunt.units import Unit, read_terragrunt_units
+from interlock.tools.upstream.module_addresses import ModuleAddress, parse_module_address
 
 _SCANNED_SUFFIXES = (*CODE_FILE_SUFFIXES, *VARIABLE_FILE_SUFFIXES, ".hcl", ".tfbackend", ".conf")
 _SKIPPED_FOLDERS = frozenset({"node_modules", "vendor", "site-packages"})

@@ -21,7 +21,7 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.http.service_reader import Service, ServiceReader
 from interlock.core.services.aws_client import AwsClient, AwsService
 from interlock.core.services.settings import AwsSigning, AzureLogin
-from interlock.tools.images.settings import RegistrySettings
+from interlock.tools.upstream.settings import RegistryAccess
 
 _CHALLENGE_FIELD_PATTERN = re.compile(r'\b(realm|service)="([^"]*)"')
 _URL_PATTERN = re.compile(r"(?P<origin>https?://[\w.:-]+)(?P<path>/[\w./-]*)?", re.ASCII)
@@ -36,7 +36,7 @@ _ECR_OPERATION = "GetAuthorizationToken"
 class RegistryLogin:
     """The credentials of one registry. `service` is its connection, without any of them."""
 
-    def __init__(self, name: str, settings: RegistrySettings, environment: Mapping[str, str]) -> None:
+    def __init__(self, name: str, settings: RegistryAccess, environment: Mapping[str, str]) -> None:
         self._settings = settings
         self._environment = environment
         url = _DOCKER_HUB_URL if settings.host == DOCKER_HUB else settings.url

@@ -1,0 +1,56 @@
+"""Builds what evaluators get from the settings. Nothing is imported or read before the first evaluator."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from interlock.core.audit.log import AuditLog
+    from interlock.core.settings import Settings
+    from interlock.tools.rendering.basis.setup import EvaluationSetup
+    from interlock.tools.upstream.fetcher import PackageFetcher
+
+
+@dataclass(frozen=True, eq=False)
+class EvaluationSetups:
+    """The setups of one process. They share a fetcher, which knows the servers that do not answer."""
+
+    settings: Settings
+    environment: Mapping[str, str]
+    cache_dir: Path
+    audit: AuditLog | None = None
+    can_fetch: bool = True
+
+    def open_setup(self, redact: Callable[[str], str], *, is_for_approval: bool = False) -> EvaluationSetup:
+        """Return the setup of one evaluator, or of both sides of a comparison.
+
+        A complete preview can need fewer approvers. So an approval fetches nothing until `upstream` lists a
+        prefix, even if `terraform.module_sources` has entries.
+        """
+        from interlock.tools.rendering.basis.setup import EvaluationSetup
+        from interlock.tools.rendering.settings import RenderingSettings
+        from interlock.tools.upstream.session import UpstreamSession
+
+        session = None
+        if self.can_fetch and (self._fetcher.settings.prefixes or not is_for_approval):
+            session = UpstreamSession(self._fetcher, redact, is_strict=is_for_approval)
+        return EvaluationSetup(session, settings=self.settings.get_section(RenderingSettings))
+
+    @cached_property
+    def _fetcher(self) -> PackageFetcher:
+        from interlock.tools.terraform.modules.sources import list_module_prefixes
+        from interlock.tools.terraform.settings import TerraformSettings
+        from interlock.tools.upstream.fetcher import PackageFetcher
+        from interlock.tools.upstream.settings import UpstreamSettings
+
+        return PackageFetcher(
+            self.settings.get_section(UpstreamSettings),
+            self.environment,
+            self.cache_dir,
+            module_prefixes=list_module_prefixes(self.settings.get_section(TerraformSettings).module_sources),
+            record_fetch=lambda fields: self.audit and self.audit.note("upstream.fetched", fields),
+        )

@@ -1,0 +1,106 @@
+"""The `Upstream` that renderers get. It gives one answer to each request, and redacts private packages.
+
+Threat: a private chart holds a secret, which a template copies or encodes into a preview.
+Mechanism: its files are redacted like those of a repository. What cannot be redacted is left out.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from dataclasses import replace
+from posixpath import basename, dirname
+
+from interlock.core.errors import InterlockError, Unreachable
+from interlock.core.formats.file_tree import Files, FileTree
+from interlock.tools.upstream.fetcher import MOVING_SECONDS, OUTAGE_SECONDS, PINNED_SECONDS, PackageFetcher
+from interlock.tools.upstream.packages import Package, PackageNotFound, PackageRequest, PackageUnavailable
+from interlock.tools.upstream.routes import UnlistedAddress, VersionMissing
+
+_MAX_SUBCHART_DEPTH = 8
+
+
+class UpstreamSession:
+    """The packages of one evaluator. Both sides of a comparison see the same version for a range.
+
+    With `is_strict`, the source must confirm each package after the session began.
+    """
+
+    def __init__(
+        self, fetcher: PackageFetcher, redact: Callable[[str], str], *, is_strict: bool = False
+    ) -> None:
+        self._fetcher = fetcher
+        self._redact = redact
+        self._fresh_since = fetcher.timer() if is_strict else None
+        self._answers: dict[PackageRequest, Package | PackageUnavailable] = {}
+        self._expires_at = math.inf
+
+    def fetch_package(self, request: PackageRequest) -> Package:
+        if request not in self._answers:
+            self._answers.setdefault(request, self._fetch_answer(request))
+        answer = self._answers[request]
+        if isinstance(answer, PackageUnavailable):
+            raise type(answer)(answer.message)
+        return answer
+
+    def has_expired(self) -> bool:
+        """Return whether an answer is old enough to have changed."""
+        return self._fetcher.timer() >= self._expires_at
+
+    def confirms_answers(self) -> bool:
+        """Ask the sources again, and return whether they give the same packages and refuse the same ones."""
+        session = UpstreamSession(self._fetcher, self._redact, is_strict=True)
+        for request, answer in list(self._answers.items()):
+            new_answer = session._fetch_answer(request)
+            if new_answer != answer and (isinstance(answer, Package) or isinstance(new_answer, Package)):
+                return False
+        return True
+
+    def _fetch_answer(self, request: PackageRequest) -> Package | PackageUnavailable:
+        try:
+            fetched = self._fetcher.fetch_package(request, fresh_since=self._fresh_since)
+            package = fetched.package
+            needs_confirmation = package.can_move or self._fresh_since is not None
+            if fetched.failure and (needs_confirmation or not isinstance(fetched.failure, Unreachable)):
+                raise fetched.failure
+            if package.is_private:
+                package = replace(package, files=redact_package_files(package.files, self._redact))
+        except InterlockError as error:
+            if not isinstance(error, UnlistedAddress):
+                self._expire_within(OUTAGE_SECONDS)
+            error_type = PackageNotFound if isinstance(error, VersionMissing) else PackageUnavailable
+            return error_type(self._redact(error.format_with_hint()))
+        self._expire_within(MOVING_SECONDS if package.can_move else PINNED_SECONDS)
+        return package
+
+    def _expire_within(self, seconds: float) -> None:
+        self._expires_at = min(self._expires_at, self._fetcher.timer() + seconds)
+
+
+def redact_package_files(files: Files, redact: Callable[[str], str]) -> Files:
+    """Return the text files, each of which is redacted when it is first read. Packed subcharts are unpacked."""
+    from interlock.index.formats import find_file_refusal_reason
+
+    texts = {
+        path: content
+        for path, content in _unpack_subcharts(files).items()
+        if b"\0" not in content and not find_file_refusal_reason(path)
+    }
+    return FileTree(texts, lambda _path, content: redact(content.decode(errors="replace")).encode())
+
+
+def _unpack_subcharts(files: Files) -> dict[str, bytes]:
+    from interlock.tools.upstream.archives import MAX_UNPACKED_BYTES, measure_files, unpack_chart
+
+    unpacked_files = dict(files)
+    for _ in range(_MAX_SUBCHART_DEPTH):
+        for path in [path for path in unpacked_files if _is_packed_subchart(path)]:
+            archive = unpacked_files.pop(path)
+            free_bytes = max(MAX_UNPACKED_BYTES - measure_files(unpacked_files), 0)
+            for name, content in unpack_chart(archive, f"the subchart {path}", free_bytes).items():
+                unpacked_files[f"{path.removesuffix('.tgz')}/{name}"] = content
+    return unpacked_files
+
+
+def _is_packed_subchart(path: str) -> bool:
+    return path.endswith(".tgz") and basename(dirname(path)) == "charts"
