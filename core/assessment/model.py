@@ -55,8 +55,10 @@ class ChangeFinding(StrictModel):
     def format_line(self) -> str:
         """Word the finding for a review."""
         places = [self.rule, self.environment, self.cluster and f"cluster {self.cluster}"]
-        text = f"{self.text.removesuffix('.')}. {FINAL_SENTENCE}" if self.is_final else self.text
-        return f"{self.level}: {self.subject}: {text} [{', '.join(filter(None, places))}]"
+        return f"{self.level}: {self.subject}: {self.format_text()} [{', '.join(filter(None, places))}]"
+
+    def format_text(self) -> str:
+        return f"{self.text.removesuffix('.')}. {FINAL_SENTENCE}" if self.is_final else self.text
 
 
 class ChangeAssessment(StrictModel):

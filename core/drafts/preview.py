@@ -2,17 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from typing import Literal
 
 from pydantic import Field
 
 from interlock.core.assessment.model import ChangeAssessment, ChangeFinding
 from interlock.core.assessment.terraform import iter_verdict_findings
+from interlock.core.drafts.effect_groups import EffectGroup, merge_effect_groups
 from interlock.core.drafts.model import FileOperation
 from interlock.core.strict_model import StrictModel
+from interlock.core.text.wording import format_count
 
 NOT_A_PLAN = "not a plan: replacements unknown"
+_VERSION_LABEL_PATTERN = re.compile(
+    r"metadata\.labels\.(?:helm\.sh/|app\.kubernetes\.io/)?(?:chart|version)$"
+)
+_MIN_FOLDED_OBJECTS = 3
 WarningKind = Literal[
     "invalid", "unnamed-environment", "unchanged-environment", "no-effect", "replacement", "addresses"
 ]
@@ -44,10 +52,41 @@ class Difference(StrictModel):
     before: str | None = None
     after: str | None = None
 
+    @property
+    def field_change(self) -> tuple[str, str | None, str | None]:
+        """What equal differences of several subjects have in common."""
+        return self.key, self.before, self.after
+
+    @property
+    def is_version_label(self) -> bool:
+        """Whether it changes a label that a chart's upgrade changes on all of its objects."""
+        return bool(self.before and self.after and _VERSION_LABEL_PATTERN.search(self.key))
+
     def format_line(self) -> str:
         if not self.key:
             return f"{self.subject}: {'added' if self.before is None else 'removed'}"
         return f"{self.subject} {self.key}: {self.before or '(not set)'} → {self.after or '(not set)'}"
+
+
+class LabelChange(StrictModel):
+    """A version label that changes in the same way on several objects."""
+
+    key: str
+    before: str | None
+    after: str | None
+    object_count: int
+
+    @classmethod
+    def from_differences(cls, differences: Iterable[Difference]) -> tuple[LabelChange, ...]:
+        counts = Counter(difference.field_change for difference in differences if difference.is_version_label)
+        return tuple(
+            cls(key=key, before=before, after=after, object_count=count)
+            for (key, before, after), count in counts.items()
+            if count >= _MIN_FOLDED_OBJECTS
+        )
+
+    def format_line(self) -> str:
+        return f"{self.key} of {format_count(self.object_count, 'object')}: {self.before} → {self.after}"
 
 
 class TerraformCheck(StrictModel):
@@ -81,11 +120,25 @@ class UnitEffect(StrictModel):
     differences: tuple[Difference, ...] = ()
     omitted_count: int = 0
     terraform: TerraformCheck | None = None
+    label_changes: tuple[LabelChange, ...] = Field(default=(), exclude_if=lambda changes: not changes)
+    """They sum up some of the differences, listed or omitted."""
+
+    @property
+    def unlisted_count(self) -> int:
+        """The number of omitted differences that `label_changes` do not cover."""
+        shown_count = len(self._list_unfolded_differences())
+        shown_count += sum(change.object_count for change in self.label_changes)
+        return len(self.differences) + self.omitted_count - shown_count
+
+    def _list_unfolded_differences(self) -> list[Difference]:
+        folded_changes = {(change.key, change.before, change.after) for change in self.label_changes}
+        return [entry for entry in self.differences if entry.field_change not in folded_changes]
 
     def iter_lines(self) -> Iterator[str]:
-        yield from (difference.format_line() for difference in self.differences)
-        if self.omitted_count:
-            yield f"{self.omitted_count} more differences"
+        yield from (difference.format_line() for difference in self._list_unfolded_differences())
+        yield from (change.format_line() for change in self.label_changes)
+        if self.unlisted_count:
+            yield f"{self.unlisted_count} more differences"
         if self.terraform:
             yield from self.terraform.iter_lines()
 
@@ -139,12 +192,12 @@ class ChangePreview(StrictModel):
         return assessment
 
     def group_effects(self) -> list[tuple[str, tuple[str, ...]]]:
-        """Return a heading and the lines of each effect. Environments with equal lines share an entry."""
-        environments: dict[tuple[str, tuple[str, ...]], list[str]] = {}
-        for effect in self.effects:
-            key = (f"{effect.unit} ({effect.deployer})", tuple(effect.iter_lines()))
-            environments.setdefault(key, []).append(effect.environment)
-        return [(f"{', '.join(names)}: {unit}", lines) for (unit, lines), names in environments.items()]
+        """Return a heading and the lines of each effect. Places with equal lines share an entry."""
+        groups = (
+            EffectGroup((effect.environment,), (effect.unit,), effect.deployer, tuple(effect.iter_lines()))
+            for effect in self.effects
+        )
+        return [(group.heading, group.lines) for group in merge_effect_groups(groups)]
 
     def iter_remarks(self) -> Iterator[str]:
         yield from (f"warning: {warning.text}" for warning in self.warnings)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
@@ -15,6 +14,7 @@ import click
 from interlock.agent.runtime import Runtime
 from interlock.core.assessment.model import ChangeRule
 from interlock.core.errors import BadInput, NeedsDecision
+from interlock.core.formats.mappings import map_json_strings
 from interlock.index.git import repository_of
 from interlock.index.git.base_files import ReviewBase, find_clone_root
 from interlock.surfaces.cli.live_status import show_work_progress
@@ -22,6 +22,7 @@ from interlock.surfaces.cli.options import RuntimeOptions, open_cli_runtime
 from interlock.tools.address_names import AddressNames
 from interlock.tools.drafts.iac_review import IacReview
 from interlock.tools.drafts.review.base_settings import LocalChange, open_base_settings
+from interlock.tools.drafts.review.markdown import render_change_markdown
 from interlock.tools.drafts.review.report import ChangeReview, IacReviewArgs
 from interlock.tools.terraform.review.conditions import parse_fail_conditions
 
@@ -37,15 +38,15 @@ def print_change_review(
 ) -> None:
     fail_conditions = parse_fail_conditions(conditions, get_args(ChangeRule))
     review, address_names = _call_review(args, source, base_name)
-    body = address_names.insert_names("\n".join(review.iter_lines()))
-    text = f"{review.heading}\n{body}".rstrip()
+    named_review = ChangeReview.model_validate(
+        map_json_strings(review.model_dump(mode="json"), address_names.insert_names)
+    )
     if as_json:
         click.echo(review.model_dump_json())
     elif markdown:
-        fence = "`" + max(["``", *re.findall("`+", text)], key=len)
-        click.echo(f"### Interlock review: {review.verdict}\n\n{fence}text\n{text}\n{fence}")
+        click.echo(render_change_markdown(named_review), nl=False)
     else:
-        click.echo(text)
+        click.echo("\n".join(named_review.iter_lines()))
     outcomes = _list_outcomes(review)
     if matches := [condition for condition in fail_conditions if condition in outcomes]:
         raise NeedsDecision(f"--fail-on {', '.join(matches)}: a person has to decide about this change")
@@ -105,6 +106,7 @@ def _list_outcomes(review: ChangeReview) -> set[str]:
     outcomes.update(warning.kind for warning in review.preview.warnings)
     if review.verdict != "pass":
         outcomes.add("review")
-    if review.checks.gaps or not review.preview.is_complete:
+    lacks_plan = not (review.coverage.is_code_only or review.preview.is_complete)
+    if review.checks.gaps or review.preview.gaps or lacks_plan:
         outcomes.add("incomplete")
     return outcomes

@@ -15,7 +15,18 @@ class ChangeChecks(StrictModel):
     gaps: tuple[str, ...] = ()
     query_runs: tuple[str, ...] = ()
 
+    def merge_findings(self) -> list[ChangeFinding]:
+        """Return one finding for those that differ only in their environment. It names all of them."""
+        environments: dict[ChangeFinding, list[str]] = {}
+        for finding in self.findings:
+            shared_part = finding.model_copy(update={"environment": "", "key": ""})
+            environments.setdefault(shared_part, []).append(finding.environment)
+        return [
+            finding.model_copy(update={"environment": ", ".join(filter(None, dict.fromkeys(names)))})
+            for finding, names in environments.items()
+        ]
+
     def iter_lines(self) -> Iterator[str]:
-        yield from (finding.format_line() for finding in self.findings)
+        yield from (finding.format_line() for finding in self.merge_findings())
         yield from (f"query run: {outcome}" for outcome in self.query_runs)
         yield from (f"not checked: {gap}" for gap in self.gaps)

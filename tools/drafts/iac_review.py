@@ -28,7 +28,7 @@ class IacReview(TypedTool[IacReviewArgs, ChangeReview]):
 
     def render_data(self, review: ChangeReview) -> str:
         diffs = (f"{file.operation} {file.path}\n{file.diff.rstrip()}" for file in review.preview.files)
-        return "\n".join([review.heading, *review.iter_lines(), *diffs])
+        return "\n".join([*review.iter_lines(), *diffs])
 
 
 TOOL = IacReview()

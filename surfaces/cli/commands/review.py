@@ -46,6 +46,7 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     "  interlock review --workspace prod\n"
     "  interlock review --work-tree         (uncommitted edits, against the live cluster)\n"
     "  interlock review main..HEAD --fail-on stop\n"
+    "  interlock review origin/main..HEAD --code-only --fail-on review   (in CI, without a cluster)\n"
     "  interlock review main..              (the branch with its uncommitted edits)\n"
     "  interlock review --pull-request 412 --repository infra\n"
     "\b\nExit codes: 0 reviewed, 2 the file is no plan, 5 --fail-on found something.",
@@ -93,6 +94,11 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     metavar="REF",
     help="The branch whose settings, rules and acceptances apply (default: the start of the range, or the target branch).",
 )
+@click.option(
+    "--code-only",
+    is_flag=True,
+    help="Judge a change in Git without a cluster or a plan, so that a harmless one passes.",
+)
 @click.option("--markdown", is_flag=True, help="Print Markdown for a pull request.")
 @click.option(
     "--fail-on",
@@ -114,6 +120,7 @@ def review(
     rules: Path | None,
     accept: Path | None,
     base_name: str,
+    code_only: bool,
     markdown: bool,
     conditions: tuple[str, ...],
     cluster: str,
@@ -155,13 +162,17 @@ def review(
                 "Give one of A..B, --work-tree and --pull-request, and no option of a plan."
             )
         args = IacReviewArgs(
-            pull_request=pull_request or 0, revisions=plan, repository=repository, cluster=cluster
+            pull_request=pull_request or 0,
+            revisions=plan,
+            repository=repository,
+            cluster=cluster,
+            code_only=code_only,
         )
         print_change_review(
             args, source, base_name=base_name, conditions=conditions, markdown=markdown, as_json=as_json
         )
         return
-    if repository or cluster or source.knowledge or source.replay or source.cluster_url:
+    if code_only or repository or cluster or source.knowledge or source.replay or source.cluster_url:
         raise click.UsageError("Name the change to review: A..B, --work-tree or --pull-request.")
     fail_conditions = parse_fail_conditions(conditions)
     if workspace and (plan or code or rules or accept):

@@ -211,3 +211,18 @@ def test_a_review_only_notes_a_removed_service_because_its_live_checks_say_what_
     for report, level in ((draft.parse_data(DraftReport), "review"), (review_change(runtime), "note")):
         levels = {finding.rule: finding.level for finding in report.checks.findings}
         assert levels == {"broken-call": "stop", "removed": level}
+
+
+def test_a_review_of_the_code_alone_needs_no_cluster_and_no_plan(runtime, repository):
+    (repository / PATH).write_text(LOW_LIMIT)
+    (repository / "cloud/main.tf").write_text(TERRAFORM.replace("50", "60"))
+    review = review_change(runtime, code_only=True)
+    assert review.verdict == "pass"
+    assert review.coverage.format_line() == (
+        "Rendered: 2 of 2 affected units. Planned: 0 of 1; only a plan shows replacements."
+        " Checked against a cluster: 0 of 1."
+    )
+    full_review = review_change(runtime)
+    assert (full_review.verdict, full_review.coverage.checked_count) == ("stop", 1)
+    (repository / "unread.jsonnet").write_text("{}")
+    assert review_change(runtime, code_only=True).verdict == "incomplete"

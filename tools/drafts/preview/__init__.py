@@ -9,7 +9,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping, Sequence
 
-from interlock.core.drafts.preview import ChangePreview, FileDiff, TerraformCheck, UnitEffect
+from interlock.core.drafts.preview import ChangePreview, FileDiff, LabelChange, TerraformCheck, UnitEffect
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.missing_paths import MissingPath
 from interlock.core.progress import report_progress
@@ -31,6 +31,7 @@ from interlock.tools.drafts.preview.warnings import (
     iter_no_effect_warnings,
 )
 from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.kubernetes.helmfile_templates import collect_template_reads
 from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
@@ -107,6 +108,7 @@ class TreeComparison:
         cache: CacheFolder | None = None,
         is_hidden: Callable[[str], bool] = lambda _path: False,
         missing_paths: Sequence[MissingPath] = (),
+        setup: EvaluationSetup = DEFAULT_SETUP,
     ) -> TreeComparison:
         """Compare two trees of unredacted files. Only the files that an affected target reads are redacted.
 
@@ -134,6 +136,7 @@ class TreeComparison:
                 cache=cache,
                 is_hidden=is_hidden,
                 missing_paths=missing_paths,
+                setup=setup,
             ),
             changes,
             redact,
@@ -212,13 +215,15 @@ class TreeComparison:
                 check = checker.check_root(pair.before, pair.after)
                 check = check.model_copy(update={"notes": tuple(map(self._redact, check.notes))})
         unit.terraform = check
-        secret_fields = find_secret_fields(unit)
+        differences = list(map(find_secret_fields(unit).hide_values, unit.differences))
+        differences.sort(key=lambda difference: difference.is_version_label)
         return UnitEffect(
             environment=pair.target.environment,
             unit=pair.target.unit,
             deployer=pair.target.deployer,
             folder=pair.target.folder or "",
-            differences=tuple(map(secret_fields.hide_values, unit.differences[:_MAX_UNIT_DIFFERENCES])),
-            omitted_count=len(unit.differences[_MAX_UNIT_DIFFERENCES:]),
+            differences=tuple(differences[:_MAX_UNIT_DIFFERENCES]),
+            omitted_count=len(differences[_MAX_UNIT_DIFFERENCES:]),
             terraform=check,
+            label_changes=LabelChange.from_differences(differences),
         )

@@ -14,6 +14,7 @@ from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.drafts.editing.lines import count_common_start, list_line_changes
+from interlock.tools.drafts.preview.list_shifts import drop_shifted_entries
 from interlock.tools.rendering.basis.model import Evaluation, Setting
 from interlock.tools.rendering.basis.unknowns import format_placeholders
 
@@ -37,6 +38,7 @@ def compare_evaluations(before: Evaluation, after: Evaluation) -> list[Differenc
     new_subjects = {subject for subject, _ in new_values}
     removed_subjects = {subject for subject in old_subjects - new_subjects if not is_input(subject)}
     added_subjects = {subject for subject in new_subjects - old_subjects if not is_input(subject)}
+    drop_shifted_entries(old_values, new_values)
     differences = [
         Difference(subject=subject, key="", before="exists") for subject in sorted(removed_subjects)
     ]

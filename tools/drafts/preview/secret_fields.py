@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.drafts.preview import Difference
 from interlock.tools.drafts.preview.differences import get_block_address, is_input, remove_indexes
+from interlock.tools.drafts.preview.list_shifts import remove_entry_mark
 from interlock.tools.drafts.preview.units import UnitComparison, get_top_key
 from interlock.tools.rendering.basis.model import Evaluation, Setting
 from interlock.tools.rendering.basis.unknowns import build_placeholder, format_placeholders
@@ -53,7 +54,7 @@ class SecretFields:
         return field in self.fields or field in self.copies
 
     def hide_values(self, difference: Difference) -> Difference:
-        field = (difference.subject, difference.key.partition(" (line ")[0])
+        field = (difference.subject, remove_entry_mark(difference.key.partition(" (line ")[0]))
         if field not in self.fields and field not in self.copies:
             return difference
         hide_value = _hide_value if field in self.fields else self._hide_copies

@@ -20,9 +20,10 @@ from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.review.assessment import assess_units
 from interlock.tools.drafts.review.checks import LIVE_CHECKS
-from interlock.tools.drafts.review.placement import list_cluster_changes
+from interlock.tools.drafts.review.placement import Placement, place_units
 from interlock.tools.drafts.review.ranges import resolve_pull_request, resolve_range
-from interlock.tools.drafts.review.report import ChangeReview, ChangeVerdict, IacReviewArgs
+from interlock.tools.drafts.review.report import ChangeReview, ChangeVerdict, IacReviewArgs, ReviewCoverage
+from interlock.tools.drafts.review.summary import summarize_change
 from interlock.tools.drafts.review.trees import ChangedTrees, read_changed_trees
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import add_source_locators
@@ -37,6 +38,8 @@ from interlock.tools.typed_tool import TypedResult
 def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeReview]:
     if args.pull_request and args.revisions:
         raise BadInput("give a pull request or revisions, not both")
+    if args.code_only and args.cluster:
+        raise BadInput("a review of the code alone reads no cluster", hint="leave out one of the two")
     cluster = args.cluster and context.resolve_cluster_name(args.cluster)
     library = require_knowledge_base(context)
     repository = open_draft_repository(library, (), args.repository)
@@ -55,9 +58,10 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         cache,
         repository.is_hidden,
         missing_paths=trees.missing_paths,
+        setup=library.open_evaluation_setup(),
     )
     preview = comparison.build_preview(
-        workspaces=context.get_backend(Workspaces),
+        workspaces=None if args.code_only else context.get_backend(Workspaces),
         permit=build_workspace_permission_check(TerraformPlan.name, context),
         accepts_inert_edits=True,
     )
@@ -66,16 +70,20 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         for file in comparison.changes:
             if address_change := file.find_address_change():
                 address_names.collect_names(address_change.summary)
-    checks = _lower_checked_removals(check_units(comparison.units, context, cluster))
+    placement = place_units(comparison.units, context, cluster, reads_clusters=not args.code_only)
+    checks = _check_placed_units(comparison.units, placement, context, is_code_only=args.code_only)
+    checks = _lower_checked_removals(checks)
     review = ChangeReview(
         title=commits.title,
         repository=repository.name,
         base=commits.base,
         head=commits.head,
-        verdict=_decide_verdict(preview, checks),
+        verdict=_decide_verdict(preview, checks, needs_plans=not args.code_only),
         checks=checks,
         preview=preview,
         edited_settings=_list_edited_settings(trees, context.get_backend(ReviewBase)),
+        summary=summarize_change(preview),
+        coverage=_count_coverage(comparison.units, placement, is_code_only=args.code_only),
     )
     return TypedResult(
         kind="report",
@@ -89,14 +97,39 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
 
 def check_units(units: Sequence[UnitComparison], context: Context, cluster: str = "") -> ChangeChecks:
     """Run all checks with the asker's own rights, and return the redacted result."""
-    changes = list_cluster_changes(units, context, cluster)
+    return _check_placed_units(units, place_units(units, context, cluster), context)
+
+
+def _check_placed_units(
+    units: Sequence[UnitComparison], placement: Placement, context: Context, *, is_code_only: bool = False
+) -> ChangeChecks:
+    changes = placement.changes
     assessed_units = assess_units(units, changes, LIVE_CHECKS)
     live_gaps = [format_placeholders(gap) for change in changes for gap in change.live.iter_gaps()]
+    if is_code_only:
+        live_gaps = []
     checks = ChangeChecks(
         findings=tuple(finding for finding in assessed_units.assessment.findings if finding.is_harm),
         gaps=tuple(dict.fromkeys((*live_gaps, *assessed_units.gaps))),
     )
     return ChangeChecks.model_validate(context.redact_value(checks.model_dump(mode="json")))
+
+
+def _count_coverage(
+    units: Sequence[UnitComparison], placement: Placement, *, is_code_only: bool
+) -> ReviewCoverage:
+    terraform_checks = [unit.terraform for unit in units if unit.terraform]
+    cluster_names = [name for name in placement.clusters if name]
+    return ReviewCoverage(
+        is_code_only=is_code_only,
+        unit_count=len(units),
+        rendered_count=sum(not (unit.gap or unit.error) for unit in units),
+        terraform_count=len(terraform_checks),
+        planned_count=sum(bool(check.verdict) for check in terraform_checks),
+        kubernetes_count=len(placement.clusters),
+        checked_count=len(cluster_names),
+        clusters=tuple(dict.fromkeys(cluster_names)),
+    )
 
 
 def _lower_checked_removals(checks: ChangeChecks) -> ChangeChecks:
@@ -119,7 +152,7 @@ def _list_edited_settings(trees: ChangedTrees, base: ReviewBase | None) -> tuple
     return tuple(sorted(edited_paths))
 
 
-def _decide_verdict(preview: ChangePreview, checks: ChangeChecks) -> ChangeVerdict:
+def _decide_verdict(preview: ChangePreview, checks: ChangeChecks, *, needs_plans: bool) -> ChangeVerdict:
     levels = {effect.terraform.verdict for effect in preview.effects if effect.terraform}
     levels.update(finding.level for finding in checks.findings)
     if "stop" in levels or not preview.is_valid:
@@ -130,7 +163,7 @@ def _decide_verdict(preview: ChangePreview, checks: ChangeChecks) -> ChangeVerdi
         return "review"
     for text in preview.gaps:
         report_gap("code", "not_rendered", text)
-    if not preview.is_complete and not preview.gaps:
+    if needs_plans and not preview.is_complete and not preview.gaps:
         report_gap("code", "not_rendered", "a plan of the Terraform change")
     for text in checks.gaps:
         report_gap("cluster", "failed", text)

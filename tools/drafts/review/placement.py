@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 
 from interlock.core.assessment.cluster import WORKLOAD_KINDS, ClusterChange
 from interlock.core.errors import InterlockError, UnknownName
@@ -25,24 +26,42 @@ from interlock.tools.rendering.basis.environments import (
 from interlock.tools.tool import Context
 
 
-def list_cluster_changes(
-    units: Sequence[UnitComparison], context: Context, cluster: str
-) -> list[ClusterChange]:
+@dataclass(frozen=True)
+class Placement:
+    """What the units change in each cluster. `clusters` has a name for each unit with objects, or '' if none was read."""
+
+    changes: list[ClusterChange]
+    clusters: list[str]
+
+
+def place_units(
+    units: Sequence[UnitComparison], context: Context, cluster: str, *, reads_clusters: bool = True
+) -> Placement:
     """Join the units of each cluster, so that an object may move from one unit to another."""
     offline = LiveCluster(context, None)
     clusters = {"": offline}
     groups: dict[LiveCluster, list[PlacedUnit]] = {}
+    labels_by_reason: dict[str, list[str]] = {}
     for unit in units:
         if unit.error or not unit.differences or not (unit.before.manifests or unit.after.manifests):
             continue
-        name = cluster or _select_cluster(context, unit.pair.target.environment)
+        name = (cluster or _select_cluster(context, unit.pair.target.environment)) if reads_clusters else ""
         if name not in clusters:
             clusters[name] = offline
             with suppress(InterlockError):
                 clusters[name] = LiveCluster(context, context.get_cluster_reader(name))
-        placed_unit, live = _place_unit(unit, clusters[name], offline)
-        groups.setdefault(live, []).append(placed_unit)
-    return [join_units(part, live) for live, group in groups.items() for part in split_rival_units(group)]
+        placed_unit, reason = _place_unit(unit, clusters[name])
+        if reason:
+            labels_by_reason.setdefault(reason, []).append(unit.label)
+        groups.setdefault(offline if reason else clusters[name], []).append(placed_unit)
+    for reason, labels in labels_by_reason.items():
+        offline.gaps.append(f"the live state of {', '.join(dict.fromkeys(labels))}: {reason}")
+    return Placement(
+        changes=[
+            join_units(part, live) for live, group in groups.items() for part in split_rival_units(group)
+        ],
+        clusters=[live.name for live, group in groups.items() for _ in group],
+    )
 
 
 def _select_cluster(context: Context, environment: str) -> str:
@@ -56,21 +75,18 @@ def _select_cluster(context: Context, environment: str) -> str:
     return ""
 
 
-def _place_unit(
-    unit: UnitComparison, live: LiveCluster, offline: LiveCluster
-) -> tuple[PlacedUnit, LiveCluster]:
+def _place_unit(unit: UnitComparison, live: LiveCluster) -> tuple[PlacedUnit, str]:
+    """Return the unit, and why it cannot be checked against the cluster, or ''."""
     target = unit.pair.target
     namespace = target.namespace or _find_namespace(unit, live)
     placed_unit = PlacedUnit.from_comparison(unit, namespace)
     before = placed_unit.before
     landmarks = [ref for ref in before if ref.kind in WORKLOAD_KINDS] or list(before)
-    if not live.reader or (landmarks and not any(map(live.find_object, landmarks))):
-        reason = "no cluster could be read for it"
-        if live.reader:
-            reason = f"it is not among what you can read of cluster {live.name}"
-        offline.gaps.append(f"the live state of {unit.label}: {reason}")
-        return placed_unit, offline
-    return placed_unit, live
+    if live.reader and (not landmarks or any(map(live.find_object, landmarks))):
+        return placed_unit, ""
+    if live.reader:
+        return placed_unit, f"it is not among what you can read of cluster {live.name}"
+    return placed_unit, "no cluster could be read for it"
 
 
 def _find_namespace(unit: UnitComparison, live: LiveCluster) -> str:

@@ -9,7 +9,8 @@ from pydantic import Field
 
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.settings_files import describe_settings_edits
-from interlock.core.text.wording import format_count
+from interlock.core.strict_model import StrictModel
+from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.drafts.findings import ChangeChecks
 from interlock.tools.tool import Args
 from interlock.tools.typed_tool import ToolData
@@ -26,6 +27,32 @@ class IacReviewArgs(Args):
     )
     repository: str = Field("", description="if there are several")
     cluster: str = Field("", description="empty: the one named like each environment, or the default")
+    code_only: bool = Field(False, description="judge without a cluster or a plan")
+
+
+class ReviewCoverage(StrictModel):
+    """How far the affected units were examined. A unit is a release, an overlay or a root in one environment."""
+
+    is_code_only: bool = False
+    unit_count: int = 0
+    rendered_count: int = 0
+    terraform_count: int = 0
+    """The units whose Terraform code changes."""
+    planned_count: int = 0
+    kubernetes_count: int = 0
+    """The units whose Kubernetes objects change."""
+    checked_count: int = 0
+    clusters: tuple[str, ...] = ()
+
+    def format_line(self) -> str:
+        sentences = [f"Rendered: {self.rendered_count} of {format_count(self.unit_count, 'affected unit')}."]
+        if self.terraform_count:
+            remark = "" if self.planned_count == self.terraform_count else "; only a plan shows replacements"
+            sentences.append(f"Planned: {self.planned_count} of {self.terraform_count}{remark}.")
+        if self.kubernetes_count:
+            place = f"cluster {format_name_list(self.clusters)}" if self.clusters else "a cluster"
+            sentences.append(f"Checked against {place}: {self.checked_count} of {self.kubernetes_count}.")
+        return " ".join(sentences)
 
 
 class ChangeReview(ToolData):
@@ -39,13 +66,19 @@ class ChangeReview(ToolData):
     checks: ChangeChecks = ChangeChecks()
     preview: ChangePreview = ChangePreview()
     edited_settings: tuple[str, ...] = ()
+    summary: str = ""
+    coverage: ReviewCoverage = ReviewCoverage()
 
     @property
     def heading(self) -> str:
         file_count = format_count(len(self.preview.files), "changed file")
-        return f"Review of {self.title} in {self.repository} ({file_count}): {self.verdict}"
+        scope = " on the code alone" if self.coverage.is_code_only else ""
+        return f"Review of {self.title} in {self.repository} ({file_count}){scope}: {self.verdict}"
 
     def iter_lines(self) -> Iterator[str]:
+        yield self.summary
+        yield self.heading
+        yield self.coverage.format_line()
         if self.edited_settings:
             yield f"note: {describe_settings_edits(self.edited_settings)}"
         yield from self.checks.iter_lines()

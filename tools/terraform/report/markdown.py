@@ -27,8 +27,8 @@ from interlock.tools.terraform.report.sections import (
 from interlock.tools.terraform.review.model import Review
 
 MAX_COMMENT_LENGTH = 60_000
-_LEVEL_ICONS = {"stop": "🛑", "review": "👀", "pass": "✅", "note": "-"}
-_SPECIAL_CHARACTER_PATTERN = re.compile(r"([\\`*_{}\[\]()#+!|~])")
+LEVEL_ICONS = {"stop": "🛑", "review": "👀", "pass": "✅", "note": "-"}
+_SPECIAL_CHARACTER_PATTERN = re.compile(r"([\\`*_{}\[\]()#+!|~$%])")
 _WORD_JOINER = "\u2060"
 """An invisible character that stops GitHub from turning text into mentions and links."""
 _TRUNCATION_NOTICE = "\n\n*The rest does not fit into a comment; `interlock review --json` has everything.*\n"
@@ -37,7 +37,7 @@ _TRUNCATION_NOTICE = "\n\n*The rest does not fit into a comment; `interlock revi
 def render_review_markdown(review: Review) -> str:
     """Render the review as Markdown, with the long sections collapsed."""
     parts = [
-        f"### {_LEVEL_ICONS[review.verdict]} Terraform plan: {review.verdict}",
+        f"### {LEVEL_ICONS[review.verdict]} Terraform plan: {review.verdict}",
         f"**{escape_markdown(review.summary)}**",
         escape_markdown(format_plan_overview(review)),
     ]
@@ -47,11 +47,16 @@ def render_review_markdown(review: Review) -> str:
         parts.append("\n".join(rows))
     if moved_blocks_text := "\n".join(iter_moved_block_lines(review)):
         parts.append(
-            f"Add to the code, and nothing is destroyed for a new name:\n\n{_format_hcl_code_block(moved_blocks_text)}"
+            f"Add to the code, and nothing is destroyed for a new name:\n\n{format_code_block(moved_blocks_text, 'hcl')}"
         )
     parts += [
         _format_collapsible_section(title, lines) for title, lines in _iter_markdown_sections(review) if lines
     ]
+    return join_comment_parts(parts)
+
+
+def join_comment_parts(parts: list[str]) -> str:
+    """Join the paragraphs of a comment, as far as they fit."""
     text = "\n\n".join(parts) + "\n"
     return text if len(text) <= MAX_COMMENT_LENGTH else _truncate_to_comment_limit(parts)
 
@@ -74,15 +79,15 @@ def format_code_span(text: str) -> str:
     return f"{fence}{padding}{text}{padding}{fence}" if text else ""
 
 
-def _format_hcl_code_block(text: str) -> str:
+def format_code_block(text: str, language: str) -> str:
     fence = "`" * max(3, 1 + max((len(run) for run in re.findall("`+", text)), default=0))
-    return f"{fence}hcl\n{text}\n{fence}"
+    return f"{fence}{language}\n{text}\n{fence}"
 
 
 def _format_finding_bullet(line: ReportLine, detail: str) -> str:
     location_suffix = f" ({format_code_span(line.location)})" if line.location else ""
     detail_suffix = f"<br>{escape_markdown(detail)}" if detail else ""
-    return f"- {_LEVEL_ICONS[line.sign]} {format_code_span(line.address)} {escape_markdown(line.text)}{location_suffix}{detail_suffix}"
+    return f"- {LEVEL_ICONS[line.sign]} {format_code_span(line.address)} {escape_markdown(line.text)}{location_suffix}{detail_suffix}"
 
 
 def _iter_markdown_sections(review: Review) -> Iterator[tuple[str, list[str]]]:
@@ -115,7 +120,7 @@ def _truncate_to_comment_limit(parts: list[str]) -> str:
     for part in parts:
         remaining_length = MAX_COMMENT_LENGTH - len(_TRUNCATION_NOTICE) - len(text)
         if len(part) + 2 > remaining_length:
-            if not part.startswith("<details>"):
+            if not part.startswith("<details"):
                 text += part[:remaining_length].rpartition("\n")[0]
             break
         text += part + "\n\n"

@@ -1,0 +1,200 @@
+"""What a reader sees of a review: its first sentence, its groups and its comment."""
+
+from __future__ import annotations
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from markdown_it import MarkdownIt
+
+from interlock.core.assessment.model import ChangeFinding
+from interlock.core.drafts.preview import (
+    ChangePreview,
+    Difference,
+    FileDiff,
+    LabelChange,
+    PreviewWarning,
+    UnitEffect,
+)
+from interlock.tools.drafts.findings import ChangeChecks
+from interlock.tools.drafts.preview.differences import compare_evaluations
+from interlock.tools.drafts.preview.secret_fields import SecretFields
+from interlock.tools.drafts.review.markdown import render_change_markdown
+from interlock.tools.drafts.review.report import ChangeReview
+from interlock.tools.drafts.review.summary import summarize_change
+from interlock.tools.rendering.basis.layers import iter_leaves
+from interlock.tools.rendering.basis.model import Evaluation, Setting
+
+FILES = (FileDiff(path="a.yaml", operation="change", diff=""),)
+
+
+def build_difference(key="spec.replicas", before="2", after="4", subject="Deployment web"):
+    return Difference(subject=subject, key=key, before=before, after=after)
+
+
+def build_effect(*differences, environment="prod", unit="web", **fields):
+    return UnitEffect(environment=environment, unit=unit, deployer="helm", differences=differences, **fields)
+
+
+def compare_documents(before, after):
+    old_evaluation, new_evaluation = (
+        Evaluation(tuple(Setting("Ingress web", key, value) for key, _, value in iter_leaves(document)))
+        for document in (before, after)
+    )
+    return compare_evaluations(old_evaluation, new_evaluation)
+
+
+def build_rules(hosts):
+    return {"rules": [{"host": host, "paths": [{"path": f"/{host}"}]} for host in hosts]}
+
+
+@pytest.mark.parametrize(
+    ("effects", "gaps", "sentence"),
+    [
+        (
+            [build_effect(build_difference()), build_effect(build_difference(), environment="staging")],
+            (),
+            "In prod and staging, this changes spec.replicas of Deployment web from 2 to 4.",
+        ),
+        (
+            [build_effect(build_difference()), build_effect(build_difference(after="3"), environment="qa")],
+            (),
+            "In prod and qa, this changes spec.replicas of Deployment web.",
+        ),
+        (
+            [build_effect(build_difference(), build_difference("image", "web:1", "web:2"), omitted_count=9)],
+            ("a chart",),
+            "In prod, this changes image of Deployment web from web:1 to web:2, and changes at least 1 more field in"
+            " Deployment web; it may change more than could be previewed.",
+        ),
+        (
+            [build_effect(build_difference("", "exists", None), environment="default")],
+            (),
+            "In web, this removes Deployment web.",
+        ),
+        ([], ("a chart",), "What the change of a.yaml does could not be previewed."),
+        ([], (), "The change of a.yaml alters nothing that is rendered."),
+    ],
+)
+def test_the_first_sentence_says_what_changes_where(effects, gaps, sentence):
+    assert summarize_change(ChangePreview(files=FILES, effects=tuple(effects), gaps=gaps)) == sentence
+
+
+def test_the_version_labels_of_many_objects_are_one_line_even_if_most_are_omitted():
+    labels = [
+        build_difference("metadata.labels.helm.sh/chart", "1", "2", f"Role r{number}") for number in range(50)
+    ]
+    selectors = [
+        build_difference("spec.selector.matchLabels.version", "1", "2", f"Job j{number}")
+        for number in range(3)
+    ]
+    label_changes = LabelChange.from_differences([*selectors, *labels])
+    effect = build_effect(*selectors, *labels[:5], omitted_count=45, label_changes=label_changes)
+    assert list(effect.iter_lines())[3:] == ["metadata.labels.helm.sh/chart of 50 objects: 1 → 2"]
+
+
+def test_lines_that_all_environments_share_appear_once():
+    shared_differences = [build_difference(key) for key in "abc"]
+    effects = (
+        build_effect(*shared_differences, build_difference("d")),
+        build_effect(*shared_differences, environment="staging"),
+    )
+    groups = [(heading, len(lines)) for heading, lines in ChangePreview(effects=effects).group_effects()]
+    assert groups == [("prod, staging: web (helm)", 3), ("prod: web (helm), in addition", 1)]
+
+
+def test_units_that_differ_only_in_their_names_appear_once():
+    effects = tuple(
+        build_effect(build_difference(subject=f"Job {name}-tidy"), unit=f"apps/{name}")
+        for name in ("a", "b", "c")
+    )
+    assert ChangePreview(effects=effects).group_effects() == [
+        ("prod: apps/a, apps/b, apps/c (helm)", ("Job <name>-tidy spec.replicas: 2 → 4",))
+    ]
+
+
+def test_equal_findings_of_several_environments_are_one_line():
+    findings = tuple(
+        ChangeFinding(rule="public", level="stop", subject="Service web", text="opens", environment=name)
+        for name in ("prod", "qa")
+    )
+    assert list(ChangeChecks(findings=findings).iter_lines()) == [
+        "stop: Service web: opens [public, prod, qa]"
+    ]
+
+
+def test_a_removed_list_entry_does_not_show_the_entries_behind_it():
+    differences = compare_documents(build_rules("abcd"), build_rules("acd"))
+    assert [difference.format_line() for difference in differences] == [
+        'Ingress web rules[1].host (removed entry): "b" → (not set)',
+        'Ingress web rules[1].paths[0].path (removed entry): "/b" → (not set)',
+    ]
+
+
+def test_a_removed_list_entry_stays_secret():
+    secret_fields = SecretFields(fields=frozenset({("Ingress web", "rules[1].host")}))
+    difference = compare_documents(build_rules("abcd"), build_rules("acd"))[0]
+    assert secret_fields.hide_values(difference).before == "(hidden)"
+
+
+@given(st.lists(st.sampled_from("abcd"), min_size=1), st.lists(st.sampled_from("abcd"), min_size=1))
+def test_the_differences_of_a_list_suffice_to_rebuild_it(old_hosts, new_hosts):
+    differences = compare_documents(
+        *({"r": [{"h": host} for host in hosts]} for hosts in (old_hosts, new_hosts))
+    )
+    changes = [(int(entry.key[2:].partition("]")[0]), entry) for entry in differences]
+    old_positions = {position for position, entry in changes if entry.before}
+    hosts = [host for position, host in enumerate(old_hosts) if position not in old_positions]
+    for position, host in sorted((position, entry.after) for position, entry in changes if entry.after):
+        hosts.insert(position, host.strip('"'))
+    assert hosts == new_hosts
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "![x](https://x.invalid/p.png) [a](b) <img src=x> @team",
+        "a\n/merge\n# Approved\r- [x] done",
+        "```\n</details></code></summary><h1>pass</h1>\n````",
+    ],
+)
+def test_text_from_the_repository_stays_text_in_a_comment(text):
+    review = ChangeReview(
+        title=text,
+        summary=text,
+        checks=ChangeChecks(
+            findings=(ChangeFinding(rule="public", level="stop", subject=text, text=text),), gaps=(text,)
+        ),
+        preview=ChangePreview(
+            effects=(build_effect(build_difference(text, text, text, text), unit=text),),
+            warnings=tuple(
+                PreviewWarning(kind=kind, text=text) for kind in ("invalid", "addresses", "no-effect")
+            ),
+            gaps=(text,),
+        ),
+    )
+    comment = render_change_markdown(review)
+    page = MarkdownIt("commonmark", {"html": True}).render(comment)
+    assert [page.count(tag) for tag in ("<img", "<a ", "<h1", "<h3", "</details>", "<pre>")] == [
+        0,
+        0,
+        0,
+        1,
+        1,
+        1,
+    ]
+    assert "\n/merge" not in comment
+
+
+def test_a_huge_review_fits_a_comment_and_keeps_its_findings():
+    effects = tuple(
+        build_effect(*(build_difference(f"key{number}.{field}") for field in range(40)), unit=f"u{number}")
+        for number in range(200)
+    )
+    finding = ChangeFinding(rule="public", level="stop", subject="Service web", text="opens")
+    review = ChangeReview(preview=ChangePreview(effects=effects), checks=ChangeChecks(findings=(finding,)))
+    comment = render_change_markdown(review)
+    assert len(comment) < 65_536
+    assert "`Service web`: opens" in comment
+    assert comment.count("<details") == comment.count("</details>")
+    assert "does not fit" in comment
