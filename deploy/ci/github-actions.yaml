@@ -1,0 +1,36 @@
+# Copy to .github/workflows/interlock.yaml, and update_comment.py to ci/.
+name: Interlock review
+on: pull_request
+permissions:
+  contents: read
+  pull-requests: write
+concurrency:
+  group: interlock-${{ github.event.number }}
+  cancel-in-progress: true
+jobs:
+  review:
+    runs-on: ubuntu-latest # it has Helm and Kustomize
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: opentofu/setup-opentofu@v1
+        with:
+          tofu_wrapper: false
+      - name: Install Interlock
+        run: pipx install git+https://git.example.com/ops/interlock.git
+      - name: Review
+        run: interlock review "origin/$GITHUB_BASE_REF..HEAD" --code-only --markdown --fail-on review > comment.md
+      - name: Keep the summary
+        if: ${{ !cancelled() }}
+        run: cat comment.md >> "$GITHUB_STEP_SUMMARY"
+      - name: Comment
+        # The token of a pull request from a fork cannot write.
+        if: ${{ !cancelled() && github.event.pull_request.head.repo.full_name == github.repository }}
+        env:
+          REVIEW_TOKEN: ${{ github.token }}
+          NUMBER: ${{ github.event.number }}
+        run: |
+          git show "origin/$GITHUB_BASE_REF:ci/update_comment.py" > "$RUNNER_TEMP/update_comment.py"
+          python3 "$RUNNER_TEMP/update_comment.py" github "$GITHUB_API_URL" "$GITHUB_REPOSITORY" "$NUMBER" comment.md --author 'github-actions[bot]'

@@ -1,0 +1,22 @@
+# Add to .gitlab-ci.yml, and copy update_comment.py to ci/.
+# REVIEW_TOKEN is a masked project access token with the scope `api`. The job's own token cannot comment.
+interlock-review:
+  image:
+    name: registry.example.com/interlock:0.3.0
+    entrypoint: [""]
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+  interruptible: true
+  variables:
+    GIT_DEPTH: "0"
+  script:
+    # The runner clones as another user than the image's.
+    - git config --global --add safe.directory "$CI_PROJECT_DIR"
+    - BASE="origin/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME"
+    - git fetch --quiet origin "+refs/heads/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME:refs/remotes/$BASE"
+    - STATUS=0
+    - interlock review "$BASE..HEAD" --code-only --markdown --fail-on review > comment.md || STATUS=$?
+    - SCRIPT=$(mktemp -d)/update_comment.py
+    - git show "$BASE:ci/update_comment.py" > "$SCRIPT"
+    - python3 "$SCRIPT" gitlab "$CI_API_V4_URL" "$CI_MERGE_REQUEST_PROJECT_ID" "$CI_MERGE_REQUEST_IID" comment.md
+    - exit "$STATUS"

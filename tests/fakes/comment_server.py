@@ -1,0 +1,53 @@
+"""The comments of one pull request, as GitHub's and GitLab's APIs serve them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from tests.fakes.http_service import Reply, Request
+
+TOKEN = "comment-token"
+LIST_PATHS = {
+    "github": "/repos/acme/infra/issues/7/comments",
+    "gitlab": "/projects/12/merge_requests/7/notes",
+}
+
+
+@dataclass
+class CommentServer:
+    forge: str
+    login: str
+    comments: list[dict] = field(default_factory=list)
+
+    def add_comment(self, login: str, body: str) -> dict:
+        author = {"author": {"username": login}} if self.forge == "gitlab" else {"user": {"login": login}}
+        self.comments.append({"id": len(self.comments), "body": body, **author})
+        return self.comments[-1]
+
+    def answer_request(self, request: Request) -> Reply:
+        if request.headers.get("authorization") != f"Bearer {TOKEN}":
+            return Reply.of({"message": "Bad credentials"}, 401)
+        if request.path == "/user":
+            if self.login.endswith("[bot]"):
+                return Reply.of({"message": "Resource not accessible by integration"}, 403)
+            return Reply.of({"username" if self.forge == "gitlab" else "login": self.login})
+        if request.path == LIST_PATHS[self.forge]:
+            if request.method == "POST":
+                return Reply.of(self.add_comment(self.login, request.json["body"]), 201)
+            return self._list_comments(request)
+        folder, _, number = request.path.rpartition("/")
+        edits = {
+            "github": ("PATCH", "/repos/acme/infra/issues/comments"),
+            "gitlab": ("PUT", LIST_PATHS["gitlab"]),
+        }
+        if (request.method, folder) != edits[self.forge]:
+            return Reply.of({"message": "Not Found"}, 404)
+        self.comments[int(number)]["body"] = request.json["body"]
+        return Reply.of(self.comments[int(number)])
+
+    def _list_comments(self, request: Request) -> Reply:
+        page_size = min(int(request.query.get("per_page", 20)), 100)
+        page = int(request.query.get("page", 1))
+        end = page * page_size
+        links = {"link": f'<{request.path}?page={page + 1}>; rel="next"'} if end < len(self.comments) else {}
+        return Reply.of(self.comments[end - page_size : end], **links)

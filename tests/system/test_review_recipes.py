@@ -1,0 +1,112 @@
+"""The shell steps of the shipped CI recipes, in a detached clone without a cluster."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.fakes.comment_server import TOKEN, CommentServer
+from tests.fakes.http_service import served
+from tests.support.git_files import commit_files, run_git
+from tests.tools.drafts.review_shop import MANIFESTS
+
+pytestmark = pytest.mark.system
+RECIPES = Path(__file__).parents[2] / "deploy/ci"
+MARKER = "<!-- interlock:review -->"
+
+
+def list_github_steps():
+    steps = yaml.safe_load((RECIPES / "github-actions.yaml").read_text())["jobs"]["review"]["steps"]
+    return [step["run"] for step in steps if "run" in step and "pipx" not in step["run"]]
+
+
+def list_gitlab_steps():
+    return ["\n".join(yaml.safe_load((RECIPES / "gitlab-ci.yaml").read_text())["interlock-review"]["script"])]
+
+
+def list_jenkins_steps():
+    return re.findall(r"(?s)sh '''(.*?)'''", (RECIPES / "Jenkinsfile").read_text())
+
+
+def build_job_environment(folder, url):
+    return {
+        "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+        "HOME": str(folder),
+        "TMPDIR": str(folder),
+        "ORT_DISABLE_TELEMETRY": "1",
+        "REVIEW_TOKEN": TOKEN,
+        "RUNNER_TEMP": str(folder),
+        "GITHUB_STEP_SUMMARY": str(folder / "summary.md"),
+        "CI_PROJECT_DIR": str(folder / "clone"),
+        "CI_MERGE_REQUEST_PROJECT_ID": "12",
+        "FORGE": "github",
+        **dict.fromkeys(("GITHUB_BASE_REF", "CI_MERGE_REQUEST_TARGET_BRANCH_NAME", "CHANGE_TARGET"), "main"),
+        **dict.fromkeys(("GITHUB_API_URL", "CI_API_V4_URL", "FORGE_API"), url),
+        **dict.fromkeys(("GITHUB_REPOSITORY", "REPOSITORY"), "acme/infra"),
+        **dict.fromkeys(("NUMBER", "CI_MERGE_REQUEST_IID", "CHANGE_ID"), "7"),
+    }
+
+
+@pytest.mark.parametrize(
+    ("list_steps", "forge", "login"),
+    [
+        (list_github_steps, "github", "github-actions[bot]"),
+        (list_gitlab_steps, "gitlab", "project_12_bot"),
+        (list_jenkins_steps, "github", "jenkins"),
+    ],
+)
+def test_a_recipe_passes_a_harmless_change_fails_a_harmful_one_and_keeps_one_comment(
+    tmp_path, list_steps, forge, login
+):
+    script = (RECIPES / "update_comment.py").read_text()
+    commit_files(tmp_path / "origin", {"prod/api.yaml": MANIFESTS, "ci/update_comment.py": script})
+    run_git(tmp_path / "origin", "branch", "-M", "main")
+    run_git(tmp_path, "clone", "--quiet", "origin", "clone")
+    clone = tmp_path / "clone"
+    run_git(clone, "checkout", "--quiet", "--detach")
+    run_git(clone, "branch", "-D", "main")
+    server = CommentServer(forge, login)
+    for _ in range(120):
+        server.add_comment("stranger", f"{MARKER}\nnot ours")
+    outcomes = []
+    with served(server.answer_request) as url:
+        environment = build_job_environment(tmp_path, url)
+        for edit in (("api:1", "api:2"), ("api, tier: back", "api")):
+            (clone / "comment.md").unlink(missing_ok=True)
+            commit_files(clone, {"prod/api.yaml": MANIFESTS.replace(*edit)})
+            codes = [
+                subprocess.run(["sh", "-ec", step], cwd=clone, env=environment, check=False).returncode
+                for step in list_steps()
+            ]
+            outcomes.append(
+                (sum(codes), [comment["body"].split("\n")[1] for comment in server.comments[120:]])
+            )
+    assert outcomes == [
+        (0, ["### Interlock review: pass, on the code alone"]),
+        (5, ["### Interlock review: review, on the code alone"]),
+    ]
+    assert all(comment["body"].endswith("not ours") for comment in server.comments[:120])
+
+
+def test_a_review_that_did_not_finish_replaces_the_earlier_pass(tmp_path):
+    server = CommentServer("github", "jenkins")
+    server.add_comment("jenkins", f"{MARKER}\n### Interlock review: pass")
+    with served(server.answer_request) as url:
+        arguments = [
+            RECIPES / "update_comment.py",
+            "github",
+            url,
+            "acme/infra",
+            "7",
+            tmp_path / "none.md",
+        ]
+        subprocess.run([sys.executable, *arguments], env={"REVIEW_TOKEN": TOKEN}, check=True)
+    assert [comment["body"].split("\n")[1] for comment in server.comments] == [
+        "### Interlock review: not finished"
+    ]
