@@ -151,6 +151,17 @@ class PreviewWarning(StrictModel):
     environment: str = ""
 
 
+class UsedPackage(StrictModel):
+    """A chart, module or Git base from outside the repository, with which a preview was rendered."""
+
+    address: str
+    version: str
+    digest: str
+
+    def format_line(self) -> str:
+        return " ".join(filter(None, (self.address, self.version, f"({self.digest})")))
+
+
 class ChangePreview(StrictModel):
     """The file diffs and their effects. `gaps` say what was not previewed."""
 
@@ -164,6 +175,7 @@ class ChangePreview(StrictModel):
     """What the files alone show about the change. Only the approvals side sets it."""
     related: tuple[str, ...] = Field(default=(), exclude_if=lambda lines: not lines)
     """Unchanged fields that bear on the change. Only the approvals side sets them."""
+    packages: tuple[UsedPackage, ...] = Field(default=(), exclude_if=lambda packages: not packages)
 
     @property
     def environments(self) -> list[str]:

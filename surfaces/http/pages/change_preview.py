@@ -14,6 +14,9 @@ def render_change_preview(preview: ChangePreview, *, open_count: int | None = No
         (heading, render_tag("ul", *(render_tag("li", line) for line in lines)))
         for heading, lines in preview.group_effects()
     ]
+    if preview.packages:
+        packages = (render_tag("li", package.format_line()) for package in preview.packages)
+        effects.append(("Rendered with these upstream packages", render_tag("ul", *packages)))
     files = [(f"{file.operation} {file.path}", _render_file_diff(file)) for file in preview.files]
     return join_html(
         render_tag(

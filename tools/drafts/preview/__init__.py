@@ -9,7 +9,14 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping, Sequence
 
-from interlock.core.drafts.preview import ChangePreview, FileDiff, LabelChange, TerraformCheck, UnitEffect
+from interlock.core.drafts.preview import (
+    ChangePreview,
+    FileDiff,
+    LabelChange,
+    TerraformCheck,
+    UnitEffect,
+    UsedPackage,
+)
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.missing_paths import MissingPath
 from interlock.core.progress import report_progress
@@ -201,6 +208,18 @@ class TreeComparison:
                 for warning in dict.fromkeys(warnings)
             ),
             gaps=tuple(map(self._redact, gaps)),
+            packages=self._list_used_packages(),
+        )
+
+    def _list_used_packages(self) -> tuple[UsedPackage, ...]:
+        packages = {
+            (package.address, package.version, package.digest)
+            for unit in self._target_units
+            for package in (*unit.before.packages, *unit.after.packages)
+        }
+        return tuple(
+            UsedPackage(address=self._redact(address), version=self._redact(version), digest=digest)
+            for address, version, digest in sorted(packages)
         )
 
     def _has_time(self) -> bool:
