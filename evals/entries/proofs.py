@@ -35,6 +35,15 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-argocd",
+        "In the lab, our rendered objects equal those that real Argo CD deploys, for every kind of source",
+        "evals.lab.argocd.proof",
+        arguments=("--all",),
+        written_by=A_MODEL,
+        judged_by="a program",
+    ),
+    Entry(
+        "proof",
         "lab-fixes",
         "In the lab, from an alert to a fix that holds: through Git, directly, and one that does not help",
         "evals.lab.fixes.proof",

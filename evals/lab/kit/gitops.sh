@@ -21,6 +21,8 @@ if [ "${1:-}" = inside ]; then
   export ARGOCD_PLUGINSOCKFILEPATH=$HERE/tmp ARGOCD_TLS_DATA_PATH=$HERE/tmp ARGOCD_SSH_DATA_PATH=$HERE/tmp
   ARGOCD_BINARY_NAME=argocd-repo-server argocd --address 127.0.0.1 --metrics-address 127.0.0.1 --redis 127.0.0.1:6379 --loglevel warn &
   ARGOCD_BINARY_NAME=argocd-application-controller argocd --redis 127.0.0.1:6379 --repo-server 127.0.0.1:8081 --loglevel warn &
+  ARGOCD_BINARY_NAME=argocd-applicationset-controller argocd --namespace argocd --argocd-repo-server 127.0.0.1:8081 --loglevel warn \
+    --metrics-addr 127.0.0.1:8090 --probe-addr 127.0.0.1:8091 --webhook-addr 127.0.0.1:8092 &
   wait
   exit
 fi
@@ -68,7 +70,7 @@ echo "http://127.0.0.1:$port" > "$HERE/url"
 
 sed 's/user: admin}/user: admin, namespace: argocd}/' "$RUN/kubeconfig" > "$HERE/kubeconfig"
 kubectl apply -f "$KIT/argocd.yaml" > /dev/null
-kubectl wait --for=condition=Established crd/appprojects.argoproj.io crd/applications.argoproj.io > /dev/null
+kubectl wait --for=condition=Established crd/appprojects.argoproj.io crd/applications.argoproj.io crd/applicationsets.argoproj.io > /dev/null
 kubectl -n argocd apply --server-side -f - > /dev/null <<YAML
 apiVersion: argoproj.io/v1alpha1
 kind: AppProject

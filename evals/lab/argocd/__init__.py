@@ -1,0 +1,1 @@
+"""Compares our rendered objects with those that real Argo CD deploys."""
