@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import InterlockError, NotServed, UnknownName, Unreachable
-from interlock.core.evidence.gaps import report_error_gap
+from interlock.core.evidence.gaps import dismiss_failed_read, report_error_gap
 
 POD_METRICS = "pods.metrics.k8s.io"
 _EXTENSION_KINDS = (
@@ -40,6 +40,18 @@ class LiveObjects:
 
     def find_object(self, ref: ObjectRef) -> KubeObject | None:
         return (self.list_objects(ref.kind, ref.namespace) or {}).get(ref)
+
+    def find_definition(self, group: str, kind: str) -> KubeObject | None:
+        """Return the CustomResourceDefinition of a kind. One that cannot be read is no gap: few roles may read it."""
+        if self.reader is None:
+            return None
+        try:
+            self.require_listing("")
+            resource_type = self.reader.discovery.resolve_resource_type(f"{kind.lower()}.{group}")
+            return self.reader.get("customresourcedefinitions", resource_type.full_name)
+        except InterlockError as error:
+            dismiss_failed_read(error)
+            return None
 
     def iter_gaps(self) -> Iterator[str]:
         yield from self.gaps

@@ -14,6 +14,8 @@ class ChangeChecks(StrictModel):
     findings: tuple[ChangeFinding, ...] = ()
     gaps: tuple[str, ...] = ()
     query_runs: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
+    """The checks that are not set up. They do not affect the verdict."""
 
     def merge_findings(self) -> list[ChangeFinding]:
         """Return one finding for those that differ only in their environment. It names all of them."""
@@ -30,3 +32,4 @@ class ChangeChecks(StrictModel):
         yield from (finding.format_line() for finding in self.merge_findings())
         yield from (f"query run: {outcome}" for outcome in self.query_runs)
         yield from (f"not checked: {gap}" for gap in self.gaps)
+        yield from (f"note: {note}" for note in self.notes)

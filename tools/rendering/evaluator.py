@@ -131,7 +131,8 @@ class Evaluator:
             if not is_deployed(top_target):
                 families[top_target] = list(self._iter_family(top_target, environments, deadline, ()))
                 for descendant in families[top_target][1:]:
-                    users.setdefault(descendant.source, []).append((top_target, descendant))
+                    for source in descendant.deployed_sources:
+                        users.setdefault(source, []).append((top_target, descendant))
         targets = {
             (target.identity, target.paths, target.inline_text): target
             for top_target, family in families.items()
@@ -175,7 +176,9 @@ class Evaluator:
                     self._renderings[target.fingerprint] = (rendering, own_view.results)
                 rendering = self._renderings[target.fingerprint][0]
                 with use_setup(self.setup) as packages:
-                    evaluation = add_gitops_children(view, target, rendering)
+                    evaluation = (
+                        add_gitops_children(view, target, rendering) if rendering.manifests else rendering
+                    )
                 evaluation = replace(evaluation, packages=(*rendering.packages, *packages))
         except Unreachable as error:  # a busy machine may succeed next time
             return Evaluation(notes=(f"not evaluated: {error.message}",), is_complete=False)

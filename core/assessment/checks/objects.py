@@ -17,6 +17,7 @@ from interlock.core.assessment.cluster import (
 )
 from interlock.core.assessment.documents import pair_containers
 from interlock.core.assessment.model import FindingLevel
+from interlock.core.assessment.validity.faults import is_filled_in_later
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec, map_container_ports
 from interlock.core.clusters.quantities import parse_quantity
@@ -25,6 +26,7 @@ from interlock.core.formats.documents import BoundedLoader, load_json
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 
+PROBES = ("readinessProbe", "livenessProbe", "startupProbe")
 _FIXED_FIELDS = {
     "Deployment": ("spec.selector",),
     "DaemonSet": ("spec.selector",),
@@ -42,10 +44,20 @@ _FIXED_FIELDS = {
     "ClusterRoleBinding": ("roleRef",),
 }
 _RECREATING_ANNOTATIONS = {"helm.sh/hook", "argocd.argoproj.io/hook", "kustomize.toolkit.fluxcd.io/force"}
-_REMOVED_VERSIONS = (
-    "extensions/v1beta1", "apps/v1beta1", "apps/v1beta2", "batch/v1beta1", "policy/v1beta1", "autoscaling/v2beta1",
-    "autoscaling/v2beta2", "rbac.authorization.k8s.io/v1beta1",
-)  # fmt: skip
+_REMOVED_VERSIONS = {
+    "1.26": (
+        "extensions/v1beta1", "apps/v1beta1", "apps/v1beta2", "batch/v1beta1", "policy/v1beta1", "autoscaling/v2beta1",
+        "autoscaling/v2beta2", "rbac.authorization.k8s.io/v1beta1", "apiextensions.k8s.io/v1beta1",
+        "apiregistration.k8s.io/v1beta1", "scheduling.k8s.io/v1beta1 PriorityClass", "discovery.k8s.io/v1beta1",
+        "node.k8s.io/v1beta1", "networking.k8s.io/v1beta1 Ingress", "networking.k8s.io/v1beta1 IngressClass",
+        "storage.k8s.io/v1beta1 StorageClass", "storage.k8s.io/v1beta1 CSIDriver",
+        "admissionregistration.k8s.io/v1beta1 MutatingWebhookConfiguration",
+        "admissionregistration.k8s.io/v1beta1 ValidatingWebhookConfiguration", "flowcontrol.apiserver.k8s.io/v1beta1",
+    ),
+    "1.29": ("flowcontrol.apiserver.k8s.io/v1beta2",),
+    "1.32": ("flowcontrol.apiserver.k8s.io/v1beta3",),
+}  # fmt: skip
+"""The versions that a release no longer serves. A kind is named where newer kinds use the same version."""
 
 
 def check_declarations(change: ClusterChange) -> Iterator[Harm]:
@@ -80,6 +92,8 @@ def _iter_container_faults(ref: ObjectRef, workload: KubeObject) -> Iterator[Har
     for container in list_containers(workload):
         for section in ("requests", "limits"):
             for resource, value in container.get_child("resources", section).raw.items():
+                if is_filled_in_later(value):
+                    continue
                 amount = parse_quantity(value)
                 if value and (amount is None or (resource == "memory" and 0 < amount < 2**20)):
                     yield Harm(
@@ -89,28 +103,34 @@ def _iter_container_faults(ref: ObjectRef, workload: KubeObject) -> Iterator[Har
 
 def _iter_wrong_probe_ports(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
     """A port may be open without being declared. So a number is a harm only where the probe had a declared port."""
-    old_ports = map_container_ports(list_containers(before))
-    ports = map_container_ports(list_containers(after))
+    pod_ports = map_container_ports(list_containers(after))
     for old_container, container in pair_containers(before, after):
-        for probe in ("readinessProbe", "livenessProbe", "startupProbe"):
-            port = _get_probe_port(container.spec, probe)
-            old_port = _get_probe_port(old_container.spec, probe) if old_container else ""
-            if not port or port in ports or (port.isdigit() and not ports):
+        old_ports = map_container_ports([old_container.spec] if old_container else [])
+        ports = map_container_ports([container.spec])
+        for probe in PROBES:
+            port = get_probe_port(container.spec, probe)
+            old_port = get_probe_port(old_container.spec, probe) if old_container else ""
+            if not port or port in ports or is_filled_in_later(port):
+                continue
+            # A number reaches every container of the pod, but a name is looked up in the probe's own.
+            if port.isdigit() and (not ports or port in pod_ports):
                 continue
             if port == old_port and old_port not in old_ports:
                 continue
             level: FindingLevel = "review" if old_port in old_ports else "note"
-            text = f"its {probe} uses port {port}, which no container declares"
+            text = f"its {probe} uses port {port}, which the container {container.name} does not declare"
             yield Harm("wrong-port", ref, text, port, level if port.isdigit() else "stop")
 
 
-def _get_probe_port(container: JsonView, probe: str) -> str:
+def get_probe_port(container: JsonView, probe: str) -> str:
     return "".join(container.get_text(probe, method, "port") for method in ("httpGet", "tcpSocket", "grpc"))
 
 
 def _iter_object_faults(ref: ObjectRef, declaration: KubeObject) -> Iterator[Harm]:
-    if (version := declaration.get_text("apiVersion")) in _REMOVED_VERSIONS:
-        yield Harm("invalid", ref, f"Kubernetes 1.26 and later do not serve {version}")
+    version = declaration.get_text("apiVersion")
+    for release, versions in _REMOVED_VERSIONS.items():
+        if version in versions or f"{version} {ref.kind}" in versions:
+            yield Harm("invalid", ref, f"Kubernetes {release} and later do not serve {version}")
 
 
 def check_fixed_fields(change: ClusterChange) -> Iterator[Harm]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from interlock.core.assessment.checks.objects import PROBES, get_probe_port
 from interlock.core.assessment.cluster import (
     POD_OWNER_KINDS,
     ClusterChange,
@@ -13,8 +14,9 @@ from interlock.core.assessment.cluster import (
     get_pod_labels,
     list_containers,
 )
+from interlock.core.assessment.validity.faults import is_filled_in_later
 from interlock.core.clusters.objects import KubeObject, ObjectRef, get_owning_workload_name
-from interlock.core.clusters.pod_template import map_container_ports
+from interlock.core.clusters.pod_template import get_pod_spec, map_container_ports
 from interlock.core.clusters.rules.ingresses import list_rule_routes
 from interlock.core.clusters.selectors import format_label_selector, matches_label_selector
 from interlock.core.formats.json_view import JsonView
@@ -97,15 +99,26 @@ def _iter_pod_labels(change: ClusterChange, state: ClusterState, namespace: str)
 
 def _iter_wrong_ports(state: ClusterState, namespace: str) -> Iterator[Harm]:
     for ref, service in state.list_objects("Service", namespace).items():
-        containers = [
-            entry for backend in state.select_backends(service) for entry in list_containers(backend)
-        ]
+        backends = state.select_backends(service)
+        containers = [entry for backend in backends for entry in list_containers(backend)]
         declared_ports = map_container_ports(containers)
         for port in service.get_children("spec", "ports") if containers else ():
             target = port.get_text("targetPort") or port.get_text("port")
-            if target not in declared_ports and (declared_ports or not target.isdigit()):
-                text = f"sends to port {target}, but its pods declare {', '.join(declared_ports) or 'none'}"
-                yield Harm("wrong-port", ref, text, target, "review" if target.isdigit() else "stop")
+            if target in declared_ports or is_filled_in_later(target):
+                continue
+            if target.isdigit() and any(_can_listen_undeclared(backend, target) for backend in backends):
+                continue
+            text = f"sends to port {target}, but its pods declare {', '.join(declared_ports) or 'none'}"
+            yield Harm("wrong-port", ref, text, target, "review" if target.isdigit() else "stop")
+
+
+def _can_listen_undeclared(workload: KubeObject, number: str) -> bool:
+    """Return whether a container without declared ports is the main one, or has a probe on that port."""
+    for index, container in enumerate(get_pod_spec(workload).get_children("containers")):
+        probed_ports = [get_probe_port(container, probe) for probe in PROBES]
+        if not container.get_children("ports") and (index == 0 or number in probed_ports):
+            return True
+    return False
 
 
 def _loses_declared_target(change: ClusterChange, ref: ObjectRef) -> bool:

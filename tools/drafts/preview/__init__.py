@@ -23,6 +23,7 @@ from interlock.core.progress import report_progress
 from interlock.index.chunks import RedactText
 from interlock.index.code.cache_file import CacheFolder
 from interlock.tools.drafts.editing.files import ChangedFile, extract_file_text
+from interlock.tools.drafts.preview.deployed_pairs import DeployedPairFinder
 from interlock.tools.drafts.preview.differences import compare_expressions
 from interlock.tools.drafts.preview.loose_manifests import list_loose_units
 from interlock.tools.drafts.preview.secret_fields import find_secret_fields
@@ -79,8 +80,10 @@ class TreeComparison:
             if file.path.endswith((".tf", ".tofu", ".hcl"))
         }
         self._target_units: list[UnitComparison] = []
-        for number, pair in enumerate(self._tree.pairs, 1):
-            report_progress(f"comparing unit {number} of {len(self._tree.pairs)}")
+        pairs = list(self._tree.pairs)
+        finder = DeployedPairFinder(self._tree, self._deadline)
+        for number, pair in enumerate(pairs, 1):
+            report_progress(f"comparing unit {number} of {len(pairs)}")
             is_evaluated = (
                 pair.before
                 and pair.after
@@ -92,7 +95,9 @@ class TreeComparison:
                 continue
             own_paths = pair.changed_paths & pair.target.paths.union(pair.before.paths if pair.before else ())
             code = [difference for path in sorted(own_paths) for difference in code_differences.get(path, ())]
-            self._target_units.append(compare_unit(self._tree, pair, code))
+            deployed = finder.follow_pair(pair)
+            pairs += deployed.pairs
+            self._target_units.append(compare_unit(self._tree, pair, code, deployed.subjects))
         loose_units = list_loose_units(self._tree, changes, self._target_units)
         self.units = [*self._target_units, *loose_units]
 
@@ -234,6 +239,8 @@ class TreeComparison:
                 check = checker.check_root(pair.before, pair.after)
                 check = check.model_copy(update={"notes": tuple(map(self._redact, check.notes))})
         unit.terraform = check
+        if check and check.verdict and unit.can_plan_close_gap:
+            unit.gap = ""
         differences = list(map(find_secret_fields(unit).hide_values, unit.differences))
         differences.sort(key=lambda difference: difference.is_version_label)
         return UnitEffect(

@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, field, replace
 
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.drafts.preview import Difference, TerraformCheck
 from interlock.core.formats.file_tree import Files
-from interlock.core.hcl.blocks import parse_hcl_file
-from interlock.core.hcl.parser import read_node_text
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import changes_only_prose
 from interlock.tools.drafts.preview.differences import compare_evaluations, is_input, select_unevaluated_code
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree, TargetPair
+from interlock.tools.drafts.preview.terraform_modules import ModuleComparison, drop_empty_blocks
+from interlock.tools.drafts.preview.unread_values import ProbedRelease, UnreadValue, iter_unread_values
 from interlock.tools.drafts.preview.unrendered_branches import ReleaseInputs, describe_changed_branches
 from interlock.tools.drafts.preview.unrendered_charts import (
     iter_changed_dependencies,
@@ -31,6 +32,9 @@ from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.kubernetes.helm import REMOTE_CHART_NOTE, HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
+from interlock.tools.rendering.kubernetes.remote_folders import RemoteFolder
+from interlock.tools.rendering.terraform.module import ModuleEvaluation
+from interlock.tools.rendering.terraform.module_code import iter_moves
 from interlock.tools.rendering.terraform.named_files import list_named_documents
 
 
@@ -52,7 +56,12 @@ class UnitComparison:
     """The namespaces that an overlay names which could not be rendered. It may reach others too."""
     moves: list[tuple[str, str]] = field(default_factory=list)
     """The source and the target of each `moved` block of the new Terraform code."""
+    unread_values: list[UnreadValue] = field(default_factory=list)
     terraform: TerraformCheck | None = None
+    can_plan_close_gap: bool = False
+    """Whether the gap is only that a module with unchanged code could not be fetched."""
+    tree: ChangedTree | None = field(default=None, repr=False)
+    """The tree in which its target was evaluated."""
 
     @property
     def label(self) -> str:
@@ -60,13 +69,21 @@ class UnitComparison:
 
 
 def compare_unit(
-    tree: ChangedTree, pair: TargetPair, code_differences: Sequence[Difference]
+    tree: ChangedTree,
+    pair: TargetPair,
+    code_differences: Sequence[Difference],
+    followed_subjects: Collection[str] = (),
 ) -> UnitComparison:
+    """`followed_subjects` are the objects of the unit for which other units show what they deploy."""
     before = tree.base.evaluate_target(pair.before) if pair.before else Evaluation()
     after = tree.head.evaluate_target(pair.after) if pair.after else Evaluation()
+    if before.manifests and _lacks_chart(pair.after, after):
+        after = _mark_missing_chart(after)
+    if after.manifests and _lacks_chart(pair.before, before):
+        before = _mark_missing_chart(before)
     unit = UnitComparison(pair, before, after)
-    if after.error and pair.before and not before.error:
-        unit.error = after.error
+    unit.error = _find_new_error(pair, before, after)
+    if unit.error:
         return unit
     unit.differences = compare_evaluations(before, after)
     unit.unrendered_namespaces = {
@@ -82,32 +99,94 @@ def compare_unit(
         unit.differences = [
             difference for difference in unit.differences if difference.before and difference.after
         ]
-    _drop_one_sided_releases(unit)
+        if pair.before.is_remote or pair.after.is_remote:
+            unit.gap = f"only the {'new' if after.is_complete else 'old'} version was rendered: {unit.gap}"
+    _drop_one_sided_releases(unit, followed_subjects)
     if pair.target.deployer in TERRAFORM_DEPLOYERS:
-        unit.moves = list(_iter_moves(pair.after, tree.head.files))
-        _select_terraform_differences(unit, code_differences)
-        unit.gap = unit.gap or format_unrendered_note(iter_changed_modules(unit.differences, pair.target))
-        unit.gap = unit.gap or _describe_loaded_files(tree.head.files, unit)
+        _compare_terraform(tree, unit, code_differences)
         return unit
     if isinstance(pair.target, HelmfileEnvironment):
         unit.differences = [difference for difference in unit.differences if not is_input(difference.subject)]
         unit.gap = unit.gap or format_unrendered_note(iter_changed_releases(unit.differences))
     else:
-        if isinstance(pair.target, HelmRelease):
+        if isinstance(pair.target, HelmRelease | RemoteFolder):
             _select_helm_differences(unit, tree.head.files)
-        unit.gap = unit.gap or _describe_unrendered_inputs(tree, unit)
+            unit.unread_values = _list_unread_values(tree, unit)
+        unit.gap = unit.gap or _describe_unrendered_inputs(tree, unit, followed_subjects)
     unit.gap = unit.gap or "; ".join(filter(None, _iter_branch_gaps(tree, unit)))
     if unit.gap and _has_only_prose_edits(tree, pair):
         unit.gap = ""
     return unit
 
 
-def _drop_one_sided_releases(unit: UnitComparison) -> None:
+def iter_value_findings(units: Sequence[UnitComparison]) -> Iterator[ChangeFinding]:
+    """Yield the unread values. A new key in a file that several releases get needs only one reader."""
+    for unit in units:
+        for value in unit.unread_values:
+            readers = (
+                other
+                for other in units
+                if isinstance(other.pair.after, HelmRelease)
+                and value.path in other.pair.after.paths
+                and other.pair.target.unit != unit.pair.target.unit
+            )
+            is_unread_by_all = all(
+                value.key in {entry.key for entry in other.unread_values} for other in readers
+            )
+            if is_unread_by_all or not value.is_new:
+                yield value.finding
+
+
+def _lacks_chart(target: Target | None, evaluation: Evaluation) -> bool:
+    is_release = isinstance(target, HelmRelease) and target.folder is None
+    return is_release and evaluation.is_complete and not evaluation.chart_files
+
+
+def _mark_missing_chart(evaluation: Evaluation) -> Evaluation:
+    return replace(evaluation, notes=(evaluation.fetch_failure or REMOTE_CHART_NOTE,), is_complete=False)
+
+
+def _find_new_error(pair: TargetPair, before: Evaluation, after: Evaluation) -> str:
+    """Return the error that the change introduces, or ''."""
+    if pair.before and isinstance(pair.after, RemoteFolder):
+        old_names = {name for name, _ in pair.before.local_sources}
+        if pair.after.source_name in old_names and pair.after.location.path == pair.before.folder:
+            return f"{pair.before.folder} holds no manifests in this repository"
+    if after.fault == "missing_package" and after.error != before.error:
+        return after.error
+    if before.error:
+        return ""
+    if after.fault:
+        return after.error
+    if pair.before is None or (pair.before.is_remote and not before.manifests):
+        return ""  # nothing shows that it could be rendered here before
+    return after.error
+
+
+def _list_unread_values(tree: ChangedTree, unit: UnitComparison) -> list[UnreadValue]:
+    old_target = unit.pair.before
+    new_target = unit.pair.after
+    if (
+        not isinstance(new_target, HelmRelease)
+        or not unit.after.has_fetched_chart
+        or new_target.unknown_inputs
+    ):
+        return []
+    if old_target is None:
+        return list(iter_unread_values(None, ProbedRelease(tree.head, new_target)))
+    if not isinstance(old_target, HelmRelease) or not unit.before.chart_files:
+        return []
+    return list(
+        iter_unread_values(ProbedRelease(tree.base, old_target), ProbedRelease(tree.head, new_target))
+    )
+
+
+def _drop_one_sided_releases(unit: UnitComparison, followed_subjects: Collection[str]) -> None:
     """The objects of a HelmRelease that only one side could render were not added or removed."""
     for side, other in ((unit.before, unit.after), (unit.after, unit.before)):
         other_names = {
-            f"{entry.namespace}/{entry.name}"
-            for entry in other.manifests.values()
+            f"{entry.namespace}/{entry.name}": subject
+            for subject, entry in other.manifests.items()
             if entry.kind == "HelmRelease"
         }
         for name, (_, release) in side.releases.items():
@@ -117,7 +196,8 @@ def _drop_one_sided_releases(unit: UnitComparison) -> None:
                 unit.differences = [
                     entry for entry in unit.differences if entry.subject not in release.manifests
                 ]
-                unit.gap = unit.gap or format_unrendered_note([f"HelmRelease {name}"])
+                if other_names[name] not in followed_subjects:
+                    unit.gap = unit.gap or format_unrendered_note([f"HelmRelease {name}"])
 
 
 def _iter_branch_gaps(tree: ChangedTree, unit: UnitComparison) -> Iterator[str]:
@@ -125,12 +205,13 @@ def _iter_branch_gaps(tree: ChangedTree, unit: UnitComparison) -> Iterator[str]:
     old_releases = {**unit.before.releases, "": (unit.pair.before, unit.before)}
     new_releases = {**unit.after.releases, "": (unit.pair.after, unit.after)}
     for name, (target, evaluation) in new_releases.items():
-        if isinstance(target, HelmRelease) and (evaluation.manifests or not name):
-            old_target, old_evaluation = old_releases.get(name, (None, Evaluation()))
-            old_inputs = ReleaseInputs(
-                tree.base.files, old_target if old_evaluation.is_complete else None, old_evaluation
-            )
-            yield describe_changed_branches(old_inputs, ReleaseInputs(tree.head.files, target, evaluation))
+        if not isinstance(target, HelmRelease) or (name and not evaluation.manifests):
+            continue
+        old_evaluation = old_releases.get(name, (None, Evaluation()))[1]
+        # Nearly every published chart has such branches, and gets the likely API versions.
+        if evaluation.has_fetched_chart and (unit.differences or not old_evaluation.manifests):
+            continue
+        yield describe_changed_branches(ReleaseInputs(old_evaluation), ReleaseInputs(evaluation))
 
 
 def _list_unrendered_namespaces(target: Target | None, files: Files, evaluation: Evaluation) -> set[str]:
@@ -139,27 +220,39 @@ def _list_unrendered_namespaces(target: Target | None, files: Files, evaluation:
     return target.list_named_namespaces(files)
 
 
-def _iter_moves(target: Target | None, files: Files) -> Iterator[tuple[str, str]]:
-    for path in sorted(target.paths) if target else ():
-        if not path.endswith((".tf", ".tofu")) or b"moved" not in files.get(path, b""):
-            continue
-        file = parse_hcl_file(files[path], path)
-        for block in file.find_nested_blocks("moved") if file else ():
-            addresses = {name: read_node_text(entry.expression) for name, entry in block.attributes.items()}
-            if "from" in addresses and "to" in addresses:
-                yield addresses["from"], addresses["to"]
+def _compare_terraform(
+    tree: ChangedTree, unit: UnitComparison, code_differences: Sequence[Difference]
+) -> None:
+    modules = ModuleComparison.from_evaluations(tree, unit.before, unit.after)
+    if modules.before is not unit.before or modules.after is not unit.after:
+        unit.before = modules.before
+        unit.after = modules.after
+        unit.differences = compare_evaluations(unit.before, unit.after)
+    unit.moves = list(iter_moves(tree.head.files, unit.pair.after.paths if unit.pair.after else ()))
+    if isinstance(unit.after, ModuleEvaluation):
+        unit.moves += unit.after.moves
+    unit.differences = drop_empty_blocks(unit.differences, unit.before, unit.after)
+    _select_terraform_differences(unit, code_differences)
+    subjects = modules.drop_known_calls(iter_changed_modules(unit.differences, unit.pair.target))
+    unit.gap = unit.gap or format_unrendered_note(subjects) or _describe_loaded_files(tree.head.files, unit)
+    if module_gap := modules.describe_gap():
+        unit.can_plan_close_gap = not unit.gap and not modules.has_new_code
+        unit.gap = "; ".join(filter(None, (unit.gap, module_gap)))
 
 
-def _describe_unrendered_inputs(tree: ChangedTree, unit: UnitComparison) -> str:
+def _describe_unrendered_inputs(
+    tree: ChangedTree, unit: UnitComparison, followed_subjects: Collection[str]
+) -> str:
     """Return the gap that changed files and objects leave where they feed something unrendered, or ''."""
     paths = frozenset(path for path in unit.pair.changed_paths if not _is_prose_edit(tree, path))
     subjects = [
         *iter_changed_dependencies(tree.base.files, tree.head.files, paths),
-        *iter_changed_deployers(unit.differences, unit.before, unit.after),
-        *iter_users_of_changed_charts(unit.after, paths),
+        *iter_changed_deployers(unit.differences, unit.before, unit.after, followed_subjects),
+        *(name for name in iter_users_of_changed_charts(unit.after, paths) if name not in followed_subjects),
     ]
     if not subjects:
-        subjects += iter_readers_of_changed_data(tree.head, unit.pair.target, unit.before, unit.after)
+        readers = iter_readers_of_changed_data(tree.head, unit.pair.target, unit.before, unit.after)
+        subjects += [name for name in readers if name not in followed_subjects]
     return format_unrendered_note(subjects) or "; ".join(unit.after.gaps)
 
 
@@ -236,9 +329,13 @@ def _select_helm_differences(unit: UnitComparison, files: Files) -> None:
     """Show objects where the chart was rendered, and otherwise values."""
     target = unit.pair.target
     is_added_or_removed = not (unit.pair.before and unit.pair.after)
-    if target.folder is None and (unit.differences or is_added_or_removed):
-        unit.gap = REMOTE_CHART_NOTE
-    if unit.gap:
+    sides = ((unit.pair.before, unit.before), (unit.pair.after, unit.after))
+    charts = {side.chart for side, _ in sides if isinstance(side, HelmRelease)}
+    is_changed = unit.differences or is_added_or_removed or len(charts) > 1
+    for side, evaluation in sides:
+        if is_changed and _lacks_chart(side, evaluation):
+            unit.gap = ": ".join(filter(None, (REMOTE_CHART_NOTE, evaluation.fetch_failure)))
+    if unit.gap and target.deployer != "flux":  # the values of a HelmRelease show in its own fields
         return
     keys = [
         difference.key.partition(" ")[0]
@@ -246,7 +343,10 @@ def _select_helm_differences(unit: UnitComparison, files: Files) -> None:
         if is_input(difference.subject) and difference.after
     ]
     unit.differences = [difference for difference in unit.differences if not is_input(difference.subject)]
-    if not keys or not unit.pair.before:
+    if not keys or not unit.pair.before or unit.gap:
+        return
+    if unit.after.has_fetched_chart:  # `unread_values` judges these
+        unit.key_uses = dict.fromkeys(keys, True)
         return
     templates = b" ".join(files.get(path, b"") for path in target.paths if "templates/" in path)
     documents = [manifest.document for manifest in unit.after.manifests.values()]

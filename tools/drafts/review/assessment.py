@@ -19,6 +19,7 @@ from interlock.core.clusters.own_objects import has_own_labels
 from interlock.core.formats.placeholders import is_known
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.drafts.review.object_schemas import iter_schema_findings
 from interlock.tools.drafts.review.rendered_objects import (
     GUESSED_NAMESPACE,
     PlacedUnit,
@@ -28,6 +29,7 @@ from interlock.tools.drafts.review.rendered_objects import (
     split_rival_units,
 )
 from interlock.tools.drafts.review.terraform import list_terraform_findings
+from interlock.tools.drafts.review.terraform_code import iter_code_findings
 from interlock.tools.rendering.basis.unknowns import (
     UNKNOWN_HASH_SUFFIX,
     build_placeholder,
@@ -77,6 +79,8 @@ def assess_units(
 ) -> AssessedUnits:
     """Assess the Terraform code of the units, and the `changes` that their objects make to clusters."""
     findings = [finding for unit in units for finding in list_terraform_findings(unit)]
+    findings += [finding for unit in units for finding in iter_code_findings(unit)]
+    findings += iter_schema_findings(units, changes)
     namespaces: set[str] = set()
     for change in changes:
         assessment = assess_cluster_change(change, extra_checks)

@@ -20,6 +20,7 @@ from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.drafts.review.assessment import assess_units
 from interlock.tools.drafts.review.checks import LIVE_CHECKS
+from interlock.tools.drafts.review.checks.images import add_image_checks
 from interlock.tools.drafts.review.placement import Placement, place_units
 from interlock.tools.drafts.review.ranges import resolve_pull_request, resolve_range
 from interlock.tools.drafts.review.report import ChangeReview, ChangeVerdict, IacReviewArgs, ReviewCoverage
@@ -112,6 +113,7 @@ def _check_placed_units(
         findings=tuple(finding for finding in assessed_units.assessment.findings if finding.is_harm),
         gaps=tuple(dict.fromkeys((*live_gaps, *assessed_units.gaps))),
     )
+    checks = add_image_checks(checks, units, context)
     return ChangeChecks.model_validate(context.redact_value(checks.model_dump(mode="json")))
 
 

@@ -33,6 +33,7 @@ def render_change_markdown(review: ChangeReview) -> str:
         _escape_line(review.coverage.format_line()),
         _format_list("Not previewed", review.preview.gaps),
         _format_list("Not checked", review.checks.gaps),
+        _format_list("Notes", review.checks.notes),
         *_iter_effect_sections(review),
         _escape_line(f"{review.heading}.{commit}"),
     ]

@@ -51,6 +51,7 @@ def add_query_checks(
         ),
         gaps=(*checks.gaps, *gaps),
         query_runs=tuple(trial.runs),
+        notes=checks.notes,
     )
     return ChangeChecks.model_validate(context.redact_value(all_checks.model_dump(mode="json")))
 

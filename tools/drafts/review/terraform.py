@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 
 from pydantic import JsonValue
@@ -27,6 +28,7 @@ from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.rendering.basis.model import Evaluation
 from interlock.tools.rendering.basis.unknowns import restore_personal_markers
+from interlock.tools.rendering.terraform.module import ModuleEvaluation
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource_changes, strip_instance_keys
 from interlock.tools.terraform.review.rules.rule import Remark, ReviewRule
 from interlock.tools.terraform.review.rules.table import RULES
@@ -81,6 +83,8 @@ def _iter_argument_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
     old_resources = _map_resources(unit.before)
     new_resources = _map_resources(unit.after)
     added_resources = {address: new_resources[address] for address in new_resources.keys() - old_resources}
+    moves = [*unit.moves, *_iter_implied_moves(old_resources, new_resources)]
+    unit = replace(unit, moves=moves)
     move_targets = {
         target
         for address in old_resources.keys() - new_resources
@@ -93,10 +97,29 @@ def _iter_argument_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
         if before == after:
             continue
         is_moved_here = address in move_targets or _is_named(address, hidden_move_targets)
+        if not (before and after) and _may_have_no_instances(unit, address):
+            continue
         if not after:
             yield from _iter_removal_findings(unit, address, before, added_resources)
         elif before or not (is_moved_here or unit.before.can_hide_setting(address, "")):
             yield from _apply_rules(address, before, after, unit.pair.target.environment)
+
+
+def _iter_implied_moves(
+    old_resources: Mapping[str, Arguments], new_resources: Mapping[str, Arguments]
+) -> Iterator[tuple[str, str]]:
+    """Terraform keeps a resource as instance 0 when it gains or loses `count`."""
+    for address in old_resources.keys() - new_resources:
+        for target in (f"{address}[0]", address.removesuffix("[0]")):
+            if target in new_resources and not get_block_address(address).startswith("module."):
+                yield address, target
+
+
+def _may_have_no_instances(unit: UnitComparison, address: str) -> bool:
+    """Published modules declare many optional resources, so an unknown `count` in one proves nothing."""
+    evaluations = (side for side in (unit.before, unit.after) if isinstance(side, ModuleEvaluation))
+    prefixes = (prefix for evaluation in evaluations for prefix in evaluation.remote_calls)
+    return any(address.startswith(prefix) and "[*]" in address.removeprefix(prefix) for prefix in prefixes)
 
 
 def _iter_removal_findings(

@@ -21,6 +21,7 @@ UNKNOWN_REFERENCE = "var.interlock_unknown"
 """A variable without a value. Terraform treats all that depends on it as unknown."""
 _MAX_ATTEMPTS = 6
 _ERROR_PLACE_PATTERN = re.compile(r"(?m)^ +on (\S+) line (\d+)")
+_TYPE_ERROR_PATTERN = re.compile(r"value is not suitable for (var\.[\w-]+) declared at \S+ (.*)")
 _ENTRY_PATTERN = re.compile(r'"((?:[^"\\]|\\.)*)" = (.*)')
 _CONVERSION_PATTERN = re.compile(r"^to[a-z]+\(")
 
@@ -35,23 +36,37 @@ class ConsoleInput:
     templates: dict[str, bytes] = field(default_factory=dict)
 
 
-def compute_values(console_input: ConsoleInput) -> dict[str, JsonValue]:
-    """Return every `var.NAME` and `local.NAME`. A definition that Terraform rejects becomes unknown."""
-    first = _run_until_accepted(console_input, vary=False)
+@dataclass(frozen=True)
+class ConsoleResult:
+    """Every `var.NAME` and `local.NAME`, and why the console refused the value of a `var.NAME`."""
+
+    values: dict[str, JsonValue]
+    type_errors: dict[str, str]
+
+
+def run_console(console_input: ConsoleInput) -> ConsoleResult:
+    """Compute the values. A definition that Terraform rejects becomes unknown."""
+    values, type_errors = _run_until_accepted(console_input, vary=False)
     if has_placeholder(repr(console_input).encode()):
-        first = merge_runs(first, _run_until_accepted(console_input, vary=True))
-    if not isinstance(first, dict):
+        varied_values, _ = _run_until_accepted(console_input, vary=True)
+        values = merge_runs(values, varied_values)
+    if not isinstance(values, dict):
         raise BadInput("terraform console printed no values")
-    return first
+    return ConsoleResult(values, type_errors)
+
+
+def compute_values(console_input: ConsoleInput) -> dict[str, JsonValue]:
+    return run_console(console_input).values
 
 
 def format_hcl_value(value: JsonValue) -> str:
     return json.dumps(value, ensure_ascii=False).replace("${", "$${").replace("%{", "%%{")
 
 
-def _run_until_accepted(console_input: ConsoleInput, *, vary: bool) -> JsonValue:
+def _run_until_accepted(console_input: ConsoleInput, *, vary: bool) -> tuple[JsonValue, dict[str, str]]:
     argv = (find_program("terraform", "tofu"), "console", "-no-color", "-state=/tmp/none")
     rejected_names: set[str] = set()
+    type_errors: dict[str, str] = {}
     for _ in range(_MAX_ATTEMPTS):
         definitions = _build_definitions(console_input, rejected_names)
         files = {path: "".join(texts.values()).encode() for path, texts in definitions.items()}
@@ -70,8 +85,9 @@ def _run_until_accepted(console_input: ConsoleInput, *, vary: bool) -> JsonValue
             if not new_names:
                 raise
             rejected_names |= new_names
+            type_errors.update(_iter_type_errors(error.stderr))
         else:
-            return parse_console_output(output)
+            return parse_console_output(output), type_errors
     raise BadInput("Terraform rejects too many of its expressions")
 
 
@@ -100,6 +116,12 @@ def _iter_rejected_names(definitions: Mapping[str, Mapping[str, str]], stderr: s
         yield from names_by_line.get(path, [])[int(line) - 1 : int(line)]
     for cycle in re.findall(r"Error: Cycle: (.*)", stderr):
         yield from re.findall(r"local\.[\w-]+", cycle)
+
+
+def _iter_type_errors(stderr: str) -> Iterator[tuple[str, str]]:
+    for message in stderr.split("Error: "):
+        if match := _TYPE_ERROR_PATTERN.search(" ".join(message.split())):
+            yield match[1], match[2].removesuffix(".")
 
 
 def parse_console_output(output: str) -> JsonValue:

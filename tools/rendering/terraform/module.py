@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from pydantic import JsonValue
@@ -17,7 +17,8 @@ from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.basis.layers import iter_leaves
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, Setting
 from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
-from interlock.tools.rendering.terraform.console import compute_values
+from interlock.tools.rendering.terraform.console import ConsoleResult, run_console
+from interlock.tools.rendering.terraform.faults import CodeFault
 from interlock.tools.rendering.terraform.module_code import Argument, ModuleCode, read_module_code
 from interlock.tools.rendering.terraform.syntax import (
     find_nearest_expression,
@@ -30,10 +31,40 @@ from interlock.tools.rendering.terraform.translation import (
     depends_on_instance,
     is_sensitive,
 )
+from interlock.tools.rendering.terraform.value_checks import is_same_as_text, iter_value_problems
 from interlock.tools.rendering.terraform.variables import ANY_VARIABLE, VariableInput
+from interlock.tools.upstream.packages import ModuleRequest, Package
 
 _MAX_MODULE_INSTANCES = 40
 _REFERENCE_PATTERN = re.compile(r"\b(?:var|local)(?:\.[\w-]+)+")
+
+
+@dataclass(frozen=True)
+class RemoteCall:
+    """An instance of a module outside the repository. `prefix` starts its addresses, and is '' for Terragrunt's source."""
+
+    request: ModuleRequest
+    prefix: str
+    inputs: tuple[VariableInput, ...]
+    added_code: tuple[tuple[str, bytes], ...] = ()
+
+    @classmethod
+    def from_inputs(cls, request: ModuleRequest, prefix: str, inputs: Sequence[VariableInput]) -> RemoteCall:
+        """Drop the lines of the inputs, so that a call which only moves stays equal."""
+        return cls(request, prefix, tuple(replace(entry, assignments=()) for entry in inputs))
+
+
+@dataclass(frozen=True)
+class ModuleEvaluation(Evaluation):
+    """`faults` are those of the variables' values. `remote_calls` are by prefix, and are evaluated on request.
+
+    `fetched_modules` and their `moves` are set for those that were.
+    """
+
+    faults: tuple[CodeFault, ...] = ()
+    remote_calls: Mapping[str, RemoteCall] = field(default_factory=dict)
+    fetched_modules: Mapping[ModuleRequest, Package] = field(default_factory=dict)
+    moves: tuple[tuple[str, str], ...] = ()
 
 
 @dataclass
@@ -41,19 +72,39 @@ class _Run:
     """What the modules of one root share. `results` has each module instance by address and inputs."""
 
     files: Files
+    has_text_inputs: bool
+    faults: list[CodeFault] = field(default_factory=list)
+    remote_calls: dict[str, RemoteCall] = field(default_factory=dict)
     notes: list[str] = field(default_factory=list)
     results: dict[object, list[Setting]] = field(default_factory=dict)
     is_complete: bool = True
 
 
 def evaluate_root_module(
-    files: Files, folder: str, inputs: Sequence[VariableInput], generated_files: Files
-) -> Evaluation:
-    """Evaluate a module with `inputs`, of which a later one overrides an earlier one."""
-    run = _Run(files)
+    files: Files,
+    folder: str,
+    inputs: Sequence[VariableInput],
+    generated_files: Files,
+    *,
+    prefix: str = "",
+    has_text_inputs: bool = False,
+) -> ModuleEvaluation:
+    """Evaluate a module with `inputs`, of which a later one overrides an earlier one.
+
+    `prefix` starts all addresses. `has_text_inputs` says that the inputs may travel as `TF_VAR_` text.
+    """
+    run = _Run(files, has_text_inputs)
     code = read_module_code(folder, {**_select_code_files(files, folder), **generated_files})
-    settings = _ModuleInstance(run, code, inputs, "").compute_settings()
-    return Evaluation(tuple(settings), notes=tuple(run.notes), is_complete=run.is_complete)
+    settings = _ModuleInstance(run, code, inputs, prefix).compute_settings()
+    # An early pass knows fewer outputs, and can name instances that the last one does not have.
+    prefixes = {f"{setting.subject}." for setting in settings}
+    return ModuleEvaluation(
+        tuple(settings),
+        notes=tuple(run.notes),
+        is_complete=run.is_complete,
+        faults=tuple(run.faults),
+        remote_calls={name: call for name, call in run.remote_calls.items() if name in prefixes},
+    )
 
 
 class _ModuleInstance:
@@ -69,15 +120,40 @@ class _ModuleInstance:
         outputs: dict[str, JsonValue] = {}
         while True:
             translation = Translation(self._run.files, self._code, self._inputs, outputs)
-            settings = list(self._iter_settings(translation, compute_values(translation.console_input)))
+            result = run_console(translation.console_input)
+            settings = list(self._iter_settings(translation, result.values))
             known_outputs = {
                 setting.subject.removeprefix(self._prefix).replace(".output.", "."): setting.value
                 for setting in settings
                 if setting.key == "value" and setting.is_known and not isinstance(setting.value, list | dict)
             }
             if not (translation.used_outputs & known_outputs.keys()) - outputs.keys():
+                self._run.faults += self._iter_value_faults(translation, result)
                 return settings
             outputs |= known_outputs
+
+    def _iter_value_faults(self, translation: Translation, result: ConsoleResult) -> Iterator[CodeFault]:
+        for name, conditions in translation.conditions.items():
+            if not self._can_judge_value(name):
+                continue
+            path, variable = self._code.variables[name]
+            assignments = self._inputs[name][-1].assignments or (Assignment(path, variable.line, name, None),)
+            type_error = result.type_errors.get(f"var.{name}", "")
+            for problem in iter_value_problems(variable, type_error, conditions, result.values):
+                text = f"the value of {self._prefix}var.{name} {problem}"
+                yield CodeFault(self._code.folder, text, assignments[0].path, assignments[0].line)
+
+    def _can_judge_value(self, name: str) -> bool:
+        variable = self._code.variables[name][1]
+        inputs = self._inputs[name]
+        expression = inputs[-1].expression
+        if "[*]" in self._prefix or not is_known(expression):
+            return False
+        if self._prefix:
+            return True
+        if len(inputs) == 1 and "default" in variable.attributes:
+            return False  # a pipeline may override the default of a root
+        return not self._run.has_text_inputs or is_same_as_text(variable, expression)
 
     def _iter_settings(self, translation: Translation, values: dict[str, JsonValue]) -> Iterator[Setting]:
         for name in translation.console_input.declarations:
@@ -137,9 +213,13 @@ class _ModuleInstance:
             )
             yield from settings
         if address.startswith("module.") and "source" in arguments:
-            yield from self._evaluate_module_call(
-                address, str(read_literal(arguments["source"].node)), inputs
-            )
+            source = str(read_literal(arguments["source"].node))
+            version = str(read_literal(arguments["version"].node)) if "version" in arguments else ""
+            if not source.startswith((".", "/")) and is_known([source, version]):
+                prefix = f"{self._prefix}{address}."
+                request = ModuleRequest(source, version)
+                self._run.remote_calls[prefix] = RemoteCall.from_inputs(request, prefix, inputs)
+            yield from self._evaluate_module_call(address, source, inputs)
 
     def _iter_argument_settings(
         self, address: str, name: str, argument: Argument, value: JsonValue

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from posixpath import dirname
 from typing import TYPE_CHECKING
 
 from interlock.core.formats.file_tree import Files, join_repository_path, skim_file
-from interlock.core.hcl.blocks import Block
+from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.module_files import is_override_file, list_module_code_files
 from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.basis.model import Unsupported
@@ -80,6 +80,18 @@ def collect_module_files(files: Files, folder: str) -> frozenset[str]:
             pending_folders += called_folders - visited_folders
             visited_folders |= called_folders
     return frozenset(paths)
+
+
+def iter_moves(files: Files, paths: Iterable[str]) -> Iterator[tuple[str, str]]:
+    """Yield the source and the target of each `moved` block."""
+    for path in sorted(paths):
+        if not path.endswith((".tf", ".tofu")) or b"moved" not in files.get(path, b""):
+            continue
+        file = parse_hcl_file(files[path], path)
+        for block in file.find_nested_blocks("moved") if file else ():
+            addresses = {name: read_node_text(entry.expression) for name, entry in block.attributes.items()}
+            if "from" in addresses and "to" in addresses:
+                yield addresses["from"], addresses["to"]
 
 
 def _list_called_folders(path: str, content: bytes) -> set[str]:

@@ -34,6 +34,10 @@ def read_literal(node: Node) -> JsonValue:
     return convert_to_json(evaluate_literal(node), lambda _: COMPUTED)
 
 
+def collect_loop_variables(code: str) -> set[str]:
+    return {name for names in _LOOP_PATTERN.findall(code) for name in names}
+
+
 def rewrite_expression(
     expression: Node,
     replace_reference: Callable[[list[str]], str | None],
@@ -41,7 +45,7 @@ def rewrite_expression(
 ) -> str:
     """Return an expression's text with references and calls replaced. A callback returns None to keep one."""
     source = expression.text or b""
-    loop_variables = {name for names in _LOOP_PATTERN.findall(source.decode()) for name in names}
+    loop_variables = collect_loop_variables(source.decode())
     pieces: list[bytes] = []
     position = 0
     pending_nodes = [expression]

@@ -8,7 +8,7 @@ import json
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache, lru_cache, partial
 from pathlib import Path
 from posixpath import basename, join
@@ -18,6 +18,7 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, list_direct_files, skim_file
+from interlock.core.formats.placeholders import is_known
 from interlock.core.hcl.blocks import Block
 from interlock.core.hcl.expressions import (
     evaluate_call_arguments,
@@ -29,10 +30,11 @@ from interlock.core.hcl.expressions import (
 from interlock.core.hcl.module_files import list_module_code_files, list_variable_files
 from interlock.core.hcl.parser import read_node_text
 from interlock.index.store.schema import hash_indexing_code
+from interlock.tools.rendering.basis.environments import split_environment
 from interlock.tools.rendering.basis.model import Evaluation, Setting, Target
 from interlock.tools.rendering.basis.programs import get_result_cache
 from interlock.tools.rendering.basis.unknowns import COMPUTED
-from interlock.tools.rendering.terraform.module import evaluate_root_module
+from interlock.tools.rendering.terraform.module import ModuleEvaluation, RemoteCall, evaluate_root_module
 from interlock.tools.rendering.terraform.module_code import collect_module_files
 from interlock.tools.rendering.terraform.named_files import select_terraform_inputs
 from interlock.tools.rendering.terraform.syntax import map_nested_expressions
@@ -43,7 +45,6 @@ from interlock.tools.rendering.terraform.terragrunt_scope import (
     find_local_expression,
     open_configs,
     resolve_file_argument,
-    split_unit_environment,
 )
 from interlock.tools.rendering.terraform.variables import (
     ANY_VARIABLE,
@@ -58,6 +59,7 @@ from interlock.tools.terraform.terragrunt.units import (
     list_unit_folders,
     read_unit,
 )
+from interlock.tools.upstream.packages import ModuleRequest
 
 if TYPE_CHECKING:
     from tree_sitter import Node
@@ -70,9 +72,12 @@ class TerragruntUnit(Target):
     """The unit in `unit_folder`. `folder` is that of its module, or None if that is not in the repository."""
 
     unit_folder: str
+    dependency_paths: frozenset[str] = frozenset()
+    """The configurations of the units that it depends on. Only their removal affects it."""
 
     def select_inputs(self, files: Files, paths: frozenset[str]) -> frozenset[str]:
-        return select_terraform_inputs(files, self, paths)
+        removed_paths = (path for path in paths & self.dependency_paths if path not in files)
+        return select_terraform_inputs(files, self, paths).union(removed_paths)
 
     def evaluate(self, files: Files) -> Evaluation:
         unit = read_unit(open_configs(files), self.unit_folder)
@@ -80,9 +85,14 @@ class TerragruntUnit(Target):
             raise BadInput(unit.parse_error)
         inputs = [*_iter_inputs(files, unit), *_iter_variable_file_inputs(files, unit, self.folder)]
         if self.folder is not None:
-            return evaluate_root_module(files, self.folder, inputs, dict(_iter_added_code(files, unit)))
+            added_code = dict(_iter_added_code(files, unit))
+            return evaluate_root_module(files, self.folder, inputs, added_code, has_text_inputs=True)
         is_complete = all(value.name != ANY_VARIABLE for value in inputs)
-        return Evaluation(tuple(_iter_input_settings(inputs)), is_complete=is_complete)
+        return ModuleEvaluation(
+            tuple(_iter_input_settings(inputs)),
+            is_complete=is_complete,
+            remote_calls=_map_remote_call(files, unit, inputs),
+        )
 
 
 class _Outline(TypedDict):
@@ -91,6 +101,7 @@ class _Outline(TypedDict):
     digest: str
     paths: list[str]
     includes: list[str]
+    dependencies: list[str]
     has_source: bool
     folder: str | None
     notes: list[str]
@@ -105,7 +116,7 @@ def find_terragrunt_targets(files: Files) -> list[TerragruntUnit]:
     for unit_folder, outline in outlines.items():
         if join(unit_folder, UNIT_FILE) in included_paths and not outline["has_source"]:
             continue
-        environment, name = split_unit_environment(unit_folder)
+        environment, name = split_environment(unit_folder)
         folder = outline["folder"]
         module_paths = frozenset() if folder is None else collect_called_files(folder)
         targets.append(
@@ -117,6 +128,7 @@ def find_terragrunt_targets(files: Files) -> list[TerragruntUnit]:
                 paths=module_paths.union(outline["paths"], list_module_code_files(files, unit_folder)),
                 notes=tuple(outline["notes"]),
                 unit_folder=unit_folder,
+                dependency_paths=frozenset(join(name, UNIT_FILE) for name in outline["dependencies"]),
             )
         )
     return targets
@@ -148,6 +160,7 @@ def _build_outline(files: Files, unit: Unit) -> _Outline:
         digest=_digest_files(files, paths),
         paths=paths,
         includes=[str(include.value) for include in unit.includes],
+        dependencies=[str(dependency.value) for dependency in unit.dependencies],
         has_source=unit.source is not None,
         folder=folder,
         notes=list(_iter_assumptions(files, unit, folder)),
@@ -176,6 +189,14 @@ def _find_module_folder(files: Files, unit: Unit) -> str | None:
     sources = [source] if isinstance(source, str) else re.findall(r'"(\.\.?/[\w./-]*)"', str(source))
     folders = (unit.layers[0].scope.resolve_path(source).lstrip("/") for source in sources)
     return next((folder for folder in folders if list_module_code_files(files, folder)), None)
+
+
+def _map_remote_call(files: Files, unit: Unit, inputs: list[VariableInput]) -> dict[str, RemoteCall]:
+    source = unit.source.value if unit.source else None
+    if not isinstance(source, str) or source.startswith((".", "/")) or not is_known(source):
+        return {}
+    call = RemoteCall.from_inputs(ModuleRequest(source), "", inputs)
+    return {"": replace(call, added_code=tuple(_iter_added_code(files, unit)))}
 
 
 def _iter_assumptions(files: Files, unit: Unit, folder: str | None) -> Iterator[str]:

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.core.formats.file_tree import Files, join_repository_path
+from interlock.core.hcl.blocks import Block
 from interlock.core.hcl.expressions import ConstantScope, Value, evaluate_expression, list_argument_nodes
 from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.terraform.console import UNKNOWN_REFERENCE, ConsoleInput, format_hcl_value
@@ -28,13 +29,14 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 REPETITION_KEYS = ("count", "for_each")
+_INPUT_PATTERN = re.compile(r"\b(?:var|local|module)\.[\w-]+")
 
 
 class Translation:
     """The console input for one instance of a module.
 
     `references` names the local of each argument by address and key. `instance_references` names the local
-    with the instance keys of each repeated block.
+    with the instance keys of each repeated block. `conditions` has the validations of each variable by their local.
     """
 
     def __init__(
@@ -58,6 +60,22 @@ class Translation:
             self.console_input.locals[name] = self._rewrite(local.node)
         for address, arguments in code.blocks.items():
             self._translate_block(address, arguments)
+        self.conditions = {
+            name: self._translate_validations(name) for name in list(self.console_input.values)
+        }
+
+    def _translate_validations(self, name: str) -> dict[str, Block]:
+        """Leave out a condition on other values, which may be placeholders."""
+        validations = {}
+        for validation in self._code.variables[name][1].find_nested_blocks("validation"):
+            condition = validation.attributes.get("condition")
+            if condition and set(_INPUT_PATTERN.findall(read_node_text(condition.expression))) == {
+                f"var.{name}"
+            }:
+                validations[self._define_local(f"try({self._rewrite(condition.expression)}, true)")] = (
+                    validation
+                )
+        return validations
 
     def _translate_block(self, address: str, arguments: Mapping[str, Argument]) -> None:
         iterator = ""

@@ -1,0 +1,131 @@
+"""Adds the resources of fetched modules to a Terraform unit, for the calls whose source or arguments change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from interlock.core.drafts.preview import Difference
+from interlock.core.text.wording import format_name_list
+from interlock.tools.drafts.preview.differences import get_block_address, is_input
+from interlock.tools.drafts.preview.targets import ChangedTree
+from interlock.tools.rendering.basis.model import Evaluation, Setting
+from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.rendering.terraform.module import ModuleEvaluation, RemoteCall
+from interlock.tools.rendering.terraform.remote_modules import RemoteModule
+
+_MAX_CALLS = 30
+_UNIT_SOURCE = "terraform source"
+
+
+@dataclass
+class ModuleComparison:
+    """Two evaluations with their changed modules. A module that one side lacks is left out of both."""
+
+    before: Evaluation
+    after: Evaluation
+    has_new_code: bool = False
+    """Whether a module that was left out has another source or version, which a plan does not load."""
+    _names_by_reason: dict[str, list[str]] = field(default_factory=dict)
+
+    @classmethod
+    def from_evaluations(cls, tree: ChangedTree, before: Evaluation, after: Evaluation) -> ModuleComparison:
+        comparison = cls(before, after)
+        if not before.is_complete or not after.is_complete:
+            return comparison
+        visited_prefixes: set[str] = set()
+        while prefixes := comparison._collect_changed_prefixes() - visited_prefixes:
+            for prefix in sorted(prefixes):
+                visited_prefixes.add(prefix)
+                comparison._add_module(tree, prefix, is_over_limit=len(visited_prefixes) > _MAX_CALLS)
+        return comparison
+
+    def describe_gap(self) -> str:
+        return "; ".join(
+            f"the module behind {format_name_list(names)} was not rendered: {reason}"
+            for reason, names in self._names_by_reason.items()
+        )
+
+    def drop_known_calls(self, subjects: Iterable[str]) -> list[str]:
+        """Keep the subjects that this comparison neither rendered nor named in its gap."""
+        addresses = {get_block_address(_name_call(prefix)) for prefix in _get_calls(self.after)}
+        addresses.update(map(get_block_address, _collect_empty_blocks(self.after.settings)))
+        return [subject for subject in subjects if get_block_address(subject) not in addresses]
+
+    def _collect_changed_prefixes(self) -> set[str]:
+        old_calls = _get_calls(self.before)
+        new_calls = _get_calls(self.after)
+        return {
+            prefix for prefix in {*old_calls, *new_calls} if old_calls.get(prefix) != new_calls.get(prefix)
+        }
+
+    def _add_module(self, tree: ChangedTree, prefix: str, *, is_over_limit: bool) -> None:
+        old_call = _get_calls(self.before).get(prefix)
+        new_call = _get_calls(self.after).get(prefix)
+        reason = f"a unit renders at most {_MAX_CALLS} changed module calls"
+        if not is_over_limit:
+            new_module = _evaluate_call(tree.head, new_call)
+            old_module = _evaluate_call(tree.base, old_call) if new_module.is_complete else new_module
+            if old_module.is_complete:
+                self.before = _join_module(self.before, old_module)
+                self.after = _join_module(self.after, new_module)
+                return
+            reason = old_module.error or "; ".join(old_module.notes)
+        self._names_by_reason.setdefault(reason, []).append(_name_call(prefix))
+        if new_call and (old_call is None or old_call.request != new_call.request):
+            self.has_new_code = True
+
+
+def drop_empty_blocks(
+    differences: Sequence[Difference], before: Evaluation, after: Evaluation
+) -> list[Difference]:
+    """A block without instances is neither added nor removed. Inside a fetched module, its count is no news either."""
+    empty_subjects = _collect_empty_blocks(before.settings) ^ _collect_empty_blocks(after.settings)
+    one_sided_subjects = {difference.subject for difference in differences if not difference.key}
+    fetched_prefixes = (*_get_calls(before), *_get_calls(after))
+    return [
+        difference
+        for difference in differences
+        if difference.subject not in empty_subjects & one_sided_subjects
+        or (difference.key and not difference.subject.startswith(fetched_prefixes))
+    ]
+
+
+def _collect_empty_blocks(settings: Iterable[Setting]) -> set[str]:
+    return {
+        setting.subject
+        for setting in settings
+        if (setting.key, setting.value) in (("count", 0), ("for_each", [])) and not is_input(setting.subject)
+    }
+
+
+def _get_calls(evaluation: Evaluation) -> Mapping[str, RemoteCall]:
+    return evaluation.remote_calls if isinstance(evaluation, ModuleEvaluation) else {}
+
+
+def _name_call(prefix: str) -> str:
+    return prefix.removesuffix(".") or _UNIT_SOURCE
+
+
+def _evaluate_call(evaluator: Evaluator, call: RemoteCall | None) -> Evaluation:
+    return evaluator.evaluate_target(RemoteModule.from_call(call)) if call else Evaluation()
+
+
+def _join_module(evaluation: Evaluation, module: Evaluation) -> Evaluation:
+    """Take the module's resources and calls. Its variables, locals and outputs deploy nothing."""
+    if not isinstance(evaluation, ModuleEvaluation) or not isinstance(module, ModuleEvaluation):
+        return evaluation
+    settings = (
+        replace(setting, assignments=())
+        for setting in module.settings
+        if not is_input(setting.subject) and not get_block_address(setting.subject).startswith("output.")
+    )
+    return replace(
+        evaluation,
+        settings=(*evaluation.settings, *settings),
+        packages=(*evaluation.packages, *module.packages),
+        remote_calls={**evaluation.remote_calls, **module.remote_calls},
+        fetched_modules={**evaluation.fetched_modules, **module.fetched_modules},
+        faults=(*evaluation.faults, *(replace(fault, folder="", path="", line=0) for fault in module.faults)),
+        moves=(*evaluation.moves, *module.moves),
+    )

@@ -1,0 +1,140 @@
+"""Finds the faults that a change brings into rendered objects. A fault that the unit already had is not reported."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+
+from interlock.core.assessment.cluster import POD_OWNER_KINDS, ClusterChange
+from interlock.core.assessment.live_objects import LiveObjects
+from interlock.core.assessment.model import ChangeFinding
+from interlock.core.assessment.validity.faults import ObjectFault
+from interlock.core.assessment.validity.objects import is_custom_resource, list_object_faults
+from interlock.core.assessment.validity.schemas import NEEDS_QUANTITY, NEEDS_QUOTES
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
+from interlock.core.text.wording import format_count
+from interlock.tools.drafts.preview.differences import remove_indexes
+from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.drafts.review.definitions import Definitions
+from interlock.tools.rendering.basis.manifests import Manifest
+from interlock.tools.rendering.basis.unknowns import format_placeholders
+
+_MAX_OBJECT_FINDINGS = 5
+_CONTAINER_FIELD_PATTERN = re.compile(r"ontainers\.(?:env\.value$|resources\.)")
+
+
+def iter_changed_objects(unit: UnitComparison) -> Iterator[tuple[Manifest | None, Manifest]]:
+    """Yield each new or changed object with its old version. Leave out one whose old version may be unread."""
+    if unit.error:
+        return
+    changed_subjects = {difference.subject for difference in unit.differences}
+    for subject, manifest in unit.after.manifests.items():
+        old_manifest = unit.before.manifests.get(subject)
+        is_test = manifest.get_string("metadata", "annotations", "helm.sh/hook").startswith("test")
+        if is_test or format_placeholders(subject) not in changed_subjects:
+            continue
+        if old_manifest or unit.before.is_complete:
+            yield old_manifest, manifest
+
+
+def iter_schema_findings(
+    units: Sequence[UnitComparison], changes: Sequence[ClusterChange]
+) -> Iterator[ChangeFinding]:
+    checker = _ObjectChecker(units, changes)
+    for unit in units:
+        for old_manifest, manifest in iter_changed_objects(unit):
+            yield from checker.iter_findings(unit, old_manifest, manifest)
+
+
+class _ObjectChecker:
+    def __init__(self, units: Sequence[UnitComparison], changes: Sequence[ClusterChange]) -> None:
+        self._definitions = Definitions(units)
+        self._places: dict[tuple[str, str, str], list[tuple[ObjectRef, LiveObjects]]] = {}
+        for change in changes:
+            for ref in change.sorted_refs:
+                identity = (change.find_environment(ref), ref.kind, ref.name)
+                self._places.setdefault(identity, []).append((ref, change.live))
+        self._removed_manifests = [
+            manifest
+            for unit in units
+            for subject, manifest in unit.before.manifests.items()
+            if subject not in unit.after.manifests
+        ]
+
+    def iter_findings(
+        self, unit: UnitComparison, old_manifest: Manifest | None, manifest: Manifest
+    ) -> Iterator[ChangeFinding]:
+        environment = unit.pair.target.environment
+        ref, live = self._find_place(environment, manifest)
+        faults = self._list_new_faults(unit, old_manifest, manifest, live)
+        faults.sort(key=lambda fault: fault.level != "stop")
+        texts = [fault.format_text() for fault in faults[:_MAX_OBJECT_FINDINGS]]
+        if omitted_faults := faults[_MAX_OBJECT_FINDINGS:]:
+            texts[-1] += f"; the object has {format_count(len(omitted_faults), 'more fault')}"
+        for fault, text in zip(faults, texts, strict=False):
+            yield ChangeFinding(
+                rule="invalid",
+                level=fault.level,
+                subject=format_placeholders(str(ref)),
+                text=format_placeholders(text),
+                environment=environment,
+                key=format_placeholders(fault.field),
+            )
+
+    def _find_place(self, environment: str, manifest: Manifest) -> tuple[ObjectRef, LiveObjects]:
+        for ref, live in self._places.get((environment, manifest.kind, manifest.name), ()):
+            if manifest.namespace in ("", ref.namespace):
+                return ref, live
+        return build_ref(KubeObject(manifest.document)), LiveObjects()
+
+    def _list_new_faults(
+        self, unit: UnitComparison, old_manifest: Manifest | None, manifest: Manifest, live: LiveObjects
+    ) -> list[ObjectFault]:
+        faults = [
+            fault
+            for fault in self._list_faults(manifest, live)
+            if not _is_found_elsewhere(manifest.kind, fault)
+        ]
+        if old_manifest is None and _may_lack_inputs(unit):
+            faults = [fault for fault in faults if not fault.is_omission]
+        if not faults:
+            return []
+        if old_manifest:
+            old_faults = self._collect_faults([old_manifest], live)
+            return [fault for fault in faults if _drop_positions(fault) not in old_faults]
+        # A new object may be a moved one, or come from a template that the unit already uses.
+        relatives = (*unit.before.manifests.values(), *self._removed_manifests)
+        old_faults = self._collect_faults((other for other in relatives if other.kind == manifest.kind), live)
+        return [fault for fault in faults if _drop_positions(fault) not in old_faults]
+
+    def _collect_faults(self, manifests: Iterable[Manifest], live: LiveObjects) -> set[ObjectFault]:
+        return {
+            _drop_positions(fault) for manifest in manifests for fault in self._list_faults(manifest, live)
+        }
+
+    def _list_faults(self, manifest: Manifest, live: LiveObjects) -> list[ObjectFault]:
+        """With several definitions of a kind, go by the one that the object fits best."""
+        specs = []
+        if is_custom_resource(manifest.document):
+            specs = self._definitions.list_specs(manifest.api_group, manifest.kind, live)
+        if not specs:
+            return list_object_faults(manifest.document)
+        return min((list_object_faults(manifest.document, spec) for spec in specs), key=len)
+
+
+def _drop_positions(fault: ObjectFault) -> ObjectFault:
+    return replace(fault, field=re.sub(r"\[\d+\]", "", fault.field))
+
+
+def _is_found_elsewhere(kind: str, fault: ObjectFault) -> bool:
+    """Return whether the assessment of the cluster change reports the fault."""
+    is_container_field = kind in POD_OWNER_KINDS and _CONTAINER_FIELD_PATTERN.search(
+        remove_indexes(fault.field)
+    )
+    return bool(is_container_field) and fault.problem in (NEEDS_QUOTES, NEEDS_QUANTITY)
+
+
+def _may_lack_inputs(unit: UnitComparison) -> bool:
+    """A pipeline may give a chart more values, and a file that nothing renders may be a patch."""
+    return unit.tree is None or (unit.pair.before is None and unit.pair.target.deployer == "helm")

@@ -1,0 +1,75 @@
+"""Finds the faults that a change brings into Terraform code and its variables. It needs no provider."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from interlock.core.assessment.model import ChangeFinding
+from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
+from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.basis.unknowns import format_placeholders
+from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.rendering.missing_inputs import select_missing_inputs
+from interlock.tools.rendering.terraform.code_checks import CodeChecker
+from interlock.tools.rendering.terraform.faults import CodeFault
+from interlock.tools.rendering.terraform.module import ModuleEvaluation
+
+_MAX_UNIT_FINDINGS = 10
+
+
+def iter_code_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
+    if unit.pair.target.deployer not in TERRAFORM_DEPLOYERS or unit.error:
+        return
+    if unit.terraform and unit.terraform.is_valid is False:
+        return  # `terraform validate` has said it
+    faults = [*_list_new_code_faults(unit), *_list_new_value_faults(unit)]
+    for number, fault in enumerate(faults[:_MAX_UNIT_FINDINGS], 1):
+        text = f"{fault.text} (line {fault.line})" if fault.line else fault.text
+        if number == _MAX_UNIT_FINDINGS < len(faults):
+            text += f"; the unit has {len(faults)} such faults"
+        yield ChangeFinding(
+            rule="invalid",
+            level="stop",
+            subject=fault.path or unit.pair.target.unit,
+            text=format_placeholders(text),
+            environment=unit.pair.target.environment,
+            key=format_placeholders(fault.text),
+        )
+
+
+def _list_new_code_faults(unit: UnitComparison) -> list[CodeFault]:
+    tree = unit.tree
+    if tree is None or unit.pair.after is None:
+        return []
+    if select_missing_inputs(tree.head.files, unit.pair.after, tree.head.missing_paths):
+        return []
+    faults = _build_checker(tree.head, unit.pair.after, unit.after).list_faults()
+    if not faults:
+        return []
+    old_checker = _build_checker(tree.base, unit.pair.before or unit.pair.after, unit.before)
+    old_faults = old_checker.list_faults()
+    # Code that worked with an undeclared name gets declarations from a generator or an excluded file.
+    open_folders = {fault.folder for fault in old_faults if fault.missing_address}
+    return [
+        fault
+        for fault in faults
+        if fault not in old_faults
+        and (
+            not fault.missing_address
+            or fault.folder not in open_folders
+            or old_checker.is_declared(fault.folder, fault.missing_address)
+        )
+    ]
+
+
+def _build_checker(evaluator: Evaluator, target: Target, evaluation: Evaluation) -> CodeChecker:
+    packages = evaluation.fetched_modules if isinstance(evaluation, ModuleEvaluation) else {}
+    return CodeChecker(evaluator.files, target, packages)
+
+
+def _list_new_value_faults(unit: UnitComparison) -> list[CodeFault]:
+    if not isinstance(unit.after, ModuleEvaluation) or not unit.before.is_complete:
+        return []
+    old_faults = unit.before.faults if isinstance(unit.before, ModuleEvaluation) else ()
+    return [fault for fault in dict.fromkeys(unit.after.faults) if fault not in old_faults]
