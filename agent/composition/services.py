@@ -262,6 +262,7 @@ def _open_approval_components(services: Services) -> Approvals | None:
         can_decide=not approvals_settings.split,
         is_demo=services.demo is not None,
         editor=PreviewingEditor(
-            open_terraform_workspaces(services.settings, services.environment, services.store)
+            open_terraform_workspaces(services.settings, services.environment, services.store),
+            setups=services.knowledge.means.setups,
         ),
     )

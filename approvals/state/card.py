@@ -249,6 +249,7 @@ def _build_preview_sections(preview: ChangePreview) -> dict[str, tuple[str, ...]
     effect_lines = [
         line for heading, lines in preview.group_effects() for line in (heading, *_indent_lines(lines))
     ]
+    effect_lines += (f"rendered with {package.format_line()}" for package in preview.packages)
     file_lines = [
         line
         for file in preview.files

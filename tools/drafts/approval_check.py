@@ -25,6 +25,7 @@ from interlock.tools.drafts.review.namespaces import can_change_objects, collect
 from interlock.tools.drafts.review.related_fields import list_unit_related_lines
 from interlock.tools.edits.draft_rules import list_draft_refusals
 from interlock.tools.edits.inputs import iter_folders_with_export_rules
+from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup
 from interlock.tools.rendering.basis.unknowns import format_placeholders
 
 if TYPE_CHECKING:
@@ -45,6 +46,7 @@ def check_and_preview_draft(
     workspaces: Workspaces | None,
     source_files: Sequence[SourceFiles] = (),
     namespace: str = "",
+    setup: EvaluationSetup = DEFAULT_SETUP,
 ) -> ChangePreview:
     """Return the preview with its assessment. `namespace` is that of the entry in `editable`.
 
@@ -66,12 +68,12 @@ def check_and_preview_draft(
         workspaces=workspaces,
         namespace=namespace,
     )
-    full_comparison = TreeComparison.from_trees(snapshot.files, new_files, redact)
+    full_comparison = TreeComparison.from_trees(snapshot.files, new_files, redact, setup=setup)
     comparison = full_comparison
     if excluded_paths:
         old_shared_files = _omit_files(snapshot.files, excluded_paths)
         comparison = TreeComparison.from_trees(
-            old_shared_files, _omit_files(new_files, excluded_paths), redact
+            old_shared_files, _omit_files(new_files, excluded_paths), redact, setup=setup
         )
     _require_no_refusal([redact(refusal) for refusal in list_rendered_refusals(comparison)])
     if excluded_paths and list_rendered_refusals(full_comparison):

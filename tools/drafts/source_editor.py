@@ -13,6 +13,8 @@ if TYPE_CHECKING:
     from interlock.core.drafts.model import Draft
     from interlock.core.drafts.preview import AddressChange, ChangePreview
     from interlock.core.policy.source_access import SourceFiles
+    from interlock.tools.knowledge.evaluation_setups import EvaluationSetups
+    from interlock.tools.rendering.basis.setup import EvaluationSetup
     from interlock.tools.terraform.workspaces import Workspaces
 
 _MAX_CACHED_PREVIEWS = 32
@@ -21,9 +23,10 @@ _MAX_CACHED_PREVIEWS = 32
 class PreviewingEditor(RepositoryEditor):
     """The `SourceEditor` that approvals use. It caches previews, because a change is previewed several times."""
 
-    def __init__(self, workspaces: Workspaces | None = None) -> None:
+    def __init__(self, workspaces: Workspaces | None = None, setups: EvaluationSetups | None = None) -> None:
         super().__init__(workspaces)
-        self._get_cached_previews = ExpiringCache[dict[str, "ChangePreview"]](dict)
+        self._setups = setups
+        self._get_cached_previews = ExpiringCache[dict[str, tuple["ChangePreview", "EvaluationSetup"]]](dict)
 
     def preview_draft(
         self,
@@ -38,10 +41,17 @@ class PreviewingEditor(RepositoryEditor):
     ) -> ChangePreview:
         """Check a draft and compute its preview. See `SourceEditor`."""
         from interlock.tools.drafts.approval_check import check_and_preview_draft
+        from interlock.tools.rendering.basis.setup import DEFAULT_SETUP
 
         key = repr((repository.forge, repository.name, commit, draft, environments, source_files, namespace))
         cached_previews = self._get_cached_previews()
-        preview = cached_previews.get(key) or check_and_preview_draft(
+        cached_preview, cached_setup = cached_previews.get(key, (None, DEFAULT_SETUP))
+        if cached_preview and _has_same_packages(cached_setup):
+            return cached_preview
+        setup = DEFAULT_SETUP
+        if self._setups:
+            setup = self._setups.open_setup(forges.redact_for_publishing, is_for_approval=True)
+        preview = check_and_preview_draft(
             repository.fetch_snapshot(commit),
             draft,
             redact=forges.redact_for_publishing,
@@ -49,10 +59,11 @@ class PreviewingEditor(RepositoryEditor):
             workspaces=self._workspaces,
             source_files=source_files,
             namespace=namespace,
+            setup=setup,
         )
         if len(cached_previews) >= _MAX_CACHED_PREVIEWS:
             cached_previews.clear()
-        cached_previews[key] = preview
+        cached_previews[key] = (preview, setup)
         return preview
 
     def find_address_change(
@@ -64,3 +75,10 @@ class PreviewingEditor(RepositoryEditor):
         return ChangedFile.from_contents(
             path, before, after, forges.redact_for_publishing
         ).find_address_change()
+
+
+def _has_same_packages(setup: EvaluationSetup) -> bool:
+    """The signature covers the digests of the packages, so a cached preview must not hide a new one."""
+    from interlock.tools.upstream.session import UpstreamSession
+
+    return not isinstance(setup.upstream, UpstreamSession) or setup.upstream.confirms_answers()

@@ -119,7 +119,9 @@ def _load_declared_manifests(
             path, args.namespace, release=args.release, values=values_paths, cluster=cluster
         )
         try:
-            source_objects = load_declared_objects(named, request, library.means.clean)
+            source_objects = load_declared_objects(
+                named, request, library.means.clean, library.open_evaluation_setup()
+            )
         except NotFound as error:
             not_found_error = error
             continue

@@ -62,16 +62,18 @@ def _open_approvals_app(settings: Settings, serve_settings: ServeSettings) -> It
     from interlock.core.clock import SystemClock
     from interlock.core.errors import NotServed
     from interlock.core.redaction import Redactor
-    from interlock.core.settings.load import resolve_state_dir
+    from interlock.core.settings.load import resolve_cache_dir, resolve_state_dir
     from interlock.core.store import open_configured_store
     from interlock.core.store.marker_key import load_marker_key
     from interlock.surfaces.change_json import CHANGES_OFF_MESSAGE, ENABLE_CHANGES_HINT
     from interlock.surfaces.replicas import iter_unshared_key_warnings
     from interlock.surfaces.service.approvals_app import create_approvals_app
     from interlock.tools.drafts.source_editor import PreviewingEditor
+    from interlock.tools.knowledge.evaluation_setups import EvaluationSetups
     from interlock.tools.relations import ClusterRelations
     from interlock.tools.terraform.settings import TerraformSettings
     from interlock.tools.terraform.workspaces import Workspaces
+    from interlock.tools.upstream.settings import UpstreamSettings, collect_upstream_secrets
 
     if not settings.get_section(ApprovalsSettings).enabled:
         raise NotServed(CHANGES_OFF_MESSAGE, hint=ENABLE_CHANGES_HINT)
@@ -86,7 +88,10 @@ def _open_approvals_app(settings: Settings, serve_settings: ServeSettings) -> It
             audit=audit,
             clock=clock,
             redactor=Redactor(
-                own_secrets=list_forge_secrets(settings.get_section(ApprovalsSettings), os.environ),
+                own_secrets=[
+                    *list_forge_secrets(settings.get_section(ApprovalsSettings), os.environ),
+                    *collect_upstream_secrets(settings.get_section(UpstreamSettings), os.environ),
+                ],
                 marker_key=load_marker_key(store),
             ),
             relations_factory=ClusterRelations,
@@ -95,7 +100,10 @@ def _open_approvals_app(settings: Settings, serve_settings: ServeSettings) -> It
             can_decide=True,
             searches_code=False,
             find_sources=refuse_source_lookup,
-            editor=PreviewingEditor(Workspaces(settings.get_section(TerraformSettings), os.environ)),
+            editor=PreviewingEditor(
+                Workspaces(settings.get_section(TerraformSettings), os.environ),
+                setups=EvaluationSetups(settings, os.environ, resolve_cache_dir(os.environ), audit),
+            ),
         )
         with closing(approval_components):
             yield create_approvals_app(

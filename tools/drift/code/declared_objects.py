@@ -27,6 +27,7 @@ from interlock.tools.rendering.basis.environments import find_environment_word
 from interlock.tools.rendering.basis.layers import decode_file
 from interlock.tools.rendering.basis.manifests import Manifest, parse_manifests
 from interlock.tools.rendering.basis.model import Evaluation, FailedTarget, Target
+from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup
 from interlock.tools.rendering.basis.unknowns import UNKNOWN_HASH_SUFFIX
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.kubernetes.charts import INCLUDE_CRDS, list_chart_paths
@@ -69,7 +70,9 @@ class DeclaredObjects:
     unrendered_parts: list[str] = field(default_factory=list)
 
 
-def load_declared_objects(named: NamedSource, request: CodeRequest, redact: RedactText) -> DeclaredObjects:
+def load_declared_objects(
+    named: NamedSource, request: CodeRequest, redact: RedactText, setup: EvaluationSetup = DEFAULT_SETUP
+) -> DeclaredObjects:
     """Load the objects at a path; '' or '.' is the whole source.
 
     Raises NotFound if a path does not exist, is outside the source or is excluded from it.
@@ -107,7 +110,9 @@ def load_declared_objects(named: NamedSource, request: CodeRequest, redact: Reda
                 {inner_path: real_paths[name] for name, inner_path in inner_paths.items()}
             )
             own_request = replace(request, values=[inner_paths.get(name, name) for name in request.values])
-            open_evaluator = partial(Evaluator, files, is_hidden=partial(is_path_hidden, named, repository))
+            open_evaluator = partial(
+                Evaluator, files, is_hidden=partial(is_path_hidden, named, repository), setup=setup
+            )
             manifests = _Loader(open_evaluator, requested_paths, redact, declared).iter_manifests(own_request)
             declared.manifests += (
                 replace(entry, path=names.get(entry.path, entry.path)) for entry in manifests

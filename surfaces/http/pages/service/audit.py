@@ -51,6 +51,7 @@ _LABEL_BY_KIND = {
     "search": "searched runbooks and code",
     "signin": "signed in",
     "signin.failed": "a sign-in failed",
+    "upstream.fetched": "asked for an upstream package",
 }
 _ACTOR_FIELDS = ("principal", "by", "approver", "requesters")
 _HIDDEN_FIELD_PREFIXES = (
