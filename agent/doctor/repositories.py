@@ -16,6 +16,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.process import sandbox_problem
 from interlock.core.text.wording import join_first_names
 from interlock.index.git import repository_of
+from interlock.index.git.forge_links import find_local_clone
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.trees import Tree, iter_source_trees
@@ -42,7 +43,11 @@ def check_repositories(library: KnowledgeBase, plan_probe: PlanProbe) -> Iterato
         for tree in iter_source_trees(library, named):
             folder = source.path / tree.name.removeprefix(named.name).lstrip("/")
             if tree.source_paths or not named.list_nested_clones():
-                yield _summarize_abilities(tree.name, list(_probe_repository(tree, folder, plan_probe)))
+                abilities = [
+                    *_probe_repository(tree, folder, plan_probe),
+                    *_probe_upstream(library, tree, folder),
+                ]
+                yield _summarize_abilities(tree.name, abilities)
 
 
 def _summarize_abilities(name: str, abilities: Sequence[Ability]) -> Health:
@@ -66,6 +71,19 @@ def _probe_repository(tree: Tree, folder: Path, plan_probe: PlanProbe) -> Iterat
     yield _probe_previews(evaluator, samples, plan_probe)
     if evaluator.terraform_targets:
         yield plan_probe.probe_folder(folder)
+
+
+def _probe_upstream(library: KnowledgeBase, tree: Tree, folder: Path) -> Iterator[Ability]:
+    setups = library.means.setups
+    if setups is None or not setups.can_fetch:
+        return
+    clone = find_local_clone(folder)
+    own_urls = [tree.source.source.label, clone.remote_url if clone else ""]
+    if prefixes := setups.list_missing_prefixes(tree.evaluator.files, own_urls):
+        yield Ability(
+            f"packages from {join_first_names(prefixes)} are not fetched",
+            remedy=f"add to upstream.prefixes: {', '.join(prefixes)}",
+        )
 
 
 def _describe_missing_paths(evaluator: Evaluator) -> Ability:

@@ -192,6 +192,21 @@ def fetch_commit_files(
         _fetch_refspecs(source, protocol, empty_dir, refspecs)
     repository = Repository(empty_dir / MIRROR_DIR_NAME, empty_dir / MIRROR_DIR_NAME, empty_dir, "")
     commit = repository.read("rev-parse", "--verify", f"{_LOCAL_REF}^{{commit}}").decode().strip()
+    files, omitted_paths = read_commit_files(
+        repository, commit, is_wanted=is_wanted, max_files=max_files, max_bytes=max_bytes
+    )
+    return commit, files, omitted_paths
+
+
+def read_commit_files(
+    repository: Repository,
+    commit: str,
+    *,
+    is_wanted: Callable[[str, int], bool],
+    max_files: int = MAX_FILES,
+    max_bytes: int = MAX_TOTAL_BYTES,
+) -> tuple[dict[str, bytes], list[str]]:
+    """Return a commit's regular files and the omitted paths. See `fetch_commit_files`."""
     blobs = []
     omitted_paths = []
     for path, (mode, sha, size) in list_tree_entries(repository, "--long", commit).items():
@@ -201,13 +216,13 @@ def fetch_commit_files(
             blobs.append(_Blob(sha.encode(), size or 0, path))
     if len(blobs) > max_files or sum(blob.size for blob in blobs) > max_bytes:
         raise BadInput(
-            f"{_strip_url_credentials(source.url)} is too large: it has more than {max_files:,} files or {max_bytes:,} bytes",
+            f"commit {commit[:12]} is too large: it has more than {max_files:,} files or {max_bytes:,} bytes",
             hint="copy what you need into the repository",
         )
     files: dict[str, bytes] = {}
     for batch in _batch_blobs_by_size(blobs):
         files.update(_iter_blob_contents(repository, batch))
-    return commit, files, omitted_paths
+    return files, omitted_paths
 
 
 def _create_mirror(source: Remote, protocol: str, source_dir: Path) -> None:

@@ -42,13 +42,19 @@ class InitChoices:
     model: str
     folders: tuple[Path, ...]
     sources: DiscoveredSources
+    upstream_prefixes: tuple[str, ...] = ()
 
 
 def render_initial_settings(choices: InitChoices) -> str:
     """Render the whole settings file as YAML text."""
     sections = (
         "\n".join(render_section(choices))
-        for render_section in (_render_clusters_section, _render_model_section, _render_knowledge_section)
+        for render_section in (
+            _render_clusters_section,
+            _render_model_section,
+            _render_knowledge_section,
+            _render_upstream_section,
+        )
     )
     path_setting = f"{OWN_FOLDER_KEY}: true" if choices.folders else ""
     source_sections = "\n".join(render_source_sections(choices.sources, os.environ))
@@ -97,6 +103,15 @@ def _render_knowledge_section(choices: InitChoices) -> Iterator[str]:
     yield "knowledge:"
     yield "  folders:"
     yield from (f"    - {_quote_yaml_string(str(folder))}" for folder in choices.folders)
+
+
+def _render_upstream_section(choices: InitChoices) -> Iterator[str]:
+    if not choices.upstream_prefixes:
+        return
+    yield "# Previews fetch charts, modules and Git bases only from here. A private one needs a login (docs/guides/upstream.md)."
+    yield "upstream:"
+    yield "  prefixes:"
+    yield from (f"    - {_quote_yaml_string(prefix)}" for prefix in choices.upstream_prefixes)
 
 
 def _quote_yaml_string(text: str) -> str:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from interlock.core.audit.log import AuditLog
+    from interlock.core.formats.file_tree import Files
     from interlock.core.settings import Settings
     from interlock.tools.rendering.basis.setup import EvaluationSetup
     from interlock.tools.upstream.fetcher import PackageFetcher
@@ -39,6 +40,12 @@ class EvaluationSetups:
         if self.can_fetch and (self._fetcher.settings.prefixes or not is_for_approval):
             session = UpstreamSession(self._fetcher, redact, is_strict=is_for_approval)
         return EvaluationSetup(session, settings=self.settings.get_section(RenderingSettings))
+
+    def list_missing_prefixes(self, files: Files, own_urls: Sequence[str]) -> list[str]:
+        """Return the prefixes that these files use and the settings lack."""
+        from interlock.tools.upstream.usage import list_missing_prefixes
+
+        return list_missing_prefixes(files, self._fetcher.module_settings, own_urls)
 
     @cached_property
     def _fetcher(self) -> PackageFetcher:

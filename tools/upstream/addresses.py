@@ -68,7 +68,8 @@ class Address:
 
     def suggest_prefix(self) -> str:
         """Return the host with the owner, which covers later versions and sibling packages."""
-        return str(Address(self.host, self.segments[:1]))
+        owner_length = 2 if self.host == "ssh.dev.azure.com" else 1  # its paths start with `v3`
+        return str(Address(self.host, self.segments[:owner_length]))
 
 
 def _is_plain_segment(segment: str) -> bool:

@@ -99,7 +99,7 @@ class PackageFetcher:
     ) -> None:
         self.settings = settings
         self.timer = timer
-        self._module_settings = settings.model_copy(
+        self.module_settings = settings.model_copy(
             update={"prefixes": (*settings.prefixes, *module_prefixes)}
         )
         self._environment = environment
@@ -114,7 +114,7 @@ class PackageFetcher:
 
         With `follows_moves`, a moved version is returned, but not remembered. Raises InterlockError.
         """
-        settings = self._module_settings if isinstance(request, ModuleRequest) else self.settings
+        settings = self.module_settings if isinstance(request, ModuleRequest) else self.settings
         source = _parse_request(request, settings)
         known = self._cache.read_resolution(source.key)
         files = self._cache.read_files(known.files_key) if known else None

@@ -7,6 +7,7 @@ import re
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -199,6 +200,7 @@ def init(
     from interlock.surfaces.cli.commands.doctor import doctor
     from interlock.surfaces.cli.discovery.search import SourceSearch
     from interlock.surfaces.cli.discovery.team import TeamOptions
+    from interlock.surfaces.cli.discovery.upstream_prefixes import propose_upstream_prefixes
     from interlock.surfaces.cli.first_settings import render_initial_settings
     from interlock.surfaces.cli.init_choices import collect_init_choices
 
@@ -256,6 +258,8 @@ def init(
         )
     search = SourceSearch(namespaces, forge_kind=forge or "", for_chart=bool(team), tenant=tenant)
     choices = collect_init_choices(model, search, output, is_interactive=is_interactive)
+    prefixes = propose_upstream_prefixes([Path.cwd(), *workspaces], is_interactive=is_interactive)
+    choices = replace(choices, upstream_prefixes=prefixes)
     if team:
         _write_team_setup(output, existing_file, team, choices, clones)
         return

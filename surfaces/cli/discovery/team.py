@@ -140,8 +140,7 @@ def render_team_values(
         approvals["forges"] = _build_forge_entries([forge for forge in forges if forge.is_encrypted], "write")
     if team.knowledge_urls:
         values["knowledge"] = {"git": build_knowledge_entries(team, forges)}
-    if planner:
-        values["planner"] = dict(planner)
+    values |= _build_code_values(choices.upstream_prefixes, planner)
     stores = [store for store in choices.sources.stores if not (team.loki_url and store.kind.name == "loki")]
     settings = build_store_sections([store for store in stores if not store.problem], for_chart=True)
     if team.loki_url:
@@ -156,6 +155,17 @@ def render_team_values(
     values["settings"] = settings
     header = "# Written by `interlock init --team`. deploy/chart/values.yaml lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
+
+
+def _build_code_values(
+    prefixes: Sequence[str], planner: Mapping[str, JsonValue] | None
+) -> dict[str, JsonValue]:
+    values: dict[str, JsonValue] = {}
+    if prefixes:
+        values["upstream"] = {"prefixes": [*prefixes]}
+    if planner:
+        values["planner"] = dict(planner)
+    return values
 
 
 def needs_model_key(model: str) -> bool:
