@@ -144,8 +144,6 @@ UNRENDERED_FILES_BY_CASE = {
         "apps/prod", build_release("ConfigMap", "Secret", source_kind="GitRepository"), build_values_holder()
     ),
     "inline values": build_folder("apps/prod", build_release(values={"size": "1.4.0"})),
-    "chart of a release with post-renderers": build_chart("charts/till")
-    | build_folder("apps/prod", build_release(source_kind="GitRepository", postRenderers=[{"kustomize": {}}])),
     "substituteFrom in another overlay": SUBSTITUTED_FOLDER
     | build_folder("clusters/prod", build_flux_kustomization("ConfigMap"))
     | build_folder("settings/prod", VARIABLES),
@@ -203,6 +201,8 @@ def test_a_first_version_of_a_helmfile_release_is_a_gap():
 
 
 RENDERED_FILES_BY_CASE = {
+    "chart of a release with post-renderers": build_chart("charts/till")
+    | build_folder("apps/prod", build_release(source_kind="GitRepository", postRenderers=[{"kustomize": {}}])),
     "valuesFrom of a local chart": LOCAL_CHART
     | build_folder("apps/prod", build_release("ConfigMap", source_kind="GitRepository"), build_values_holder()),
     "inline values of a local chart": LOCAL_CHART
@@ -238,7 +238,7 @@ def test_an_edit_that_keeps_the_values_of_a_remote_chart_is_no_gap(old, new):
     ("files", "folder"),
     [
         (UNRENDERED_FILES_BY_CASE["Argo CD plugin"], "apps/prod"),
-        (UNRENDERED_FILES_BY_CASE["chart of a release with post-renderers"], "charts/till"),
+        (RENDERED_FILES_BY_CASE["chart of a release with post-renderers"], "charts/till"),
         (UNRENDERED_FILES_BY_CASE["Helmfile patches"], "till"),
         (build_chart() | {"till/Chart.yaml": CHART + DEPENDENCIES}, "till"),
     ],

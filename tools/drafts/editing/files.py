@@ -15,6 +15,7 @@ from interlock.index.formats import find_file_refusal_reason, select_file_reader
 from interlock.index.sources import extract_redacted_lines
 from interlock.tools.drafts.editing.addresses import ReadableText, describe_address_changes
 from interlock.tools.drafts.editing.lines import format_unified_diff
+from interlock.tools.rendering.kubernetes.packed_charts import convert_archive_to_text, is_packed_chart
 from interlock.tools.rendering.terraform.named_files import HCL_SUFFIXES
 
 
@@ -79,7 +80,9 @@ def redact_file(path: str, content: bytes | None, redact: RedactText) -> bytes |
 
 
 def extract_file_text(path: str, content: bytes | None) -> bytes | None:
-    """Return a file as `redact_file` does, but not yet redacted."""
+    """Return a file as `redact_file` does, but not yet redacted. A packed subchart becomes a text."""
+    if content and is_packed_chart(path):
+        return convert_archive_to_text(content)
     text = redact_file(path, content, lambda text: text)
     return content if text == content else text  # keep one copy in memory
 

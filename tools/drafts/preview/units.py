@@ -81,7 +81,7 @@ def compare_unit(
         after = _mark_missing_chart(after)
     if after.manifests and _lacks_chart(pair.before, before):
         before = _mark_missing_chart(before)
-    unit = UnitComparison(pair, before, after)
+    unit = UnitComparison(pair, before, after, tree=tree)
     unit.error = _find_new_error(pair, before, after)
     if unit.error:
         return unit
@@ -90,24 +90,14 @@ def compare_unit(
         *_list_unrendered_namespaces(pair.before, tree.base.files, before),
         *_list_unrendered_namespaces(pair.after, tree.head.files, after),
     }
-    for evaluation in (before, after):
-        if not evaluation.is_complete:
-            notes = [note for note in evaluation.notes if note not in pair.target.notes]
-            unit.gap = "; ".join(notes) or "not all inputs are known"
-    if pair.before and pair.after and before.is_complete != after.is_complete:
-        # What only one side evaluated was not added or removed.
-        unit.differences = [
-            difference for difference in unit.differences if difference.before and difference.after
-        ]
-        if pair.before.is_remote or pair.after.is_remote:
-            unit.gap = f"only the {'new' if after.is_complete else 'old'} version was rendered: {unit.gap}"
+    _report_incomplete_sides(unit)
     _drop_one_sided_releases(unit, followed_subjects)
     if pair.target.deployer in TERRAFORM_DEPLOYERS:
         _compare_terraform(tree, unit, code_differences)
         return unit
     if isinstance(pair.target, HelmfileEnvironment):
         unit.differences = [difference for difference in unit.differences if not is_input(difference.subject)]
-        unit.gap = unit.gap or format_unrendered_note(iter_changed_releases(unit.differences))
+        unit.gap = unit.gap or format_unrendered_note(iter_changed_releases(unit.differences, after))
     else:
         if isinstance(pair.target, HelmRelease | RemoteFolder):
             _select_helm_differences(unit, tree.head.files)
@@ -135,6 +125,23 @@ def iter_value_findings(units: Sequence[UnitComparison]) -> Iterator[ChangeFindi
             )
             if is_unread_by_all or not value.is_new:
                 yield value.finding
+
+
+def _report_incomplete_sides(unit: UnitComparison) -> None:
+    pair = unit.pair
+    before = unit.before
+    after = unit.after
+    for evaluation in (before, after):
+        if not evaluation.is_complete:
+            notes = [note for note in evaluation.notes if note not in pair.target.notes]
+            unit.gap = "; ".join(notes) or "not all inputs are known"
+    if pair.before and pair.after and before.is_complete != after.is_complete:
+        # What only one side evaluated was not added or removed.
+        unit.differences = [
+            difference for difference in unit.differences if difference.before and difference.after
+        ]
+        if pair.before.is_remote or pair.after.is_remote:
+            unit.gap = f"only the {'new' if after.is_complete else 'old'} version was rendered: {unit.gap}"
 
 
 def _lacks_chart(target: Target | None, evaluation: Evaluation) -> bool:

@@ -16,9 +16,8 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
 from interlock.core.text.wording import format_name_list
 from interlock.tools.rendering.basis.layers import iter_leaves, read_yaml_layer
-from interlock.tools.rendering.basis.model import Evaluation, Target
-from interlock.tools.rendering.kubernetes.charts import collect_chart_files
-from interlock.tools.rendering.kubernetes.helm import VALUES_SUBJECT, HelmRelease
+from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.kubernetes.helm import VALUES_SUBJECT
 from interlock.tools.rendering.kubernetes.helm_branches import TemplatePart, list_cluster_dependent_parts
 from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
 
@@ -26,13 +25,12 @@ _METADATA_FILE_PATTERN = re.compile(r"values[^/]*\.(?:ya?ml|json)|Chart\.(?:yaml
 
 
 class ReleaseInputs:
-    """The files and values of a rendered release. They are empty for any other target."""
+    """The files and values of a rendered release. There are no files if it was not rendered."""
 
-    def __init__(self, files: Files, target: Target | None, evaluation: Evaluation) -> None:
-        chart_files: Files = {}
-        if isinstance(target, HelmRelease) and target.folder is not None:
-            copied_files = collect_chart_files(files, target.folder)
-            chart_files = {path.removeprefix("chart/"): content for path, content in copied_files.items()}
+    def __init__(self, evaluation: Evaluation) -> None:
+        chart_files = {
+            path.removeprefix("chart/"): content for path, content in evaluation.chart_files.items()
+        }
         self.texts = {
             path: content.decode(errors="replace")
             for path, content in chart_files.items()

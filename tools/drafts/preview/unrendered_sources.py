@@ -1,13 +1,13 @@
 """Finds changes to the inputs of what a controller fetches and deploys, such as a remote chart.
 
-The preview renders only the repository's files. A changed input of a deploying object is a gap, unless the input
+A changed input of a deploying object is a gap, unless the input
 is known to be evaluated or to leave the deployed objects alone.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from posixpath import join
 
 from interlock.core.drafts.preview import Difference
@@ -21,6 +21,7 @@ from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.kubernetes.argocd import KUSTOMIZE_FIELDS, is_argo_application
+from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.kustomize import FLUX_GROUP
 from interlock.tools.rendering.kubernetes.objects import remove_name_hash
 from interlock.tools.rendering.kubernetes.substitution import read_substitution
@@ -46,10 +47,14 @@ _DEPLOYER_FILE_PATTERN = re.compile(
 )
 _OPERATING_KEYS = (
     r"(chart\.spec\.)?interval|timeout|retryInterval|dependsOn|healthChecks|wait|prune|force|suspend"
+    r"|maxHistory|driftDetection|rollback|uninstall|test|(install|upgrade)\.(remediation|strategy|timeout|cleanupOnFail)"
     r"|project|syncPolicy|ignoreDifferences|info|revisionHistoryLimit"
 )
 """The keys of a spec that say when and how a controller deploys, and not what."""
-_FLUX_KEYS = r"path|patches|images|components|namePrefix|nameSuffix|targetNamespace|postBuild|releaseName|values|valuesFrom"
+_FLUX_KEYS = r"path|patches|images|components|namePrefix|nameSuffix|targetNamespace|postBuild|releaseName|values|valuesFrom|postRenderers|chart\.spec\.valuesFiles"
+_FETCHED_KEYS = r"values|valuesFrom|releaseName|targetNamespace|postRenderers|chart|chartRef|url|ref|type|version|valuesFiles|layerSelector"
+"""The keys of a HelmRelease or of its source that the unit of the release evaluates."""
+_ARGO_SOURCE_PATTERN = re.compile(r"(?:generators|sources?\b).*\.(?:repoURL|targetRevision|chart|ref)$")
 _ARGO_KEYS = (
     r"destination|generators(?!.*\.(repoURL|targetRevision|revision|chart)$)|goTemplate|goTemplateOptions|strategy"
     r"|template\.metadata|sources?(\[[^\]]*\])?\.(path|name|directory\.recurse"
@@ -76,7 +81,10 @@ def format_unrendered_note(subjects: Iterable[str]) -> str:
 
 
 def iter_changed_deployers(
-    differences: Iterable[Difference], before: Evaluation, after: Evaluation
+    differences: Iterable[Difference],
+    before: Evaluation,
+    after: Evaluation,
+    followed_subjects: Collection[str],
 ) -> Iterator[str]:
     """Yield the deploying objects with a changed field whose effect was not rendered."""
     for difference in differences:
@@ -84,8 +92,14 @@ def iter_changed_deployers(
         evaluations = [evaluation for evaluation in (before, after) if subject in evaluation.manifests]
         if not evaluations or not is_deployer(evaluations[0].manifests[subject]):
             continue
+        spec_key = difference.key.removeprefix("spec.").removeprefix("template.spec.")
         if len(evaluations) == 1:
-            is_rendered = _is_followed(evaluations[0], subject)
+            is_rendered = subject in followed_subjects or _is_followed(evaluations[0], subject)
+        elif subject in followed_subjects and _starts_with_key(spec_key, _FETCHED_KEYS):
+            is_rendered = True
+        elif is_argo_application(evaluations[0].manifests[subject]) and _ARGO_SOURCE_PATTERN.match(spec_key):
+            is_followed = all(subject in side.followed_subjects for side in evaluations)
+            is_rendered = is_followed and before.local_sources[subject] == after.local_sources[subject]
         else:
             is_rendered = all(_is_field_rendered(side, subject, difference.key) for side in evaluations)
         if not is_rendered:
@@ -118,10 +132,14 @@ def iter_readers_of_changed_data(
         yield from readers or _find_other_readers(evaluator, target, subject, manifest)
 
 
-def iter_changed_releases(differences: Iterable[Difference]) -> Iterator[str]:
+def iter_changed_releases(differences: Iterable[Difference], after: Evaluation) -> Iterator[str]:
     """Yield the Helmfile releases with a changed key that is not evaluated. A new release is its own target."""
     new_subjects = set()
+    releases = (child for child in after.children if isinstance(child, HelmRelease))
+    fetched_subjects = {f"release {release.release}" for release in releases if release.is_remote}
     for difference in differences:
+        if difference.subject in fetched_subjects and difference.key in ("chart", "version", "repository"):
+            continue
         if not difference.key:
             new_subjects.add(difference.subject)
         elif difference.subject not in new_subjects and not _starts_with_key(difference.key, _HELMFILE_KEYS):
@@ -146,7 +164,9 @@ def is_deployer(manifest: Manifest) -> bool:
 
 
 def _is_followed(evaluation: Evaluation, subject: str) -> bool:
-    """Return whether the source is in the repository, and no generator chooses its address or revision."""
+    """Return whether it is followed, and no generator chooses the revision for which the repository stands."""
+    if subject in evaluation.followed_subjects and not evaluation.local_sources.get(subject):
+        return True
     spec = JsonView(evaluation.manifests[subject].document).get_child("spec", "template", "spec")
     sources = [spec.get_child("source"), *spec.get_children("sources")]
     return subject in evaluation.followed_subjects and not any(
@@ -224,7 +244,7 @@ def _find_other_readers(
             evaluator.list_targets(deadline=0, top_targets=evaluator.kubernetes_targets) if paths else ()
         )
         if other.identity != target.identity
-        and _may_share_cluster(target, other)
+        and may_share_cluster(target, other)
         and (other.paths & paths or may_refer_to_object(other.inline_text.encode()))
     ]
     for candidate in candidates[:_MAX_SEARCHED_TARGETS]:
@@ -238,7 +258,7 @@ def _names_deployer(_path: str, content: bytes) -> bool:
     return bool(_DEPLOYER_FILE_PATTERN.search(content))
 
 
-def _may_share_cluster(first: Target, second: Target) -> bool:
+def may_share_cluster(first: Target, second: Target) -> bool:
     if DEFAULT_ENVIRONMENT in (first.environment, second.environment):
         return True
     return matches_environment(first.environment, [second.environment])

@@ -18,7 +18,7 @@ from interlock.core.assessment.objects import Check, assess_cluster_change
 from interlock.core.clusters.own_objects import has_own_labels
 from interlock.core.formats.placeholders import is_known
 from interlock.core.text.wording import format_name_list
-from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.drafts.preview.units import UnitComparison, iter_value_findings
 from interlock.tools.drafts.review.object_schemas import iter_schema_findings
 from interlock.tools.drafts.review.rendered_objects import (
     GUESSED_NAMESPACE,
@@ -79,6 +79,7 @@ def assess_units(
 ) -> AssessedUnits:
     """Assess the Terraform code of the units, and the `changes` that their objects make to clusters."""
     findings = [finding for unit in units for finding in list_terraform_findings(unit)]
+    findings += iter_value_findings(units)
     findings += [finding for unit in units for finding in iter_code_findings(unit)]
     findings += iter_schema_findings(units, changes)
     namespaces: set[str] = set()

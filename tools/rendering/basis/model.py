@@ -63,10 +63,12 @@ class Evaluation:
 
     `children` are the targets that it deploys. `notes` state assumptions and what was not read. If
     `is_complete` is false, a missing setting may exist all the same. `error` says why the files were rejected.
-    `followed_subjects` are the Argo CD and Flux objects whose chart or folders are in the repository and were
+    `followed_subjects` are the Argo CD and Flux objects whose charts or folders were
     followed. `gaps` say what was not checked or rendered although the settings are complete. `is_unsupported` says
     that the `error` may be no fault of the code. `releases` are the charts that its HelmReleases render.
-    `packages` were fetched for it.
+    `packages` were fetched for it. `chart_files` are those that Helm got. `fetch_failure` says why a
+    release has only the values that its deployer gives. `fault` marks an error that needs no
+    earlier rendering to prove it. `local_sources` has the `Target.local_sources` of each followed subject.
     """
 
     settings: tuple[Setting, ...] = ()
@@ -80,6 +82,11 @@ class Evaluation:
     is_unsupported: bool = False
     releases: Mapping[str, tuple[Target, Evaluation]] = field(default_factory=dict)
     packages: tuple[Package, ...] = ()
+    chart_files: Files = field(default_factory=dict, repr=False)
+    has_fetched_chart: bool = False
+    fetch_failure: str = ""
+    fault: Literal["", "missing_package", "schema"] = ""
+    local_sources: Mapping[str, frozenset[tuple[str, str]]] = field(default_factory=dict)
     _unknown_keys: dict[str, list[str]] = field(init=False, repr=False, default_factory=dict)
 
     def __post_init__(self) -> None:
@@ -103,6 +110,7 @@ class Target(ABC):
     `unit` is the same in all environments. After an edit, pair the old and new targets by `identity`. `paths` are
     the files that it is known to read. The names of its settings occur in them or in `inline_text`.
     CustomResourceDefinitions are rendered only with `keeps_definitions`, because they cost most of the time.
+    `local_sources` are the address and revision of each source for which the repository's own files stand.
     """
 
     deployer: Deployer
@@ -114,6 +122,7 @@ class Target(ABC):
     inline_text: str = ""
     notes: tuple[str, ...] = ()
     keeps_definitions: bool = False
+    local_sources: tuple[tuple[str, str], ...] = ()
 
     @property
     def identity(self) -> tuple[str, str, str]:
@@ -123,6 +132,16 @@ class Target(ABC):
     def source(self) -> str | None:
         """What a parent names to deploy it."""
         return self.folder
+
+    @property
+    def deployed_sources(self) -> tuple[str | None, ...]:
+        """The sources of all targets for which it stands."""
+        return (self.source,)
+
+    @property
+    def is_remote(self) -> bool:
+        """Whether its chart or folder is fetched from outside the repository."""
+        return False
 
     @cached_property
     def fingerprint(self) -> str:

@@ -28,6 +28,18 @@ from interlock.tools.rendering.kubernetes.helm_values import (
 from interlock.tools.rendering.kubernetes.kustomizations import (
     collect_kustomization_files,
 )
+from interlock.tools.rendering.kubernetes.kustomize import Overlay
+from interlock.tools.rendering.kubernetes.remote_files import (
+    RemotePath,
+    build_chart_request,
+    build_oci_chart_request,
+)
+from interlock.tools.rendering.kubernetes.remote_folders import (
+    RemoteFolder,
+    collect_own_urls,
+    normalize_git_url,
+)
+from interlock.tools.upstream.packages import ArtifactRequest, ChartRequest, FileRequest, GitRequest
 
 KUSTOMIZE_FIELDS = (
     "namePrefix",
@@ -68,36 +80,105 @@ def iter_application_targets(files: Files, application: DeployingObject) -> Iter
         key: source for key, source in sources.items() if source.get_text("path") or source.get_text("chart")
     }
     for key, source in deployed_sources.items():
-        target = _build_source_target(files, application, key, source)
+        target = _build_source_target(files, application, key, source, list(sources.values()))
         if len(deployed_sources) > 1:
             target = replace(target, unit=f"{target.unit} {key.removeprefix('spec.')}")
-        yield replace(target, notes=_describe_revisions(source, list(sources.values()), target))
+        local_sources = _list_local_sources(source, list(sources.values()), target)
+        notes = (
+            f"Argo CD deploys the revision {revision}; today's files were evaluated"
+            for revision in dict.fromkeys(revision for _, revision in local_sources)
+            if revision not in ("", "HEAD", "main", "master")
+        )
+        yield replace(target, notes=tuple(notes), local_sources=local_sources)
 
 
-def _describe_revisions(source: JsonView, all_sources: Sequence[JsonView], target: Target) -> tuple[str, ...]:
-    """Name each pinned revision from which the target takes files."""
-    references = {reference for reference, _ in list_value_files(source) if reference}
+def _list_local_sources(
+    source: JsonView, all_sources: Sequence[JsonView], target: Target
+) -> tuple[tuple[str, str], ...]:
+    """Return the address and revision of each source whose files are taken from this repository."""
+    references = {
+        reference for reference, path in list_value_files(source) if reference and path in target.paths
+    }
     read_sources = [other for other in all_sources if other.get_text("ref") in references]
     if target.folder is not None:
         read_sources.insert(0, source)
-    revisions = dict.fromkeys(read_source.get_text("targetRevision") for read_source in read_sources)
-    return tuple(
-        f"Argo CD deploys the revision {revision}; today's files were evaluated"
-        for revision in revisions
-        if revision not in ("", "HEAD", "main", "master")
-    )
+    return tuple((other.get_text("repoURL"), other.get_text("targetRevision")) for other in read_sources)
 
 
-def _build_source_target(files: Files, application: DeployingObject, key: str, source: JsonView) -> Target:
+def _locate_remote_source(files: Files, source: JsonView) -> RemotePath | None:
+    """Return the chart or folder of a source, unless it is in this repository."""
+    url = source.get_text("repoURL")
+    chart = source.get_text("chart")
+    revision = str(source.get_value("targetRevision") or "")
+    folder = join_repository_path("", source.get_text("path"))
+    if not url:
+        return None
+    if url.startswith("oci://") and (not chart or url.endswith(f"/{chart}")):
+        digest = revision if revision.startswith("sha256:") else ""
+        version = "" if digest else revision
+        if folder:
+            return RemotePath(ArtifactRequest(url, version, digest), folder)
+        return RemotePath(build_oci_chart_request(url, version, digest))
+    if chart:
+        return RemotePath(build_chart_request(url, chart, revision))
+    if (folder and list_folder_files(files, folder)) or not is_known(url + folder):
+        return None
+    own_urls = collect_own_urls(files)
+    if normalize_git_url(url) in own_urls or not (folder or own_urls):
+        return None
+    return RemotePath(_build_git_request(source), folder)
+
+
+def _build_git_request(source: JsonView) -> GitRequest:
+    revision = str(source.get_value("targetRevision") or "")
+    return GitRequest(source.get_text("repoURL"), "" if revision == "HEAD" else revision)
+
+
+def _iter_value_files(
+    files: Files, source: JsonView, all_sources: Sequence[JsonView], location: RemotePath | None
+) -> Iterator[str | RemotePath]:
+    is_optional = bool(source.get_bool("helm", "ignoreMissingValueFiles"))
+    sources_by_reference = {other.get_text("ref"): other for other in all_sources}
+    for reference, path in list_value_files(source):
+        is_here = may_file_exist(files, path) or not is_known(path)
+        holder = sources_by_reference.get(reference) if reference else None
+        if path.startswith(("https://", "http://")):
+            yield RemotePath(FileRequest(path))
+        elif "://" in path:
+            raise Unsupported(f"the values file {path} is outside the repository")
+        elif location and not reference:
+            yield RemotePath(location.request, path, is_optional)
+        elif holder and not is_here and _is_other_repository(files, holder):
+            yield RemotePath(_build_git_request(holder), path, is_optional)
+        elif is_here or not is_optional:
+            yield path
+
+
+def _is_other_repository(files: Files, source: JsonView) -> bool:
+    own_urls = collect_own_urls(files)
+    return bool(own_urls) and normalize_git_url(source.get_text("repoURL")) not in own_urls
+
+
+def _build_source_target(
+    files: Files, application: DeployingObject, key: str, source: JsonView, all_sources: Sequence[JsonView]
+) -> Target:
     if source.get_value("plugin") is not None or any(
         source.get_value("directory", name) for name in ("include", "exclude", "jsonnet")
     ):
         raise Unsupported("plugins, Jsonnet and directory filters are not supported")
-    folder = None if source.get_text("chart") else join_repository_path("", source.get_text("path"))
+    location = _locate_remote_source(files, source)
+    folder = (
+        None if location or source.get_text("chart") else join_repository_path("", source.get_text("path"))
+    )
     if any(basename(path).startswith(".argocd-source") for path in list_folder_files(files, folder)):
         raise Unsupported(".argocd-source files are not supported")
     if folder is None or find_chart_folder(files, folder) is not None or source.get_value("helm"):
-        return _build_release(files, application, f"{key}.helm", source, folder)
+        value_files = list(_iter_value_files(files, source, all_sources, location))
+        release = _build_release(files, application, f"{key}.helm", source, value_files, folder)
+        release = replace(release, chart=location)
+        if location is None or isinstance(location.request, ChartRequest) or source.get_value("helm"):
+            return release
+        return _build_remote_folder(source, release, location)
     return build_overlay(
         files,
         application,
@@ -107,6 +188,26 @@ def _build_source_target(files: Files, application: DeployingObject, key: str, s
         prefix=f"{key}.kustomize.",
         recurse=bool(source.get_bool("directory", "recurse")),
     )
+
+
+def _build_remote_folder(source: JsonView, release: HelmRelease, location: RemotePath) -> RemoteFolder:
+    """Only its files show whether the folder is a chart."""
+    overrides = _read_kustomize_overrides(source.get_child("kustomize"))
+    overlay = Overlay(
+        deployer="argocd",
+        environment=release.environment,
+        unit=release.unit,
+        folder=None,
+        paths=frozenset(),
+        namespace=release.namespace,
+        resources=(),
+        overrides={key: value for key, value in overrides.items() if value},
+    )
+    recurse = bool(source.get_bool("directory", "recurse"))
+    folder = RemoteFolder.from_overlay(
+        overlay, location, source_name=source.get_text("repoURL"), recurse=recurse
+    )
+    return replace(folder, release=release)
 
 
 def _read_kustomize_overrides(kustomize: JsonView) -> dict[str, JsonValue]:
@@ -125,16 +226,19 @@ def _read_kustomize_overrides(kustomize: JsonView) -> dict[str, JsonValue]:
 
 
 def _build_release(
-    files: Files, application: DeployingObject, key: str, source: JsonView, folder: str | None
+    files: Files,
+    application: DeployingObject,
+    key: str,
+    source: JsonView,
+    value_files: Sequence[str | RemotePath],
+    folder: str | None,
 ) -> HelmRelease:
     helm = source.get_child("helm")
     chart_folder = find_chart_folder(files, folder)
     for reference, path in list_value_files(source):
-        if "://" in path or (chart_folder is None and not reference):
+        if chart_folder is None and not reference and path in value_files:
             raise Unsupported(f"the values file {path} is outside the repository")
-    value_files = [path for _, path in list_value_files(source)]
-    if helm.get_bool("ignoreMissingValueFiles"):
-        value_files = [path for path in value_files if may_file_exist(files, path) or not is_known(path)]
+    local_files = [path for path in value_files if isinstance(path, str)]
     parameter_files = {
         parameter.get_text("name"): join_repository_path(folder or "", parameter.get_text("path"))
         for parameter in helm.get_children("fileParameters")
@@ -151,13 +255,13 @@ def _build_release(
         options.append(INCLUDE_CRDS)
     if version := helm.get_text("kubeVersion"):
         options.append(f"--kube-version={version}")
-    environment, unit = application.name_child([*reversed(value_files), folder or ""])
+    environment, unit = application.name_child([*reversed(local_files), folder or ""])
     return HelmRelease(
         deployer="argocd",
         environment=environment,
         unit=unit,
         folder=chart_folder,
-        paths=list_chart_paths(files, chart_folder).union(value_files, parameter_files.values()),
+        paths=list_chart_paths(files, chart_folder).union(local_files, parameter_files.values()),
         inline_text=str(helm.raw),
         release=helm.get_text("releaseName") or application.manifest.name,
         namespace=helm.get_text("namespace") or application.spec.get_text("destination", "namespace"),

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from posixpath import basename, dirname, join
 
@@ -15,15 +16,27 @@ from interlock.tools.rendering.basis.layers import read_yaml_layer
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.programs import find_program, run_on_files
 from interlock.tools.rendering.kubernetes.helm_values import HelmInput
-from interlock.tools.rendering.kubernetes.objects import parse_objects
+from interlock.tools.rendering.kubernetes.objects import blank_definitions, parse_objects
+from interlock.tools.rendering.kubernetes.packed_charts import is_packed_chart, split_archive_text
+from interlock.tools.rendering.kubernetes.remote_files import RemotePath, build_chart_request
 
 CHART_FOLDER = "chart"
 INCLUDE_CRDS = "--include-crds"
 """Deployers also apply the folder `crds`, which can hold any object."""
-SCHEMA_FILE_NAME = "values.schema.json"
+_LOCK_FILE_NAMES = {CHART_FILE_NAME: "Chart.lock", "requirements.yaml": "requirements.lock"}
+_MAX_DEPENDENCY_DEPTH = 8
+EXACT_VERSION_PATTERN = re.compile(r"v?\d+\.\d+\.\d+(?:[-+]\S+)?")
 _LOCAL_DEPENDENCY_PATTERN = re.compile(rb"file://([^\s\"',}]+)")
 _TOP_FILE_READ_PATTERN = re.compile(rb'\.Files(?!\.\w{1,8} "[\w-]{1,100}/)')
 """Any other use of `.Files` than with a literal subfolder."""
+
+
+@dataclass(frozen=True)
+class Chart:
+    """The files that Helm gets, below `CHART_FOLDER`. If it `is_fetched`, some come from outside the repository."""
+
+    files: dict[str, bytes]
+    is_fetched: bool = False
 
 
 def find_chart_folder(files: Files, folder: str | None) -> str | None:
@@ -43,7 +56,7 @@ def list_chart_paths(files: Files, folder: str | None) -> frozenset[str]:
         new_paths = list_folder_files(files, pending_folders.pop()) - paths
         paths |= new_paths
         for path in new_paths:
-            if basename(path) == CHART_FILE_NAME:
+            if basename(path) in _LOCK_FILE_NAMES:
                 dependencies = skim_file(files, path, _list_dependency_folders) - visited_folders
                 visited_folders |= dependencies
                 pending_folders += dependencies
@@ -64,24 +77,86 @@ def _can_open_top_files(path: str, content: bytes) -> bool:
     return path.endswith(".tgz") or bool(_TOP_FILE_READ_PATTERN.search(content))
 
 
-def collect_chart_files(
-    files: Files, folder: str, destination: str = CHART_FOLDER, ancestors: tuple[str, ...] = ()
-) -> dict[str, bytes]:
-    """Return a chart with its `file://` dependencies in `charts/`, as `helm dependency build` leaves it."""
-    prefix = join(folder, "")
-    own_paths = (path for path in list_chart_paths(files, folder) if path.startswith(prefix))
-    chart_files = {join(destination, path.removeprefix(prefix)): files[path] for path in own_paths}
-    chart = JsonView(read_yaml_layer(files, join(folder, CHART_FILE_NAME)).values)
-    for dependency in chart.get_children("dependencies"):
-        name = dependency.get_text("name")
-        vendored_folder = f"{destination}/charts/{name}"
-        if any(path.startswith(vendored_folder) for path in chart_files):
-            continue
-        if not dependency.get_text("repository").startswith("file://") or folder in ancestors:
+def collect_chart_files(files: Files, folder: str) -> dict[str, bytes]:
+    return collect_chart(files, folder).files
+
+
+def collect_chart(files: Files, folder: str, destination: str = CHART_FOLDER, depth: int = 0) -> Chart:
+    """Return a chart with its dependencies in `charts/`, as `helm dependency build` leaves it."""
+    if join(folder, CHART_FILE_NAME) not in files:
+        raise BadInput(f"{join(folder, CHART_FILE_NAME)} is not among the readable files")
+    own_files = _read_own_files(files, folder)
+    chart_files = {join(destination, path): content for path, content in own_files.items()}
+    is_fetched = False
+    for name, repository, version in dict.fromkeys(_iter_missing_dependencies(files, folder, own_files)):
+        is_local = repository.startswith("file://")
+        if "://" not in repository or depth >= _MAX_DEPENDENCY_DEPTH:
             raise BadInput(f"the subchart {name} is not among the readable files")
-        source = join_repository_path(folder, dependency.get_text("repository").removeprefix("file://"))
-        chart_files |= collect_chart_files(files, source, vendored_folder, (*ancestors, folder))
-    return chart_files
+        subfolder = f"{destination}/charts/{name}"
+        if join(subfolder, CHART_FILE_NAME) in chart_files:  # two aliases can have different versions
+            subfolder += f"-{len(chart_files)}"
+        if is_local:
+            source = join_repository_path(folder, repository.removeprefix("file://"))
+            subchart = collect_chart(files, source, subfolder, depth + 1)
+        else:
+            package_files = RemotePath(build_chart_request(repository, name, version)).fetch_files()
+            subchart = collect_chart(package_files, "", subfolder, depth + 1)
+        chart_files |= subchart.files
+        is_fetched |= subchart.is_fetched or not is_local
+    return Chart(chart_files, is_fetched)
+
+
+def _read_own_files(files: Files, folder: str) -> dict[str, bytes]:
+    """Return the files by their path in the chart, with its packed subcharts unpacked."""
+    prefix = join(folder, "")
+    own_files = {}
+    for path in sorted(path for path in list_chart_paths(files, folder) if path.startswith(prefix)):
+        name = path.removeprefix(prefix)
+        members = split_archive_text(files[path]) if is_packed_chart(path) else {}
+        own_files |= {join(name.removesuffix(".tgz"), member): members[member] for member in members}
+        if not members:
+            own_files[name] = files[path]
+    return own_files
+
+
+def _iter_missing_dependencies(files: Files, folder: str, own_files: Files) -> Iterator[tuple[str, str, str]]:
+    """Yield the name, repository and version of each dependency that has no copy in `charts/`."""
+    for file_name, lock_name in _LOCK_FILE_NAMES.items():
+        locked_dependencies = list_dependencies(files, join(folder, lock_name))
+        for dependency in list_dependencies(files, join(folder, file_name)):
+            name = dependency.get_text("name")
+            repository = dependency.get_text("repository")
+            copy_pattern = re.compile(rf"charts/{re.escape(name)}(?:/|\.tgz|-v?\d)")
+            if any(map(copy_pattern.match, own_files)):
+                continue
+            if repository.startswith("file://"):
+                yield name, repository, ""
+            else:
+                yield name, repository, _select_version(dependency, locked_dependencies)
+
+
+def _select_version(dependency: JsonView, locked_dependencies: Sequence[JsonView]) -> str:
+    name = dependency.get_text("name")
+    version = str(dependency.get_value("version") or "")
+    locked_versions = [
+        entry.get_text("version") for entry in locked_dependencies if entry.get_text("name") == name
+    ]
+    if not locked_versions:
+        return version
+    if not EXACT_VERSION_PATTERN.fullmatch(version):
+        return locked_versions[0]
+    for locked_version in locked_versions:
+        if locked_version.removeprefix("v") == version.removeprefix("v"):
+            return locked_version
+    raise BadInput(
+        f"the chart asks for {name} {version}, but its lock file has {locked_versions[0]}: run `helm dependency update`"
+    )
+
+
+def list_dependencies(files: Files, path: str) -> list[JsonView]:
+    if path not in files:
+        return []
+    return list(JsonView(read_yaml_layer(files, path).values).get_children("dependencies"))
 
 
 def run_helm_template(
@@ -116,6 +191,8 @@ def run_helm_template(
 
 def parse_chart_objects(folder: str, output: str, *, keeps_definitions: bool) -> list[Manifest]:
     """Return the objects that get deployed. `--skip-tests` would also drop a hook that is a test among other things."""
+    if not keeps_definitions:
+        output = blank_definitions(output.encode()).decode()
     manifests = parse_objects(join(folder, CHART_FILE_NAME), output, keeps_definitions=keeps_definitions)
     return [manifest for manifest in manifests if not _is_only_test(manifest)]
 

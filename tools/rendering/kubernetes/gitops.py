@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
@@ -15,42 +16,56 @@ from interlock.tools.rendering.kubernetes.argocd import (
 )
 from interlock.tools.rendering.kubernetes.deployment import DeployingObject
 from interlock.tools.rendering.kubernetes.flux import evaluate_helm_release, iter_kustomization_targets
+from interlock.tools.rendering.kubernetes.flux_sources import RELEASE_GROUP
 from interlock.tools.rendering.kubernetes.helm import VALUES_SUBJECT
 from interlock.tools.rendering.kubernetes.kustomize import FLUX_GROUP
 
 
-def add_gitops_children(files: Files, parent: Target, evaluation: Evaluation) -> Evaluation:
+def map_deploying_objects(parent: Target, evaluation: Evaluation) -> dict[str, DeployingObject]:
     settings_by_subject: dict[str, list[Setting]] = {}
     for setting in evaluation.settings:
         settings_by_subject.setdefault(setting.subject, []).append(setting)
     parent_values = settings_by_subject.get(VALUES_SUBJECT, [])
-    owners = [
-        DeployingObject(parent, manifest, settings_by_subject.get(subject, []), parent_values)
+    return {
+        subject: DeployingObject(parent, manifest, settings_by_subject.get(subject, []), parent_values)
         for subject, manifest in evaluation.manifests.items()
+    }
+
+
+def add_gitops_children(files: Files, parent: Target, evaluation: Evaluation) -> Evaluation:
+    owners = map_deploying_objects(parent, evaluation)
+    neighbours = [
+        owner
+        for owner in owners.values()
+        if owner.manifest.kind == "ConfigMap" or owner.manifest.api_group.endswith(".fluxcd.io")
     ]
-    config_maps = [owner for owner in owners if owner.manifest.kind == "ConfigMap"]
+    local_sources = {}
     children: list[Target] = []
     parts = [evaluation]
     followed_subjects = set()
-    for subject, owner in zip(evaluation.manifests, owners, strict=True):
-        if owner.manifest.api_group == "helm.toolkit.fluxcd.io":
-            release = _evaluate_release(files, owner, config_maps)
+    for subject, owner in owners.items():
+        if owner.manifest.api_group == RELEASE_GROUP:
+            release = _evaluate_release(files, owner, neighbours)
             parts.append(release)
             is_followed = bool(release.manifests)
         elif owner.manifest.api_group == FLUX_GROUP or is_argo_application(owner.manifest):
-            own_children = list(_iter_children(files, owner, config_maps))
+            own_children = list(_iter_children(files, owner, neighbours))
             children += own_children
-            is_followed = all(child.folder is not None for child in own_children)
+            is_followed = all(child.folder is not None or child.is_remote for child in own_children)
+            local_sources[subject] = frozenset(
+                entry for child in own_children for entry in child.local_sources
+            )
         else:
             continue
         if is_followed:
             followed_subjects.add(subject)
-    return Evaluation(
+    return replace(
+        evaluation,
         settings=tuple(setting for part in parts for setting in part.settings),
         manifests={subject: manifest for part in parts for subject, manifest in part.manifests.items()},
         children=(*evaluation.children, *children),
         notes=tuple(note for part in parts for note in part.notes),
-        is_complete=evaluation.is_complete,
+        local_sources=local_sources,
         error=next((part.error for part in parts if part.error), ""),
         gaps=tuple(gap for part in parts for gap in part.gaps),
         releases={name: release for part in parts for name, release in part.releases.items()},

@@ -1,4 +1,4 @@
-"""Evaluates a Helm release: its values, and its objects if the chart is in the repository.
+"""Evaluates a Helm release: its values, and its objects if the chart is in the repository or can be fetched.
 
 Helm gets the deployer's files and arguments. An added template makes it print the values that it computed.
 """
@@ -7,14 +7,14 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from posixpath import basename, join
 
 from pydantic import JsonValue
 
-from interlock.core.errors import BadInput, NotServed, PolicyDenied
+from interlock.core.errors import BadInput, InterlockError, NotServed, PolicyDenied
 from interlock.core.formats.file_tree import Files
 from interlock.tools.rendering.basis.layers import Layer, get_leaf_name, is_same_scalar, list_layered_settings
 from interlock.tools.rendering.basis.manifests import Manifest
@@ -30,13 +30,19 @@ from interlock.tools.rendering.basis.unknowns import (
 )
 from interlock.tools.rendering.kubernetes.charts import (
     CHART_FOLDER,
-    SCHEMA_FILE_NAME,
-    collect_chart_files,
+    Chart,
+    collect_chart,
     parse_chart_objects,
     run_helm_template,
 )
+from interlock.tools.rendering.kubernetes.fetched_charts import (
+    SCHEMA_FILE_NAME,
+    list_likely_api_versions,
+    relax_chart,
+)
 from interlock.tools.rendering.kubernetes.helm_schemas import has_real_violation, is_schema_error
 from interlock.tools.rendering.kubernetes.helm_values import HelmInput, merge_layers, sort_inputs
+from interlock.tools.rendering.kubernetes.kustomizations import apply_kustomize_fields
 from interlock.tools.rendering.kubernetes.objects import (
     Trace,
     blank_definitions,
@@ -45,6 +51,13 @@ from interlock.tools.rendering.kubernetes.objects import (
     merge_object_runs,
     name_objects,
 )
+from interlock.tools.rendering.kubernetes.remote_files import (
+    RemotePath,
+    describe_unavailable_package,
+    redact_mapping,
+    redact_objects,
+)
+from interlock.tools.upstream.packages import PackageNotFound, PackageUnavailable
 
 VALUES_SUBJECT = "values"
 REMOTE_CHART_NOTE = "the chart is outside the repository: its defaults and objects are unknown"
@@ -57,10 +70,14 @@ _NUMBER_FUNCTION_PATTERN = re.compile(
     rb"[{|(-] ?(?:int|int64|float64|atoi|(?:add1?|sub|mul|div|m(?:ax|in))f?)[ |)}]"
 )
 _NOW_PATTERN = re.compile(rb"(\{\{(?:[^{}\"]|\"[^\"\n]*\")*?)(?<![\w.$])now\b")
+_REVISION_PATTERN = re.compile(rb"(?<=[\s({-])[\w$.]{0,60}\.Release\.Revision\b")
+_CONDITION_PATTERN = re.compile(rb"\b(?:if|eq|ne|[gl][te]) ")
 _CLUSTER_FUNCTION_PATTERN = re.compile(rb'\.Capabilities\b|\blookup "')
 _FILE_READ_PATTERN = re.compile(
     rb'\.Files\.(?:Get|GetBytes|Lines) "((?:[\w-]+/)*[\w-]+\.(?!ya?ml"|json"|tgz")\w+)"'
 )
+_FAILED_LINE_PATTERN = re.compile(r"(/templates/[\w./-]{1,200}):(\d{1,6})")
+_MAX_CONDITION_DISTANCE = 5
 _PROBE_PATH = f"{CHART_FOLDER}/templates/{'z/' * 16}values.yaml"
 """Helm runs the deepest template first, before another one can change the values."""
 _PROBE_PATTERN = re.compile(r"(?m)^# interlock values ([12]) (\{.*)$")
@@ -78,25 +95,36 @@ class _Rendering:
 
 @dataclass(frozen=True, eq=False, kw_only=True)
 class HelmRelease(Target):
-    """A release. `folder` is its chart, or None. `inputs` are paths of values files or other options, in order.
+    """A release. Its chart is in `folder` or at `chart`, if it is known.
 
-    `options` are further arguments of `helm template`.
+    `inputs` are values files or other options, in order. With `replaces_defaults`, the chart's own values do not
+    count. `unknown_inputs` name further values that only the cluster has. `options` are further arguments of
+    `helm template`. `post_renderers` are fields of kustomizations that edit the objects.
     """
 
     release: str
-    inputs: tuple[str | HelmInput, ...] = ()
+    chart: RemotePath | None = None
+    inputs: tuple[str | RemotePath | HelmInput, ...] = ()
+    replaces_defaults: bool = False
+    unknown_inputs: tuple[str, ...] = ()
     options: tuple[str, ...] = ()
+    post_renderers: tuple[Mapping[str, JsonValue], ...] = ()
     skips_schema: bool = False
+
+    @property
+    def is_remote(self) -> bool:
+        return self.chart is not None
 
     def can_have_children(self, files: Files) -> bool:
         return has_gitops_objects(files, self.paths)
 
     def evaluate(self, files: Files) -> Evaluation:
-        inputs = sort_inputs(
-            HelmInput.from_file(files, entry) if isinstance(entry, str) else entry for entry in self.inputs
-        )
+        try:
+            inputs = sort_inputs(_read_input(files, entry) for entry in self.inputs)
+        except PackageUnavailable as error:
+            return describe_unavailable_package(error, "not evaluated")
         defaults_path = join(self.folder or "", "values.yaml")
-        has_defaults = self.folder is not None and defaults_path in files
+        has_defaults = self.folder is not None and defaults_path in files and not self.replaces_defaults
         defaults = HelmInput.from_file(files, defaults_path) if has_defaults else HelmInput("values", "")
         layers = [layer for helm_input in (defaults, *inputs) for layer in helm_input.layers]
         evaluation = self._evaluate_chart(files, defaults, inputs, layers)
@@ -107,30 +135,20 @@ class HelmRelease(Target):
     def _evaluate_chart(
         self, files: Files, defaults: HelmInput, inputs: Sequence[HelmInput], layers: Sequence[Layer]
     ) -> Evaluation:
-        if self.folder is None:
+        if self.folder is None and self.chart is None:
             evaluation = self._evaluate_values(defaults, inputs, layers)
             return replace(evaluation, notes=(REMOTE_CHART_NOTE, *evaluation.notes))
+        chart = Chart({})
         try:
-            chart_files = collect_chart_files(files, self.folder)
-            chart_files |= _fill_unread_files(chart_files)
-            if not self.keeps_definitions:
-                chart_files |= {
-                    path: blank_definitions(chart_files[path])
-                    for path in chart_files
-                    if "/crds/" in path and "/templates/" not in path
-                }
-            rendering = self._render_usable_files(
-                _omit_schemas(chart_files) if self.skips_schema else chart_files, inputs
-            )
+            chart = self._collect_chart(files)
+            rendering = self._render_chart(files, chart, inputs)
         except (BadInput, NotServed, PolicyDenied) as error:
-            evaluation = self._evaluate_values(defaults, inputs, layers)
-            return replace(
-                evaluation,
-                notes=(f"only values, no objects: {error.message}", *evaluation.notes),
-                is_complete=False,
-                error=error.message if isinstance(error, ProgramFailed) else "",
-            )
-        notes = [*rendering.notes, *rendering.gaps]
+            return self._describe_failure(error, chart, self._evaluate_values(defaults, inputs, layers))
+        chart_files = chart.files
+        gaps = (*rendering.gaps, *self._list_input_gaps())
+        notes = [*rendering.notes, *gaps]
+        if self.chart:
+            notes.append(f"values without a line may be defaults of the chart {self.chart.address}")
         if any(_CLUSTER_FUNCTION_PATTERN.search(content) for content in chart_files.values()):
             notes.append("the chart asks the cluster; it was rendered as for an empty one")
         if any(b".Files.Glob" in content for content in chart_files.values()):
@@ -139,7 +157,62 @@ class HelmRelease(Target):
         # Helm gives each subchart an empty `global`.
         settings = [setting for setting in settings if setting.assignments or setting.value != {}]
         settings += list_object_settings(rendering.manifests, _build_value_trace(settings))
-        return Evaluation(tuple(settings), rendering.manifests, notes=tuple(notes), gaps=rendering.gaps)
+        return Evaluation(
+            tuple(settings),
+            rendering.manifests,
+            notes=tuple(notes),
+            gaps=gaps,
+            chart_files=chart_files,
+            has_fetched_chart=chart.is_fetched,
+        )
+
+    def _list_input_gaps(self) -> list[str]:
+        return [f"the values in {name} are unknown, and were left out" for name in self.unknown_inputs]
+
+    def _collect_chart(self, files: Files) -> Chart:
+        if self.chart is None:
+            return collect_chart(files, self.folder or "")
+        return Chart(collect_chart(self.chart.fetch_files(), self.chart.path).files, is_fetched=True)
+
+    def _render_chart(self, files: Files, chart: Chart, inputs: Sequence[HelmInput]) -> _Rendering:
+        chart_files = chart.files | _fill_unread_files(chart.files)
+        if not self.keeps_definitions:
+            definition_paths = [
+                path for path in chart_files if "/crds/" in path and "/templates/" not in path
+            ]
+            chart_files |= {path: blank_definitions(chart_files[path]) for path in definition_paths}
+        if self.replaces_defaults:
+            chart_files[_DEFAULTS_PATH] = b""
+        if self.skips_schema:
+            chart_files = _omit_schemas(chart_files)
+        release = self
+        if chart.is_fetched:
+            chart_files = relax_chart(chart_files, self.options)
+            values_text = " ".join(f"{helm_input.name} {helm_input.text}" for helm_input in inputs)
+            versions = list_likely_api_versions(files, chart_files, values_text)
+            release = replace(self, options=(*self.options, *(f"--api-versions={name}" for name in versions)))
+        rendering = release._render_usable_files(chart_files, inputs)
+        if not chart.is_fetched and not any(isinstance(entry, RemotePath) for entry in self.inputs):
+            return rendering
+        return replace(
+            rendering, values=redact_mapping(rendering.values), manifests=redact_objects(rendering.manifests)
+        )
+
+    def _describe_failure(self, error: InterlockError, chart: Chart, values: Evaluation) -> Evaluation:
+        """Return the values alone. The failure is an `error` only if the deployer would meet it too."""
+        if self.chart and isinstance(error, PackageUnavailable) and not isinstance(error, PackageNotFound):
+            return replace(values, notes=(REMOTE_CHART_NOTE, *values.notes), fetch_failure=error.message)
+        notes = (f"only values, no objects: {error.message}", *self._list_input_gaps(), *values.notes)
+        evaluation = replace(values, notes=notes, is_complete=False)
+        if isinstance(error, PackageNotFound):
+            return replace(evaluation, error=error.message, fault="missing_package")
+        if not isinstance(error, ProgramFailed) or self.unknown_inputs:
+            return evaluation
+        if chart.is_fetched and is_schema_error(error.stderr):
+            return replace(evaluation, error=error.message, fault="schema")
+        if chart.is_fetched and _has_failed_on_cluster(chart.files, error.stderr):
+            return evaluation
+        return replace(evaluation, error=error.message)
 
     def _evaluate_values(
         self, defaults: HelmInput, inputs: Sequence[HelmInput], layers: Sequence[Layer]
@@ -149,7 +222,7 @@ class HelmRelease(Target):
         chart_files = {**_EMPTY_CHART, _DEFAULTS_PATH: defaults.text.encode()}
         try:
             values = (
-                replace(self, release="values")._render(chart_files, inputs).values
+                replace(self, release="values", post_renderers=())._render(chart_files, inputs).values
                 if inputs or layers
                 else {}
             )
@@ -191,6 +264,8 @@ class HelmRelease(Target):
     def _render(self, chart_files: Files, inputs: Sequence[HelmInput]) -> _Rendering:
         first = self._run_helm(chart_files, inputs, run_number=1)
         varied_files = {path: _vary_content(content) for path, content in chart_files.items()}
+        if self.deployer != "argocd":  # Argo CD renders every version as the first revision
+            varied_files = {path: _vary_revision(content) for path, content in varied_files.items()}
         varied_inputs = list(map(_vary_input, inputs))
         contents = [*chart_files.values(), *(helm_input.text.encode() for helm_input in inputs)]
         is_varied = varied_files != chart_files or varied_inputs != list(inputs)
@@ -226,10 +301,38 @@ class HelmRelease(Target):
         if len(printed_values) != 1:
             raise BadInput("Helm did not print the values; check .helmignore, and numbers such as .inf")
         objects_text = _PROBE_PATTERN.sub("", output)
-        manifests = parse_chart_objects(
-            self.folder or "", objects_text, keeps_definitions=self.keeps_definitions
-        )
+        for fields in self.post_renderers:
+            objects_text = apply_kustomize_fields(objects_text, fields)
+        folder = self.chart.address if self.chart else self.folder or ""
+        manifests = parse_chart_objects(folder, objects_text, keeps_definitions=self.keeps_definitions)
         return _Rendering(json.loads(printed_values[0]), name_objects(manifests))
+
+
+def _read_input(files: Files, entry: str | RemotePath | HelmInput) -> HelmInput:
+    if isinstance(entry, RemotePath):
+        return HelmInput("values", entry.fetch_text())
+    return HelmInput.from_file(files, entry) if isinstance(entry, str) else entry
+
+
+def _has_failed_on_cluster(chart_files: Files, stderr: str) -> bool:
+    """Return whether the failure is close below a line that asks the cluster, which is empty here."""
+    for name, line in _FAILED_LINE_PATTERN.findall(stderr):
+        contents = (content for path, content in chart_files.items() if path.endswith(name))
+        for content in contents:
+            nearby_lines = content.split(b"\n")[: int(line)][-_MAX_CONDITION_DISTANCE:]
+            if any(map(_CLUSTER_FUNCTION_PATTERN.search, nearby_lines)):
+                return True
+    return False
+
+
+def _vary_revision(content: bytes) -> bytes:
+    """Raise the release's revision where it is printed, such as in the name of a Job. Conditions keep it."""
+    if b".Release.Revision" not in content:
+        return content
+    return b"\n".join(
+        line if _CONDITION_PATTERN.search(line) else _REVISION_PATTERN.sub(rb"(add 1 \g<0> | int)", line)
+        for line in content.split(b"\n")
+    )
 
 
 def _needs_helm(helm_input: HelmInput) -> bool:

@@ -53,6 +53,11 @@ from interlock.tools.rendering.kubernetes.helmfile_templates import (
     hide_secret_references,
     render_templates,
 )
+from interlock.tools.rendering.kubernetes.remote_files import (
+    RemotePath,
+    build_chart_request,
+    build_oci_chart_request,
+)
 from interlock.tools.rendering.kubernetes.template_lines import build_template_layer
 
 _STATE_FILE_PATTERN = re.compile(r"(?:^|/)helmfile(?:\.d/[^/]+)?\.ya?ml(?:\.gotmpl)?$")
@@ -356,6 +361,7 @@ class _State:
             unit=unit,
             folder=folder,
             paths=paths,
+            chart=self._locate_remote_chart(chart, release) if folder is None else None,
             inline_text=" ".join(f"{helm_input.name} {helm_input.text}" for helm_input in inputs),
             release=release.get_text("name"),
             namespace=self._fill_names(namespace, release),
@@ -363,6 +369,16 @@ class _State:
             options=tuple(options),
             skips_schema=bool(fields.get_bool("skipSchemaValidation")),
         )
+
+    def _locate_remote_chart(self, chart: str, release: JsonView) -> RemotePath | None:
+        version = release.get_text("version")
+        if chart.startswith("oci://"):
+            return RemotePath(build_oci_chart_request(chart, version))
+        repository_name, _, path = chart.partition("/")
+        if url := self._repository_urls.get(repository_name):
+            repository, _, name = f"{url.rstrip('/')}/{path}".rpartition("/")
+            return RemotePath(build_chart_request(repository, name, version))
+        return None
 
     def _read_installed(self, release: JsonView) -> JsonValue:
         if release.get_value("installed") is False:

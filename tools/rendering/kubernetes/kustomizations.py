@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import shutil
 from collections.abc import Iterable, Iterator, Mapping
@@ -17,6 +18,7 @@ from interlock.core.formats.file_tree import Files, join_repository_path, list_f
 from interlock.core.formats.json_view import JsonView, iter_json_strings
 from interlock.tools.rendering.basis.layers import read_yaml_layer
 from interlock.tools.rendering.basis.programs import find_program, run_on_files
+from interlock.tools.rendering.kubernetes.charts import list_chart_paths
 
 _KEPT_PART = "*"
 """`kustomize edit set image` keeps the old name, tag or digest for this."""
@@ -37,6 +39,13 @@ def run_kustomize(files: Files, folder: str) -> str:
     # Flux allows files outside a kustomization's folder. The sandbox holds only the inputs.
     argv = (find_program(program), verb, "--load-restrictor=LoadRestrictionsNone", f"./{folder}")
     return run_on_files(argv, files, only_reads=True)
+
+
+def apply_kustomize_fields(objects_text: str, fields: Mapping[str, JsonValue]) -> str:
+    """Return the objects after the patches and transformers in `fields`."""
+    kustomization = json.dumps({**fields, "resources": ["objects.yaml"]}, ensure_ascii=False)
+    files = {"objects.yaml": objects_text.encode(), KUSTOMIZATION_FILE_NAMES[0]: kustomization.encode()}
+    return run_kustomize(files, "")
 
 
 def _require_small_aliases(path: str, content: bytes) -> None:
@@ -86,6 +95,8 @@ def collect_named_files(files: Files, locations: Iterable[str]) -> set[str]:
             visited_files.add(path)
             paths.add(path)
             pending_locations += skim_file(files, path, _list_named_locations)
+            for chart_folder in skim_file(files, path, _list_chart_folders):
+                paths |= list_chart_paths(files, chart_folder)
     return paths
 
 
@@ -97,6 +108,27 @@ def _list_named_locations(path: str, content: bytes) -> frozenset[str]:
     # Tags and counts change often, and name no file.
     fields = {key: value for key, value in kustomization.items() if key not in ("images", "replicas")}
     return frozenset(iter_named_locations(dirname(path), fields))
+
+
+def _list_chart_folders(path: str, content: bytes) -> frozenset[str]:
+    if b"helmCharts" not in content:
+        return frozenset()
+    try:
+        fields = JsonView(read_yaml_layer({path: content}, path).values)
+    except BadInput:  # Kustomize will report the error itself
+        return frozenset()
+    return frozenset(
+        locate_chart(dirname(path), fields, chart) for chart in fields.get_children("helmCharts")
+    )
+
+
+def locate_chart(folder: str, kustomization: JsonView, chart: JsonView) -> str:
+    """Return the folder in which Kustomize looks for an entry of `helmCharts` before it pulls it."""
+    home = join_repository_path(folder, kustomization.get_text("helmGlobals", "chartHome") or "charts")
+    name = chart.get_text("name")
+    if chart.get_text("repo") and chart.get_text("version"):
+        home = join_repository_path(home, f"{name}-{chart.get_text('version')}")
+    return join_repository_path(home, name)
 
 
 def iter_named_locations(folder: str, value: JsonValue) -> Iterator[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from posixpath import basename, join, relpath
@@ -13,9 +13,10 @@ from pydantic import JsonValue
 
 from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files, join_repository_path, skim_file
-from interlock.tools.rendering.basis.layers import decode_file, parse_first_document, read_yaml_layer
+from interlock.tools.rendering.basis.layers import decode_file, read_yaml_layer
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, Target
+from interlock.tools.rendering.basis.programs import ProgramFailed
 from interlock.tools.rendering.basis.unknowns import vary_placeholders
 from interlock.tools.rendering.kubernetes.charts import find_chart_folder, list_chart_paths
 from interlock.tools.rendering.kubernetes.kustomizations import (
@@ -32,14 +33,16 @@ from interlock.tools.rendering.kubernetes.objects import (
     name_objects,
     parse_objects,
 )
+from interlock.tools.rendering.kubernetes.remote_files import redact_objects
+from interlock.tools.rendering.kubernetes.remote_resources import LocalCopies
 from interlock.tools.rendering.kubernetes.secret_files import hide_secret_sources
 from interlock.tools.rendering.kubernetes.substitution import Substitution, read_substitution
 
 FLUX_GROUP = "kustomize.toolkit.fluxcd.io"
-_REMOTE_PATTERN = re.compile(r"://|^git@|^github\.com/")
 _NAMESPACE_PATTERN = re.compile(rb"""(?m)^namespace: *["']?([a-z0-9-]+)["']?[ \r]*(?:#|$)""")
 _CHART_PATTERN = re.compile(rb"""(?:\bchart|/spec/chart\W{1,40}value)["']?: *["']?([\w./-]{1,300})""")
 """The chart of a HelmRelease, or a JSON patch of it."""
+_VALUES_FILE_PATTERN = re.compile(rb"""[\s\["']([\w./-]{1,300}\.ya?ml)""")
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
@@ -58,13 +61,19 @@ class Overlay(Target):
     substitution: Substitution | None = None
     keeps_secrets: bool = False
 
+    @property
+    def deployed_sources(self) -> tuple[str | None, ...]:
+        """For a folder without a kustomization, Flux deploys those of the subfolders."""
+        return (self.source, *(self.resources if self.deployer == "flux" else ()))
+
     def add_charts(self, files: Files) -> Overlay:
         """Return the overlay with the files of the charts in this repository that its HelmReleases name."""
         if not any(skim_file(files, path, _mentions_helm_release) for path in self.paths):
             return self
         folders = {folder for path in self.paths for folder in skim_file(files, path, _list_chart_locations)}
         charts = (list_chart_paths(files, find_chart_folder(files, folder)) for folder in folders)
-        chart_paths = frozenset[str]().union(*charts) - self.paths
+        named_paths = (name for path in self.paths for name in skim_file(files, path, _list_values_files))
+        chart_paths = frozenset(filter(files.__contains__, named_paths)).union(*charts) - self.paths
         return replace(self, paths=self.paths | chart_paths, chart_paths=chart_paths)
 
     def can_have_children(self, files: Files) -> bool:
@@ -76,9 +85,15 @@ class Overlay(Target):
             own_files = {path: blank_definitions(content) for path, content in own_files.items()}
         if not self.keeps_secrets:
             own_files = hide_secret_sources(own_files)
-        notes: list[str] = []
-        inputs = {path: _drop_remote_resources(own_files, path, notes) for path in own_files}
-        manifests = self._render_objects(inputs)
+        edited_files = {} if self._is_plain else self._edit_kustomization(own_files)
+        copies = LocalCopies(files, {**own_files, **edited_files}, keeps_definitions=self.keeps_definitions)
+        inputs = copies.files
+        try:
+            manifests = self._render_objects(inputs)
+        except ProgramFailed:
+            if not copies.failures:
+                raise
+            return _add_failures(Evaluation(), copies.failures)  # a patch may need what is left out
         varied_inputs = {path: vary_placeholders(content) for path, content in inputs.items()}
         # The name of a generated object ends in a hash of its content.
         if varied_inputs != inputs and any(
@@ -87,25 +102,33 @@ class Overlay(Target):
             if basename(path) in KUSTOMIZATION_FILE_NAMES
         ):
             manifests = merge_object_runs(manifests, self._render_objects(varied_inputs))
+        if copies.is_fetched:
+            manifests = redact_objects(manifests)
         top_fields = {**self.overrides, **self._generate_kustomization()}
         trace = KustomizeTrace(own_files, self.folder or "", top_fields, self.override_lines)
         settings = list_object_settings(manifests, trace.find_assignments)
-        return Evaluation(tuple(settings), manifests, notes=tuple(notes), is_complete=not notes)
+        gaps = tuple(copies.gaps)
+        return _add_failures(Evaluation(tuple(settings), manifests, notes=gaps, gaps=gaps), copies.failures)
 
     def list_named_namespaces(self, files: Files) -> set[str]:
         """Return the namespaces that its kustomizations set, which hold for objects that cannot be rendered too."""
         paths = (path for path in self.paths if basename(path) in KUSTOMIZATION_FILE_NAMES and path in files)
         return {match[1].decode() for path in paths for match in _NAMESPACE_PATTERN.finditer(files[path])}
 
+    @property
+    def _is_plain(self) -> bool:
+        """Whether it is a list of files that need no Kustomize."""
+        return not (self.overrides or self.substitution) and self.paths.issuperset(self.resources)
+
     def _render_objects(self, inputs: Files) -> dict[str, Manifest]:
         parse = partial(parse_objects, keeps_definitions=self.keeps_definitions)
-        if not (self.overrides or self.substitution) and self.paths.issuperset(self.resources):
+        if self._is_plain:
             return name_objects(
                 [manifest for path in self.resources for manifest in parse(path, decode_file(inputs, path))]
             )
         folder = self.folder or ""
-        output = run_kustomize({**inputs, **self._edit_kustomization(inputs)}, folder)
-        path = find_kustomization_file(inputs, folder) or folder or "."
+        output = run_kustomize(inputs, folder)
+        path = find_kustomization_file(dict.fromkeys(self.paths, b""), folder) or folder or "."
         substitution = self.substitution
         if substitution is None and FLUX_GROUP in output:
             manifests = parse(path, output)
@@ -142,16 +165,14 @@ def _list_chart_locations(_path: str, content: bytes) -> frozenset[str]:
     return frozenset(join_repository_path("", name.decode()) for name in _CHART_PATTERN.findall(content))
 
 
-def _drop_remote_resources(files: Files, path: str, notes: list[str]) -> bytes:
-    """Return a file without the resources that need the network."""
-    if basename(path) not in KUSTOMIZATION_FILE_NAMES:
-        return files[path]
-    text = decode_file(files, path)
-    document = dict(parse_first_document(path, text).document)
-    for key in ("resources", "bases"):
-        entries = document.get(key)
-        if isinstance(entries, list) and any(_REMOTE_PATTERN.search(str(entry)) for entry in entries):
-            document[key] = [entry for entry in entries if not _REMOTE_PATTERN.search(str(entry))]
-            notes.append(f"the remote resources of {path} were not read")
-            text = json.dumps({"buildMetadata": [], **document}, ensure_ascii=False)
-    return text.encode()
+def _list_values_files(_path: str, content: bytes) -> frozenset[str]:
+    names = _VALUES_FILE_PATTERN.findall(content) if b"valuesFiles" in content else []
+    return frozenset(join_repository_path("", name.decode()) for name in names)
+
+
+def _add_failures(evaluation: Evaluation, failures: Sequence[Evaluation]) -> Evaluation:
+    if not failures:
+        return evaluation
+    notes = (*evaluation.notes, *(note for failure in failures for note in failure.notes))
+    worst = next((failure for failure in failures if failure.error), failures[0])
+    return replace(evaluation, notes=notes, is_complete=False, error=worst.error, fault=worst.fault)

@@ -6,15 +6,23 @@ import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
+from itertools import takewhile
 
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, skim_file
+from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.placeholders import is_known
 from interlock.tools.rendering.basis.layers import iter_leaves
 from interlock.tools.rendering.basis.manifests import Manifest, parse_manifests
 from interlock.tools.rendering.basis.model import Assignment, Setting
-from interlock.tools.rendering.basis.unknowns import NAME_HASH_PATTERN, build_placeholder, merge_runs
+from interlock.tools.rendering.basis.unknowns import (
+    COMPUTED,
+    NAME_HASH_PATTERN,
+    build_placeholder,
+    merge_runs,
+)
 
 Trace = Callable[[Manifest, str, JsonValue], tuple[Assignment, ...]]
 """Returns the assignments behind the value of a key of an object."""
@@ -77,12 +85,39 @@ def name_objects(manifests: Sequence[Manifest]) -> dict[str, Manifest]:
 
 def merge_object_runs(first: Mapping[str, Manifest], second: Mapping[str, Manifest]) -> dict[str, Manifest]:
     """Mark the fields in which two renderings differ as unknown."""
+    if first.keys() != second.keys() and _list_kinds(first) == _list_kinds(second):
+        first, second = _hide_differing_names(first, second)
     merged = {}
     for subject, manifest in first.items():
         other_document = second[subject].document if subject in second else {"kind": manifest.kind}
         document = merge_runs(dict(manifest.document), dict(other_document))
         merged[subject] = replace(manifest, document=document if isinstance(document, dict) else {})
     return merged
+
+
+def _list_kinds(manifests: Mapping[str, Manifest]) -> list[str]:
+    return [manifest.kind for manifest in manifests.values()]
+
+
+def _hide_differing_names(
+    first: Mapping[str, Manifest], second: Mapping[str, Manifest]
+) -> tuple[dict[str, Manifest], dict[str, Manifest]]:
+    """Pair the objects by position. A name that is random, or counts the upgrades, keeps only its start."""
+    renamed_manifests = []
+    counterparts = []
+    for (subject, manifest), other in zip(first.items(), second.values(), strict=True):
+        if subject in second or not is_known(manifest.name):
+            renamed_manifests.append(manifest)
+            counterparts.append(second.get(subject, Manifest("", {"kind": manifest.kind})))
+            continue
+        word_pairs = zip(manifest.name.split("-"), other.name.split("-"), strict=False)
+        common_words = [word for word, _ in takewhile(lambda pair: pair[0] == pair[1], word_pairs)]
+        name = "-".join([*common_words, COMPUTED])
+        metadata = {**JsonView(manifest.document).get_child("metadata").raw, "name": name}
+        renamed_manifests.append(replace(manifest, document={**manifest.document, "metadata": metadata}))
+        counterparts.append(other)
+    objects = name_objects(renamed_manifests)
+    return objects, dict(zip(objects, counterparts, strict=True))
 
 
 def list_object_settings(manifests: Mapping[str, Manifest], trace: Trace) -> list[Setting]:

@@ -1,0 +1,136 @@
+"""Reads files from outside the repository, and prepares what is rendered from them for people.
+
+Threat: a public package is not redacted, and a program can copy a secret from it into any object. Mechanism: the
+rendered objects and values pass the redactor.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from functools import cache
+from posixpath import join
+
+from pydantic import JsonValue
+
+from interlock.core.formats.file_tree import FileTree, join_repository_path
+from interlock.core.formats.placeholders import is_known
+from interlock.core.redaction import Redactor
+from interlock.core.redaction.markers import MARKER_TEXT_PATTERN
+from interlock.tools.rendering.basis.layers import decode_file
+from interlock.tools.rendering.basis.manifests import Manifest
+from interlock.tools.rendering.basis.model import Evaluation
+from interlock.tools.rendering.basis.programs import get_result_cache
+from interlock.tools.rendering.basis.setup import fetch_package
+from interlock.tools.rendering.basis.unknowns import build_placeholder, replace_hidden_text
+from interlock.tools.upstream.packages import (
+    ArtifactRequest,
+    ChartRequest,
+    FileRequest,
+    GitRequest,
+    PackageNotFound,
+    PackageUnavailable,
+)
+
+SourceRequest = ChartRequest | ArtifactRequest | GitRequest | FileRequest
+_LOGIN_PATTERN = re.compile(r"(?<=://)[^/@]{1,300}@")
+
+
+@dataclass(frozen=True)
+class RemotePath:
+    """A file or folder in a package. An `is_optional` file may be missing."""
+
+    request: SourceRequest
+    path: str = ""
+    is_optional: bool = False
+
+    @property
+    def address(self) -> str:
+        """A name that nobody takes for a path of the repository."""
+        if isinstance(self.request, ChartRequest):
+            url = join(self.request.repository, self.request.name)
+        else:
+            url = self.request.url
+        return join(_LOGIN_PATTERN.sub("", url), self.path).rstrip("/")
+
+    def fetch_files(self) -> FileTree:
+        """Return all files of the package. Raises PackageUnavailable, with the address in its message."""
+        if not is_known(repr(self.request)):
+            raise PackageUnavailable(f"the address or version of {self.address} is unknown before deployment")
+        try:
+            package = fetch_package(self.request)
+        except PackageUnavailable as error:
+            reason = error.format_with_hint()
+            if "://" not in reason:
+                reason = f"{self.address}: {reason}"
+            raise type(error)(reason) from None
+        return FileTree(package.files, _replace_markers)
+
+    def fetch_text(self) -> str:
+        files = self.fetch_files()
+        path = next(iter(files), "") if isinstance(self.request, FileRequest) else self.path
+        if self.is_optional and path not in files:
+            return ""
+        return decode_file(files, path)
+
+
+def build_chart_request(repository: str, name: str, version: str, digest: str = "") -> ChartRequest:
+    """Argo CD and Helmfile write an OCI registry without a scheme. A version may end in a digest."""
+    url = repository if "://" in repository else f"oci://{repository}"
+    tag, _, pinned_digest = version.partition("@")
+    return ChartRequest(url.rstrip("/"), name, "" if tag == "*" else tag, digest or pinned_digest)
+
+
+def build_oci_chart_request(url: str, version: str, digest: str = "") -> ChartRequest:
+    """Take the address of the chart itself, which may end in a tag and a digest."""
+    repository, _, reference = url.rstrip("/").rpartition("/")
+    tagged_name, _, own_digest = reference.partition("@")
+    name, _, tag = tagged_name.partition(":")
+    return build_chart_request(repository, name, version or tag, digest or own_digest)
+
+
+def build_remote_path(request: SourceRequest, path: str) -> RemotePath:
+    return RemotePath(request, join_repository_path("", path))
+
+
+def describe_unavailable_package(error: PackageUnavailable, consequence: str) -> Evaluation:
+    """Return an incomplete result. It has an error only if the source answered that it lacks the package."""
+    evaluation = Evaluation(notes=(f"{consequence}: {error.message}",), is_complete=False)
+    if isinstance(error, PackageNotFound):
+        return replace(evaluation, error=error.message, fault="missing_package")
+    return evaluation
+
+
+def redact_objects(manifests: Mapping[str, Manifest]) -> dict[str, Manifest]:
+    documents = redact_mapping({subject: dict(manifest.document) for subject, manifest in manifests.items()})
+    return {
+        subject: replace(manifest, document=document if isinstance(document, dict) else {})
+        for (subject, document), manifest in zip(documents.items(), manifests.values(), strict=True)
+    }
+
+
+def redact_mapping(mapping: dict[str, JsonValue]) -> dict[str, JsonValue]:
+    """Replace each secret by a placeholder. It has no number, which would differ between two renderings."""
+
+    def compute_text() -> bytes:
+        redactor = _build_redactor()
+        entries = [(redactor.clean_text(key), redactor.clean_value(mapping[key])[0]) for key in mapping]
+        text = json.dumps(dict(entries), ensure_ascii=False)
+        return MARKER_TEXT_PATTERN.sub(build_placeholder("redacted"), text).encode()
+
+    result_cache = get_result_cache()
+    key = (b"redacted rendering", json.dumps(mapping).encode())
+    text = result_cache.read_or_compute(key, compute_text) if result_cache else compute_text()
+    redacted_mapping: dict[str, JsonValue] = json.loads(text)
+    return redacted_mapping
+
+
+@cache
+def _build_redactor() -> Redactor:
+    return Redactor()
+
+
+def _replace_markers(_path: str, content: bytes) -> bytes:
+    return replace_hidden_text(content)
