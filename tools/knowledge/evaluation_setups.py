@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -25,6 +26,7 @@ class EvaluationSetups:
     cache_dir: Path
     audit: AuditLog | None = None
     can_fetch: bool = True
+    timer: Callable[[], float] = time.time
 
     def open_setup(self, redact: Callable[[str], str], *, is_for_approval: bool = False) -> EvaluationSetup:
         """Return the setup of one evaluator, or of both sides of a comparison.
@@ -60,4 +62,5 @@ class EvaluationSetups:
             self.cache_dir,
             module_prefixes=list_module_prefixes(self.settings.get_section(TerraformSettings).module_sources),
             record_fetch=lambda fields: self.audit and self.audit.note("upstream.fetched", fields),
+            timer=self.timer,
         )

@@ -6,6 +6,7 @@ import re
 from dataclasses import replace
 from urllib.parse import unquote, urljoin, urlsplit
 
+from interlock.core.errors import BadInput
 from interlock.tools.upstream.addresses import Address
 from interlock.tools.upstream.archives import unpack_chart
 from interlock.tools.upstream.cache import Resolution
@@ -33,9 +34,7 @@ def resolve_chart(lookup: Lookup, repository: Route, name: str, version: str) ->
         return replace(lookup.cached, version=release.version)
     subject = f"{repository.address}/{name} {release.version}"
 
-    url = urljoin(f"{repository.url}/", release.url)
-    if url.startswith(f"http://{repository.address.host}/") and repository.url.startswith("https:"):
-        url = url.replace("http", "https", 1)
+    url = _resolve_chart_url(repository, release.url)
     is_release_file = _GITHUB_RELEASE_PATTERN.fullmatch(url) is not None
     route = route_link(url, repository, lookup.downloader.settings, is_trusted=is_release_file)
     archive = lookup.downloader.download_file(route, urlsplit(url).query)
@@ -52,6 +51,25 @@ def resolve_file(lookup: Lookup, route: Route) -> Resolution:
     version = next(filter(_PINNED_SEGMENT_PATTERN.fullmatch, folders), "")
     files_key = lookup.cache.write_files({unquote(name): content})
     return Resolution(version, compute_digest(content), files_key, can_move=not version)
+
+
+def _resolve_chart_url(repository: Route, link: str) -> str:
+    """A mirror of all hosts could serve anything, so a link into it counts as a link to the original address."""
+    if repository.is_mirrored and not repository.prefix.mirror:
+        mirror_url = f"{repository.server.origin}{repository.server.address.path}/"
+        url = urljoin(f"https://{repository.address}/", link)
+        if url.startswith(mirror_url):
+            url = f"https://{url.removeprefix(mirror_url)}"
+        if urlsplit(url).netloc.lower().removesuffix(":443") == repository.server.address.host:
+            raise BadInput(
+                f"the index of {repository.address} leads to the mirror's own files",
+                hint="tell its publisher",
+            )
+    else:
+        url = urljoin(f"{repository.url}/", link)
+    if url.startswith(f"http://{repository.address.host}/") and repository.prefix.origin.startswith("https:"):
+        return url.replace("http", "https", 1)
+    return url
 
 
 def _find_current_release(lookup: Lookup, repository: Route, name: str, version: str) -> ChartRelease:

@@ -139,3 +139,11 @@ def test_a_missing_sandbox_turns_plans_off_only_without_a_planner(has_planner: b
     detail = subprocess.run(command, env=environment, capture_output=True, text=True, check=True).stdout
     assert "refused" in detail
     assert ("Terraform plans are off" in detail) is not has_planner
+
+
+def test_an_unlisted_upstream_prefix_is_named(check_repository: Doctor, tmp_path: Path) -> None:
+    written(
+        tmp_path / "infra",
+        {"prod/main.tf": 'module "a" {\n  source = "git::https://git.test/ops/a.git"\n}\n'},
+    )
+    assert "add to upstream.prefixes: git.test/ops" in check_repository()["hint"]
