@@ -84,6 +84,11 @@ knowledge:
   git: {}
   refreshMinutes: 15            # also of the wikis in settings.knowledge.sources
 
+# Where previews fetch charts and modules, for the chat and the approvals: the keys of docs/guides/upstream.md. The cache takes up to 800 MB of each volume.
+# prefixes: [charts.example.com, {url: ghcr.io/acme, user: interlock, secret: team, secretKey: upstream-token}]; `mirror` can have a secret too.
+# If you set networkPolicy.egress, allow these hosts there.
+upstream: {}
+
 planner:                        # a pod that makes Terraform plans, and holds no credential but its own (docs/operate/planner.md)
   enabled: false
   # NAME: {repository: a name in knowledge.git, path: envs/staging}, and the other keys of docs/guides/terraform-plans.md.
@@ -131,7 +136,7 @@ keys:
 reads: []                       # more rules for the read role: [{apiGroups: [example.com], resources: [widgets]}]
 
 # Any key of docs/reference/settings.md; it wins over what the chart sets. Write a secret as {from_env: NAME} or {from_file: PATH}.
-# The approvals service gets the sections audit, clusters, identity, policy and store too.
+# The approvals service gets the sections audit, clusters, identity, policy, rendering, store and upstream too.
 settings: {}
 extra: {env: [], volumes: [], volumeMounts: [], containers: []}   # of the chat's pods; only the chat gets the cluster's token
 

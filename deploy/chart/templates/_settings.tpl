@@ -5,7 +5,7 @@
 {{- if hasKey $settings "Error" }}{{ fail $settings.Error }}{{ end -}}
 {{- $given := deepCopy $values.settings -}}
 {{- if eq (last .) "approvals" -}}
-{{- $given = mergeOverwrite (pick $given "audit" "clusters" "identity" "policy" "store") (deepCopy $values.approvals.settings) -}}
+{{- $given = mergeOverwrite (pick $given "audit" "clusters" "identity" "policy" "rendering" "store" "upstream") (deepCopy $values.approvals.settings) -}}
 {{- end -}}
 {{- $settings = mergeOverwrite $settings $given -}}
 {{- if and (eq (last .) "chat") $values.knowledge.git -}}
@@ -127,6 +127,15 @@ approvals:
   {{- end }}
 {{- end }}
 terraform: {{- include "interlock.terraformSettings" . | nindent 2 }}
+{{- with $values.upstream }}
+{{- $upstream := deepCopy . }}
+{{- range $index, $host := concat (list $upstream.mirror) ($upstream.prefixes | default list) }}
+{{- if and (kindIs "map" $host) (hasKey $host "secret") }}
+{{- $_ := set (unset (unset $host "secret") "secretKey") "secret_file" (printf "%s/upstream-%d" $secrets $index) }}
+{{- end }}
+{{- end }}
+upstream: {{ toJson $upstream }}
+{{- end }}
 {{- if $chat }}
 mcp: {stateless: true}
 history: {enabled: true}
@@ -211,6 +220,15 @@ metrics:
       {{- end }}
 {{- if include "interlock.usesPlanner" . }}
 {{ include "interlock.plannerClientSecrets" $root }}
+{{- end }}
+{{- with $values.upstream }}
+{{- range $index, $host := concat (list .mirror) (.prefixes | default list) }}
+{{- if and (kindIs "map" $host) (hasKey $host "secret") }}
+- secret:
+    name: {{ quote $host.secret }}
+    items: [{key: {{ $host.secretKey | default "upstream-token" | quote }}, path: upstream-{{ $index }}}]
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if eq $side "approvals" }}
 - secret:
