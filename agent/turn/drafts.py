@@ -25,7 +25,7 @@ from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.report import DRAFT_TOOL, DraftConversation, DraftReport
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import shipped_folder
-from interlock.tools.rendering.basis.environments import matches_environment
+from interlock.tools.rendering.basis.environments import select_mentioned_environments
 
 _ALL_ENVIRONMENTS_PATTERN = re.compile(
     r"(?i)\beverywhere\b|\b(?:all|every|each|both) (?:\w+ ){0,2}(?:env|envs|environments?|clusters?)\b"
@@ -50,7 +50,11 @@ class TurnDrafts(DraftConversation):
 
     def select_named_environments(self, environments: Sequence[str]) -> list[str]:
         names_all = _ALL_ENVIRONMENTS_PATTERN.search(self._people_text)
-        return [name for name in environments if names_all or matches_environment(self._people_text, [name])]
+        return (
+            list(environments)
+            if names_all
+            else select_mentioned_environments(self._people_text, environments)
+        )
 
     def check_new_text(
         self, text: str, repository: str, source: KnowledgeSource, files: Mapping[str, bytes]

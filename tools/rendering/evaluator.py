@@ -33,6 +33,7 @@ from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup
 from interlock.tools.rendering.basis.unknowns import prepare_redacted_file
 from interlock.tools.rendering.kubernetes.discovery import find_kubernetes_targets
 from interlock.tools.rendering.kubernetes.gitops import add_gitops_children
+from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.missing_inputs import select_missing_inputs
 from interlock.tools.rendering.terraform.roots import find_terraform_targets
@@ -235,6 +236,7 @@ def _is_covered_by(target: Target, users: Sequence[Target]) -> bool:
     """
     if target.deployer in ("terraform", "terragrunt"):
         return False
-    if target.deployer == "helm" and find_environment_word(target.environment):
+    has_values_files = isinstance(target, HelmRelease) and bool(target.inputs)
+    if target.deployer == "helm" and has_values_files and find_environment_word(target.environment):
         return any(matches_environment(user.environment, [target.environment]) for user in users)
     return bool(users)

@@ -25,6 +25,7 @@ from interlock.index.code.cache_file import CacheFolder
 from interlock.tools.drafts.editing.files import ChangedFile, extract_file_text
 from interlock.tools.drafts.preview.deployed_pairs import DeployedPairFinder
 from interlock.tools.drafts.preview.differences import compare_expressions
+from interlock.tools.drafts.preview.inert_files import iter_provider_effects
 from interlock.tools.drafts.preview.loose_manifests import list_loose_units
 from interlock.tools.drafts.preview.secret_fields import find_secret_fields
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
@@ -39,7 +40,7 @@ from interlock.tools.drafts.preview.warnings import (
     iter_no_effect_warnings,
 )
 from interlock.tools.rendering.basis.model import Evaluation
-from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup
+from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup, use_setup
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.kubernetes.helmfile_templates import collect_template_reads
 from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
@@ -98,7 +99,8 @@ class TreeComparison:
             deployed = finder.follow_pair(pair)
             pairs += deployed.pairs
             self._target_units.append(compare_unit(self._tree, pair, code, deployed.subjects))
-        loose_units = list_loose_units(self._tree, changes, self._target_units)
+        with use_setup(base.setup):
+            loose_units = list_loose_units(self._tree, changes, self._target_units)
         self.units = [*self._target_units, *loose_units]
 
     @property
@@ -194,7 +196,10 @@ class TreeComparison:
         files = self.changes
         if accepts_inert_edits:
             files = [file for file in files if not is_inert_edit(file, self._target_units)]
-        gaps = list(iter_gaps(files, self._target_units))
+            with use_setup(self._tree.base.setup):
+                effects += iter_provider_effects(self.changes)
+        failed_parents = list(self._tree.iter_failed_parents())
+        gaps = list(iter_gaps(files, self._target_units, failed_parents, is_review=accepts_inert_edits))
         if not self.is_listing_complete:
             gaps.insert(0, f"other environments may change too: {_LATE_NOTE}")
         gaps += [f"{file.path}: {_SECRET_FILE_NOTE}" for file in self.changes if file.path in secret_paths]

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, fields, is_dataclass
-from itertools import zip_longest
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, fields, is_dataclass, replace
 from pathlib import PurePosixPath
+from posixpath import basename
 
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
-from interlock.tools.rendering.basis.model import Target
+from interlock.core.formats.file_tree import Files
+from interlock.tools.rendering.basis.environments import find_environment_word
+from interlock.tools.rendering.basis.model import FailedTarget, Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
@@ -45,8 +47,21 @@ class ChangedTree:
         self._can_affect_others = _can_affect_kubernetes(base, self.changed_paths)
         old_targets = self._group_targets(base, deadline)
         self.head = base.apply_changes(changes)
-        pairs = list(self._iter_pairs(old_targets, self._group_targets(self.head, deadline)))
-        self.pairs = sorted(self._drop_stand_ins(pairs), key=_is_only_possible_reader)
+        self._new_targets = self._group_targets(self.head, deadline)
+        pairs = list(self._iter_pairs(old_targets, self._new_targets))
+        self.pairs = sorted(
+            self._drop_stand_ins(self._drop_unlisted_targets(pairs)), key=_is_only_possible_reader
+        )
+
+    def iter_failed_parents(self) -> Iterator[tuple[Target, str]]:
+        """Yield each target of the new tree that may deploy more than was found, with the reason."""
+        for target in (target for targets in self._new_targets.values() for target in targets):
+            if isinstance(target, FailedTarget):
+                yield target, target.reason
+            elif self.head.is_evaluated(target) and target.can_have_children(self.head.files):
+                evaluation = self.head.evaluate_target(target)
+                if not evaluation.is_complete:
+                    yield target, "; ".join(note for note in evaluation.notes if note not in target.notes)
 
     def _group_targets(self, evaluator: Evaluator, deadline: float) -> dict[object, list[Target]]:
         top_targets = list(evaluator.terraform_targets) if self._can_affect_terraform else []
@@ -65,15 +80,44 @@ class ChangedTree:
         self, old_targets: Mapping[object, list[Target]], new_targets: Mapping[object, list[Target]]
     ) -> Iterator[TargetPair]:
         for identity in {**old_targets, **new_targets}:
-            for before, after in zip_longest(old_targets.get(identity, ()), new_targets.get(identity, ())):
+            for before, after in _pair_namesakes(
+                old_targets.get(identity, ()), new_targets.get(identity, ())
+            ):
                 paths = self._select_inputs(self.base, before)
                 if paths or after is not before:
                     paths |= self._select_inputs(self.head, after)
-                if paths or not _has_same_inputs(before, after):
-                    yield TargetPair(after or before, before, after, paths)
+                target = after or before
+                has_new_parameters = target and not self.changed_paths.isdisjoint(target.generator_paths)
+                if target and (paths or has_new_parameters or not has_same_inputs(before, after)):
+                    yield TargetPair(target, before, after, paths)
 
     def _select_inputs(self, evaluator: Evaluator, target: Target | None) -> frozenset[str]:
-        return target.select_inputs(evaluator.files, self.changed_paths) if target else frozenset()
+        if target is None:
+            return frozenset()
+        paths = target.select_inputs(evaluator.files, self.changed_paths)
+        return frozenset(
+            path for path in paths if not _is_foreign_variable_file(evaluator.files, target, path)
+        )
+
+    def _drop_unlisted_targets(self, pairs: Sequence[TargetPair]) -> list[TargetPair]:
+        """What a failed parent deploys was not removed. The parent's own pair reports the failure."""
+        pairs = _pair_failed_sets(pairs)
+        unlisted_targets: list[Target] = []
+        for pair in pairs:
+            if pair.before and pair.after and _has_failed(self.head, pair.after):
+                unlisted_targets += _iter_descendants(self.base, pair.before)
+                if isinstance(pair.after, FailedTarget):
+                    unlisted_targets.append(pair.before)
+        identities = {target.identity for target in unlisted_targets}
+        sources = {target.source for target in unlisted_targets} - {None}
+
+        def is_unlisted(pair: TargetPair) -> bool:
+            if pair.after is None:
+                return pair.target.identity in identities
+            # Without its parent, a folder is listed by itself.
+            return pair.before is None and not pair.changed_paths and pair.target.source in sources
+
+        return [pair for pair in pairs if not is_unlisted(pair)]
 
     def _drop_stand_ins(self, pairs: Sequence[TargetPair]) -> Iterator[TargetPair]:
         old_targets = [pair.before for pair in pairs if pair.before]
@@ -84,6 +128,95 @@ class ChangedTree:
             was_stand_in = pair.before is None or self.base.is_stand_in(pair.before, old_targets)
             if not was_stand_in or (pair.after and not self.head.is_stand_in(pair.after, new_targets)):
                 yield pair
+
+
+def _is_foreign_variable_file(files: Files, target: Target, path: str) -> bool:
+    """Return whether only a computed name, such as `${stage}.tfvars`, leads to another environment's file."""
+    if not path.endswith(".tfvars") or path in target.paths:
+        return False
+    own_word = find_environment_word(target.environment)
+    file_word = find_environment_word(basename(path))
+    if not own_word or file_word in ("", own_word):
+        return False
+    name = basename(path).encode()
+    return not any(
+        name in files.get(code_path, b"") for code_path in target.paths if code_path.endswith(HCL_SUFFIXES)
+    )
+
+
+def _has_failed(evaluator: Evaluator, target: Target) -> bool:
+    if isinstance(target, FailedTarget):
+        return True
+    return evaluator.is_evaluated(target) and not evaluator.evaluate_target(target).is_complete
+
+
+def _iter_descendants(evaluator: Evaluator, target: Target) -> Iterator[Target]:
+    seen_fingerprints = {target.fingerprint}
+    pending_targets = [target]
+    while pending_targets:
+        parent = pending_targets.pop()
+        for child in evaluator.evaluate_target(parent).children if evaluator.is_evaluated(parent) else ():
+            if child.fingerprint not in seen_fingerprints:
+                seen_fingerprints.add(child.fingerprint)
+                pending_targets.append(child)
+                yield child
+
+
+def _pair_failed_sets(pairs: Sequence[TargetPair]) -> list[TargetPair]:
+    """Compare the earlier applications of an ApplicationSet that now fails with that failure."""
+    failures = {
+        pair.target.application_set: pair
+        for pair in pairs
+        if pair.before is None
+        and isinstance(pair.target, FailedTarget)
+        and "generators" in pair.target.definition
+    }
+    used_failures = set()
+    new_pairs = []
+    for pair in pairs:
+        failure = failures.get(pair.target.application_set)
+        if failure and pair.after is None:
+            used_failures.add(failure)
+            new_pairs.append(replace(pair, after=failure.after))
+        else:
+            new_pairs.append(pair)
+    return [pair for pair in new_pairs if pair not in used_failures]
+
+
+def _pair_namesakes(
+    old_targets: Sequence[Target], new_targets: Sequence[Target]
+) -> Iterator[tuple[Target | None, Target | None]]:
+    """Pair targets with one identity by what they deploy. A single pair that remains has moved."""
+    key_functions: list[Callable[[Target], object]] = [
+        lambda target: (target.folder, target.namespace, target.paths, target.inline_text),
+        lambda target: (target.folder, target.namespace, target.paths),
+        lambda target: (target.folder, target.namespace),
+        lambda target: target.folder,
+        lambda _target: None,
+    ]
+    for build_key in key_functions:
+        old_groups = _group_by_key(old_targets, build_key)
+        new_groups = _group_by_key(new_targets, build_key)
+        pairs = [
+            (group[0], new_groups[key][0])
+            for key, group in old_groups.items()
+            if len(group) == 1 and len(new_groups.get(key, ())) == 1
+        ]
+        yield from pairs
+        paired_targets = {target for pair in pairs for target in pair}
+        old_targets = [target for target in old_targets if target not in paired_targets]
+        new_targets = [target for target in new_targets if target not in paired_targets]
+    yield from ((target, None) for target in old_targets)
+    yield from ((None, target) for target in new_targets)
+
+
+def _group_by_key(
+    targets: Sequence[Target], build_key: Callable[[Target], object]
+) -> dict[object, list[Target]]:
+    groups: dict[object, list[Target]] = {}
+    for target in targets:
+        groups.setdefault(build_key(target), []).append(target)
+    return groups
 
 
 def _can_affect_kubernetes(base: Evaluator, paths: frozenset[str]) -> bool:
@@ -103,15 +236,15 @@ def _is_only_possible_reader(pair: TargetPair) -> bool:
     return pair.changed_paths.isdisjoint(pair.before.paths | pair.after.paths)
 
 
-def _has_same_inputs(first: object, second: object) -> bool:
+def has_same_inputs(first: object, second: object) -> bool:
     """Compare two targets or their parts, without the line numbers that an edit moves."""
     if first is second:
         return True
     if is_dataclass(first) and type(first) is type(second):
         names = (field.name for field in fields(first) if field.name not in _POSITION_FIELDS)
-        return all(_has_same_inputs(getattr(first, name), getattr(second, name)) for name in names)
+        return all(has_same_inputs(getattr(first, name), getattr(second, name)) for name in names)
     if isinstance(first, tuple) and isinstance(second, tuple):
-        return len(first) == len(second) and all(map(_has_same_inputs, first, second))
+        return len(first) == len(second) and all(map(has_same_inputs, first, second))
     if isinstance(first, Mapping):
         return format_placeholders(repr(first)) == format_placeholders(repr(second))
     return first == second

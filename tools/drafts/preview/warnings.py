@@ -10,10 +10,16 @@ from interlock.core.drafts.preview import PreviewWarning
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
 from interlock.core.hcl.blocks import parse_hcl_file
+from interlock.core.hcl.parser import read_node_text
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN, has_secret_marker
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.preview.comments import changes_only_plain_comments
+from interlock.tools.drafts.preview.inert_files import (
+    is_chart_lock,
+    is_project_file,
+    is_readable_terraform_lock,
+)
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison, get_top_key
 from interlock.tools.rendering.basis.environments import (
@@ -21,12 +27,19 @@ from interlock.tools.rendering.basis.environments import (
     find_environment_word,
     matches_environment,
 )
+from interlock.tools.rendering.basis.model import Target
+from interlock.tools.rendering.basis.unknowns import format_placeholders
+from interlock.tools.rendering.kubernetes.deployment import UNKNOWN_CLUSTER_NOTE
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
 from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
+from interlock.tools.rendering.terraform.roots import TerraformRoot
 
 INERT_FILE_NAMES = (".gitignore", "LICENSE", "LICENSE.txt", "NOTICE", "COPYING")
+_UNREAD_GAP = "no chart, overlay or Terraform root was found that reads it"
+_MAX_NAMED_ENVIRONMENTS = 20
+_WORD_PATTERN = re.compile(r"[a-z0-9]{3,}")
 
 
 def iter_error_warnings(
@@ -49,16 +62,23 @@ def iter_environment_warnings(
     )
     doubtful_names.update(filter(None, map(find_environment_word, unread_paths)))
     names = sorted(changed_names | doubtful_names)
+    groups: dict[tuple[str, str], list[str]] = {}
     for name in names:
         if matches_environment(name, named_environments) or (
             name == DEFAULT_ENVIRONMENT and not named_environments
         ):
             continue
         verb = "changes" if name in changed_names else "may change"
-        text = f"this {verb} {name}, which the request does not name"
-        if name == DEFAULT_ENVIRONMENT:
+        # Production keeps a warning of its own, which no list of other names can hide.
+        family = name if name == DEFAULT_ENVIRONMENT else find_environment_word(name)
+        groups.setdefault((verb, family), []).append(name)
+    for (verb, family), group in groups.items():
+        text = (
+            f"this {verb} {format_name_list(group, _MAX_NAMED_ENVIRONMENTS)}, which the request does not name"
+        )
+        if family == DEFAULT_ENVIRONMENT:
             text = f"this {verb} code that belongs to no single environment"
-        yield PreviewWarning(kind="unnamed-environment", text=text, environment=name)
+        yield PreviewWarning(kind="unnamed-environment", text=text, environment=", ".join(group))
     if names and DEFAULT_ENVIRONMENT not in names:
         for request in named_environments:
             if not any(matches_environment(name, [request]) for name in names):
@@ -85,6 +105,9 @@ def iter_no_effect_warnings(
         if not readers or file.path.endswith(DOCUMENT_SUFFIXES) or not _can_prove_no_effect(readers):
             continue
         unused_keys |= _find_undeclared_variables(file, readers)
+        is_generator_file = any(file.path in unit.pair.target.generator_paths for unit in units)
+        if is_generator_file or is_chart_lock(file.path) or _changes_provider_variable(file, readers):
+            continue
         if not any(unit.differences for unit in readers) and not _describe_hidden_change(file):
             yield PreviewWarning(
                 kind="no-effect", text=f"the edit of {file.path} changes no rendered object or argument"
@@ -107,32 +130,88 @@ def iter_address_warnings(files: Sequence[ChangedFile]) -> Iterator[PreviewWarni
             yield PreviewWarning(kind="addresses", text=change.summary)
 
 
-def iter_gaps(files: Sequence[ChangedFile], units: Sequence[UnitComparison]) -> Iterator[str]:
+def iter_gaps(
+    files: Sequence[ChangedFile],
+    units: Sequence[UnitComparison],
+    failed_parents: Sequence[tuple[Target, str]] = (),
+    *,
+    is_review: bool = False,
+) -> Iterator[str]:
     yield from _group_messages((unit.label, unit.gap) for unit in units)
     for file in files:
-        if gap := describe_file_gap(file, units):
+        gap = describe_file_gap(file, units, is_review=is_review)
+        if gap == _UNREAD_GAP:
+            gap += _explain_unread_file(file, failed_parents)
+        if gap:
             yield f"{file.path}: {gap}"
 
 
-def describe_file_gap(file: ChangedFile, units: Sequence[UnitComparison]) -> str:
-    """Say what the units do not show of a file's change. Return '' if they show all of it."""
+def _explain_unread_file(file: ChangedFile, failed_parents: Sequence[tuple[Target, str]]) -> str:
+    """Name the failed parent that most likely deploys the file, or else the setting that can declare it."""
+    if file.path.removesuffix(".json").endswith(".tfvars"):
+        return "; rendering.roots can say which root does"
+    if not file.path.endswith((".yaml", ".yml", ".json")) or is_project_file(file.path):
+        return ""
+    path_words = set(_WORD_PATTERN.findall(file.path.rpartition(".")[0].lower()))
+
+    def count_shared_words(failure: tuple[Target, str]) -> int:
+        return len(path_words.intersection(_WORD_PATTERN.findall(failure[0].fingerprint.lower())))
+
+    if likely_failures := list(filter(count_shared_words, failed_parents)):
+        parent, reason = max(likely_failures, key=count_shared_words)
+        return format_placeholders(
+            f"; {parent.unit} in {parent.environment} may, but was not evaluated: {reason}"
+        )
+    if is_manifest_file({file.path: file.after or file.before or b""}, file.path):
+        return ""
+    return "; if it holds Helm values, rendering.releases can say for which chart"
+
+
+def describe_file_gap(file: ChangedFile, units: Sequence[UnitComparison], *, is_review: bool = False) -> str:
+    """Say what the units do not show of a file's change. Return '' if they show all of it.
+
+    Only a review accepts what an ApplicationSet leaves open, because a draft's approvals depend on its gaps.
+    """
     if file.path.endswith(DOCUMENT_SUFFIXES):
         return ""
     readers = list_readers(file, units)
+    generated_units = [unit for unit in units if file.path in unit.pair.target.generator_paths]
+    if generated_units and not readers:
+        if not is_review or not _shows_new_parameters(generated_units):
+            return "an ApplicationSet reads it, and the Applications' own fields are not compared"
+        readers = generated_units
     if not readers:
-        return "no chart, overlay or Terraform root was found that reads it"
+        return _UNREAD_GAP
+    if not is_review and any(UNKNOWN_CLUSTER_NOTE in unit.pair.target.notes for unit in readers):
+        return UNKNOWN_CLUSTER_NOTE
     if hidden_change := _describe_hidden_change(file):
         return hidden_change
     if not any(unit.differences or unit.key_uses or unit.error or unit.gap for unit in readers):
+        if _changes_provider_variable(file, readers):
+            return "it changes the configuration of a provider, whose effect only a plan shows"
         return "an effect on values that are unknown before deployment"
     return ""
+
+
+def _shows_new_parameters(units: Sequence[UnitComparison]) -> bool:
+    """Return whether the units differ, and still come from the same revisions."""
+    pairs = (unit.pair for unit in units)
+    if any(
+        pair.before and pair.after and pair.before.local_sources != pair.after.local_sources for pair in pairs
+    ):
+        return False
+    return any(unit.differences or unit.error or unit.gap for unit in units)
 
 
 def is_inert_edit(file: ChangedFile, units: Sequence[UnitComparison]) -> bool:
     """Return whether an edit is known to deploy nothing. Charts and Terraform can embed any file unseen."""
     readers = list_readers(file, units)
+    if is_readable_terraform_lock(file):
+        return True
     if not readers:
-        return basename(file.path) in INERT_FILE_NAMES
+        return basename(file.path) in INERT_FILE_NAMES or is_project_file(file.path)
+    if is_chart_lock(file.path):  # the comparison of its chart shows what it changes
+        return True
     targets = [unit.pair.target for unit in readers]
     if any(isinstance(target, HelmRelease) or target.deployer in TERRAFORM_DEPLOYERS for target in targets):
         return False
@@ -175,12 +254,29 @@ def _find_undeclared_variables(file: ChangedFile, readers: Sequence[UnitComparis
         for setting in unit.after.settings
         if setting.subject == "var"
     }
-    return _list_variable_names(file.redacted_after) - _list_variable_names(file.before) - declared_names
+    new_names = _read_variable_texts(file.redacted_after).keys() - _read_variable_texts(file.before).keys()
+    return new_names - declared_names - _list_provider_variables(readers)
 
 
-def _list_variable_names(content: bytes | None) -> set[str]:
+def _changes_provider_variable(file: ChangedFile, readers: Sequence[UnitComparison]) -> bool:
+    """Provider blocks are not evaluated, so such a change has an effect that no difference shows."""
+    if not file.path.endswith(".tfvars"):
+        return False
+    old_texts = _read_variable_texts(file.before)
+    new_texts = _read_variable_texts(file.after)
+    return any(old_texts.get(name) != new_texts.get(name) for name in _list_provider_variables(readers))
+
+
+def _list_provider_variables(readers: Sequence[UnitComparison]) -> set[str]:
+    roots = (unit.pair.target for unit in readers if isinstance(unit.pair.target, TerraformRoot))
+    return {name for root in roots for name in root.provider_variables}
+
+
+def _read_variable_texts(content: bytes | None) -> dict[str, str]:
     block = parse_hcl_file(content, "variables") if content else None
-    return set(block.attributes) if block else set()
+    return (
+        {name: read_node_text(entry.expression) for name, entry in block.attributes.items()} if block else {}
+    )
 
 
 def _group_messages(labelled_messages: Iterable[tuple[str, str]]) -> list[str]:

@@ -122,6 +122,10 @@ class Target(ABC):
     inline_text: str = ""
     notes: tuple[str, ...] = ()
     keeps_definitions: bool = False
+    application_set: str = ""
+    """The name of the ApplicationSet that generated it, or that it stands for if the set failed."""
+    generator_paths: frozenset[str] = frozenset()
+    """The files from which that set took its parameters."""
     local_sources: tuple[tuple[str, str], ...] = ()
 
     @property

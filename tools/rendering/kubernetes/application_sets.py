@@ -2,116 +2,116 @@
 
 from __future__ import annotations
 
-import json
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from itertools import islice, product
-from pathlib import PurePosixPath
-from posixpath import basename, dirname
 
 from pydantic import JsonValue
 
 from interlock.core.formats.file_tree import Files
-from interlock.core.formats.json_view import JsonView
-from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
-from interlock.core.text.path_patterns import translate_glob
-from interlock.tools.rendering.basis.layers import iter_leaves, read_yaml_layer
+from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.formats.mappings import merge_mappings
+from interlock.core.formats.placeholders import PLACEHOLDER_PATTERN, is_known
+from interlock.tools.rendering.basis.layers import parse_first_document
 from interlock.tools.rendering.basis.model import Unsupported
-from interlock.tools.rendering.basis.unknowns import build_placeholder
+from interlock.tools.rendering.basis.unknowns import merge_runs
+from interlock.tools.rendering.kubernetes.application_set_generators import (
+    NEEDS_CLUSTERS,
+    GeneratorReader,
+    Row,
+    get_generator_kind,
+)
+from interlock.tools.rendering.kubernetes.application_set_templates import (
+    TemplateEngine,
+    iter_template_actions,
+    normalize_name,
+)
 from interlock.tools.rendering.kubernetes.deployment import DeployingObject
 
-_MAX_GENERATED = 500
-_ACTION_PATTERN = compile_linear(r"\{\{\s*\.?([^{}]*?)\s*\}\}")
+_CLUSTER_PARAMETER_PATTERN = re.compile(r"(?<!\w)\.(?:name|nameNormalized|server|metadata|values)\b")
+_DECISION_PATTERN = re.compile(
+    r"\b(?:if|with|range|eq|ne|ternary|dig|default|coalesce|empty|contains|has\w*|regex\w+|to[A-Z]\w+)\b|="
+)
 
 
 def iter_generated_applications(files: Files, application_set: DeployingObject) -> Iterator[DeployingObject]:
-    """Yield the Applications of a set. Template actions other than plain parameters are unknown."""
     spec = application_set.spec
-    if spec.get_value("templatePatch"):
-        raise Unsupported("templatePatch is not supported")
+    engine = TemplateEngine(
+        uses_go=bool(spec.get_bool("goTemplate")),
+        is_strict="missingkey=error" in spec.get_string_list("goTemplateOptions"),
+    )
+    reader = GeneratorReader(files, spec, engine)
+    rows = [
+        (_build_template(spec, generator), row)
+        for generator in spec.get_children("generators")
+        for row in reader.list_rows(generator)
+    ]
+    results = engine.render_twice([(template, row.parameters) for template, row in rows])
     settings = [
         replace(setting, key=setting.key.removeprefix("spec.template."))
         for setting in application_set.settings
     ]
-    template = json.dumps(
-        {"apiVersion": "argoproj.io/v1alpha1", "kind": "Application"}
-        | {key: spec.get_value("template", key) for key in ("metadata", "spec")}
-    )
-    for generator in spec.get_children("generators"):
-        for parameters in _list_parameters(files, generator):
-            document = json.loads(_fill_template(template, parameters))
-            yield DeployingObject(
-                application_set.parent, replace(application_set.manifest, document=document), settings
+    for (_, row), (first, second) in zip(rows, results, strict=True):
+        application = view_json(merge_runs(_apply_patch(first), _apply_patch(second)))
+        application = view_json(_spell_unknown_names(dict(application.raw)))
+        _require_known_sources(spec, row, application.get_child("spec"))
+        document = {**application.raw, "apiVersion": "argoproj.io/v1alpha1", "kind": "Application"}
+        yield DeployingObject(
+            parent=application_set.parent,
+            manifest=replace(application_set.manifest, document=document),
+            settings=settings,
+            application_set=application_set.manifest.name,
+            cluster_environment=row.cluster.environment if row.cluster else "",
+            generator_paths=row.paths,
+            has_unknown_cluster=row.has_unknown_cluster,
+        )
+
+
+def _build_template(spec: JsonView, generator: JsonView) -> JsonValue:
+    """The fields that a generator's own template sets win over those of the set."""
+    own_template = generator.get_child(get_generator_kind(generator), "template")
+    template = merge_mappings(spec.get_child("template").raw, _drop_empty_fields(own_template.raw))
+    return {"application": template, "patch": spec.get_text("templatePatch")}
+
+
+def _drop_empty_fields(fields: Mapping[str, JsonValue]) -> dict[str, JsonValue]:
+    return {
+        key: _drop_empty_fields(value) if isinstance(value, dict) else value
+        for key, value in fields.items()
+        if value
+    }
+
+
+def _apply_patch(rendered_template: JsonValue) -> JsonValue:
+    """Merge mappings, and replace lists: those of an Application's sources have no merge key."""
+    parts = view_json(rendered_template)
+    patch = parse_first_document("templatePatch", parts.get_text("patch")).document
+    return merge_mappings(parts.get_child("application").raw, patch)
+
+
+def _spell_unknown_names(value: JsonValue, key: str = "") -> JsonValue:
+    """Write `unknown-cluster-web` for a name that becomes a release's, where Helm refuses a placeholder."""
+    if isinstance(value, str) and key in ("metadata.name", "helm.releaseName"):
+        return PLACEHOLDER_PATTERN.sub(lambda match: normalize_name(f"unknown-{match[1]}"), value)
+    if isinstance(value, list):
+        return [_spell_unknown_names(child, key) for child in value]
+    if isinstance(value, dict) and not key.endswith(".valuesObject"):
+        parent = key.rpartition(".")[2]
+        return {name: _spell_unknown_names(child, f"{parent}.{name}") for name, child in value.items()}
+    return value
+
+
+def _require_known_sources(set_spec: JsonView, row: Row, spec: JsonView) -> None:
+    """Raise Unsupported if what is deployed, and not only a value in it, depends on something unknown."""
+    if row.has_unknown_cluster and any(map(_decides_by_cluster, iter_template_actions(dict(set_spec.raw)))):
+        raise Unsupported(NEEDS_CLUSTERS)
+    for source in (spec.get_child("source"), *spec.get_children("sources")):
+        places = [source.get_text("path"), source.get_text("chart"), source.get_value("helm", "valueFiles")]
+        if not is_known(places):
+            raise Unsupported(
+                NEEDS_CLUSTERS if row.cluster else "the path of a generated Application is unknown"
             )
 
 
-def _fill_template(template: str, parameters: dict[str, str]) -> str:
-    return _ACTION_PATTERN.sub(
-        lambda action: json.dumps(parameters.get(action[1], build_placeholder(action[1])))[1:-1], template
-    )
-
-
-def _list_parameters(files: Files, generator: JsonView) -> list[dict[str, str]]:
-    if generator.get_value("selector") or any(
-        generator.get_value(kind, "template") for kind in ("list", "git", "matrix")
-    ):
-        raise Unsupported("selectors and templates of generators are not supported")
-    if isinstance(elements := generator.get_value("list", "elements"), list):
-        rows = [_flatten_parameters(element) for element in elements]
-    elif factors := generator.get_children("matrix", "generators"):
-        combinations = islice(
-            product(*(_list_parameters(files, factor) for factor in factors)), _MAX_GENERATED + 1
-        )
-        rows = [
-            {key: value for row in reversed(combination) for key, value in row.items()}
-            for combination in combinations
-        ]
-    else:
-        rows = list(_iter_git_parameters(files, generator.get_child("git")))
-    if not 0 < len(rows) <= _MAX_GENERATED:
-        raise Unsupported(
-            f"a generator needs more than this repository, or gives over {_MAX_GENERATED} Applications"
-        )
-    return rows
-
-
-def _iter_git_parameters(files: Files, git: JsonView) -> Iterator[dict[str, str]]:
-    paths = _select_generator_paths(files, git.get_children("files"), crosses_folders=True)
-    if rules := git.get_children("directories"):
-        parents = {
-            str(parent)
-            for folder in set(map(dirname, files))
-            for parent in PurePosixPath(folder, "file").parents
-        }
-        folders = [folder for folder in parents if not folder.startswith(".")]
-        paths = _select_generator_paths(folders, rules, crosses_folders=False) + paths
-    for path in paths:
-        folder = dirname(path) if path in files else path
-        parameters = _flatten_parameters(read_yaml_layer(files, path).values) if path in files else {}
-        for index, segment in enumerate(folder.split("/")):
-            parameters |= {f"path[{index}]": segment, f"index .path.segments {index}": segment}
-        yield parameters | {"path": folder, "path.path": folder, "path.basename": basename(folder)}
-
-
-def _select_generator_paths(
-    paths: Iterable[str], rules: Sequence[JsonView], *, crosses_folders: bool
-) -> list[str]:
-    """By default Argo CD finds files with `git ls-files`, whose `*` also matches a slash."""
-    selected_paths: dict[bool, set[str]] = {False: set(), True: set()}
-    for rule in rules:
-        glob = rule.get_text("path")
-        if crosses_folders and "*" in glob:
-            regex = ".*".join(map(translate_glob, re.split(r"\*+", glob)))
-        else:
-            regex = translate_glob(glob)
-        selected_paths[bool(rule.get_bool("exclude"))].update(
-            filter(compile_user_pattern(regex).fullmatch, paths)
-        )
-    return sorted(selected_paths[False] - selected_paths[True])
-
-
-def _flatten_parameters(values: JsonValue) -> dict[str, str]:
-    return {
-        key: value if isinstance(value, str) else json.dumps(value) for key, _, value in iter_leaves(values)
-    }
+def _decides_by_cluster(action: str) -> bool:
+    return bool(_CLUSTER_PARAMETER_PATTERN.search(action) and _DECISION_PATTERN.search(action))

@@ -12,13 +12,15 @@ from interlock.core.formats.file_tree import Files
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
+    find_declared_environment,
     find_environment_word,
+    name_file_environment,
     remove_environment,
-    split_environment,
 )
 from interlock.tools.rendering.basis.layers import Layer, build_layer, parse_first_document
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Assignment, Deployer, Setting, Target
+from interlock.tools.rendering.kubernetes.argocd_clusters import LOCAL_CLUSTER_NAME, LOCAL_CLUSTER_SERVER
 from interlock.tools.rendering.kubernetes.kustomizations import (
     collect_named_files,
     iter_named_locations,
@@ -26,6 +28,8 @@ from interlock.tools.rendering.kubernetes.kustomizations import (
 )
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
+
+UNKNOWN_CLUSTER_NOTE = "rendered once, for an unknown cluster; rendering.clusters can list the real ones"
 
 
 @dataclass(frozen=True)
@@ -37,6 +41,13 @@ class DeployingObject:
     settings: Sequence[Setting]
     parent_values: Sequence[Setting] = ()
     """The values of the chart that rendered the object, as in an app of apps."""
+    application_set: str = ""
+    """The name of the ApplicationSet that generated the object."""
+    cluster_environment: str = ""
+    """The environment of the cluster for which an ApplicationSet generated the object."""
+    generator_paths: frozenset[str] = frozenset()
+    """The files from which an ApplicationSet took the object's parameters."""
+    has_unknown_cluster: bool = False
 
     @property
     def spec(self) -> JsonView:
@@ -44,16 +55,40 @@ class DeployingObject:
 
     def name_child(self, paths: Sequence[str] = ()) -> tuple[str, str]:
         """Return the environment and the unit of what the object deploys from `paths`."""
-        texts = (self.manifest.name, *paths, self.spec.get_text("destination", "namespace"))
-        names = [
-            self.parent.environment,
-            *(split_environment(path.rsplit(".", 1)[0])[0] for path in paths),
-            *map(find_environment_word, texts),
-        ]
-        environment = next(
-            (name for name in names if name not in ("", DEFAULT_ENVIRONMENT)), DEFAULT_ENVIRONMENT
-        )
+        names = [*map(find_declared_environment, paths), self.cluster_environment]
+        own_environment = self._name_own_environment(paths)
+        own_word = find_environment_word(own_environment)
+        if self._has_remote_destination() and own_word not in (
+            "",
+            find_environment_word(self.parent.environment),
+        ):
+            names.append(own_environment)
+        environment = _select_environment([*names, self.parent.environment, own_environment])
         return environment, remove_environment(self.manifest.name, environment)
+
+    def annotate_child(self, child: Target) -> Target:
+        """Give a target what it inherits from the ApplicationSet that generated the object."""
+        if self.has_unknown_cluster:
+            unit = child.unit if "unknown-cluster" in child.unit else f"{child.unit} on an unknown cluster"
+            child = replace(child, unit=unit, notes=(*child.notes, UNKNOWN_CLUSTER_NOTE))
+        return replace(child, application_set=self.application_set, generator_paths=self.generator_paths)
+
+    def _name_own_environment(self, paths: Sequence[str]) -> str:
+        destination = self.spec.get_child("destination")
+        texts = (self.manifest.name, *paths, destination.get_text("namespace"), destination.get_text("name"))
+        # The folder `till-prod` of the Application `till-prod` names the application, and not a place.
+        path_names = [name for name in map(name_file_environment, paths) if not self._is_own_name(name)]
+        return _select_environment([*path_names, *map(find_environment_word, texts)])
+
+    def _is_own_name(self, name: str) -> bool:
+        word = find_environment_word(name)
+        return name == self.manifest.name and bool(word) and remove_environment(name, word) != name
+
+    def _has_remote_destination(self) -> bool:
+        """One Argo CD can deploy to the clusters of other environments than its own."""
+        destination = self.spec.get_child("destination")
+        cluster = destination.get_text("name") or destination.get_text("server")
+        return cluster not in ("", LOCAL_CLUSTER_NAME) and not cluster.startswith(LOCAL_CLUSTER_SERVER)
 
     def map_lines_below(self, prefix: str) -> dict[str, Assignment]:
         """Return the winning line of each field below a key, by the rest of its key."""
@@ -96,6 +131,10 @@ class DeployingObject:
             for name, line in layer.assignments.items()
         }
         return Layer(layer.values, assignments)
+
+
+def _select_environment(names: Sequence[str]) -> str:
+    return next((name for name in names if name not in ("", DEFAULT_ENVIRONMENT)), DEFAULT_ENVIRONMENT)
 
 
 def _trace_copied_value(assignment: Assignment, parent_values: Sequence[Setting]) -> Assignment:

@@ -7,14 +7,18 @@ from collections.abc import Iterable, Iterator, Mapping
 from posixpath import basename, dirname, join
 
 from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
-from interlock.core.formats.file_tree import Files, list_folder_files, skim_file
+from interlock.core.formats.file_tree import Files, is_in_folder, list_folder_files, skim_file
 from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
     SHARED_NAMES,
+    find_declared_environment,
+    find_environment_word,
+    name_file_environment,
     split_environment,
 )
 from interlock.tools.rendering.basis.model import Target
 from interlock.tools.rendering.kubernetes.charts import INCLUDE_CRDS, list_chart_paths
+from interlock.tools.rendering.kubernetes.declared_releases import iter_declared_releases
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import find_helmfile_targets
 from interlock.tools.rendering.kubernetes.kustomizations import collect_kustomization_files
@@ -37,8 +41,12 @@ def find_kubernetes_targets(files: Files) -> list[Target]:
     overlays += _iter_manifest_folders(files, plain_paths, used_paths)
     targets: list[Target] = [overlay.add_charts(files) for overlay in overlays]
     targets += find_helmfile_targets(files)
-    chart_paths = [path for path in plain_paths if basename(path) == CHART_FILE_NAME]
-    values_paths = _map_values_files(files, plain_paths)
+    declared_releases = list(iter_declared_releases(files))
+    targets += declared_releases
+    declared_paths = {path for release in declared_releases for path in release.paths}
+    other_paths = [path for path in plain_paths if path not in declared_paths]
+    chart_paths = [path for path in other_paths if basename(path) == CHART_FILE_NAME]
+    values_paths = _map_values_files(files, other_paths)
     is_only_chart = sum(basename(path) == CHART_FILE_NAME for path in files) == 1
     for path in chart_paths:
         if not skim_file(files, path, _is_library_chart):
@@ -127,12 +135,16 @@ def _iter_chart_releases(
         related_paths |= values_paths.get(basename(folder), set())
     if is_only_chart:
         related_paths.update(path for path in all_paths if "values" in path)
+    folder_environment, unit = split_environment(folder)
     layers: dict[str, list[str]] = {}
     for path in sorted(related_paths):
-        layers.setdefault(_name_values_environment(path.removeprefix(join(folder, ""))), []).append(path)
+        name = find_declared_environment(path) or _name_values_environment(
+            path.removeprefix(join(folder, ""))
+        )
+        if is_in_folder(path, folder) or not _are_different_environments(name, folder_environment):
+            layers.setdefault(name, []).append(path)
     layers.pop(DEFAULT_ENVIRONMENT, None)
     shared_layers = [path for name in sorted(SHARED_NAMES) for path in layers.pop(name, [])]
-    folder_environment, unit = split_environment(folder)
     chart_paths = list_chart_paths(files, folder)
     for environment, paths in (layers or {folder_environment: []}).items():
         for own_layers in [[path] for path in paths] or [[]]:
@@ -152,8 +164,14 @@ def _iter_chart_releases(
 def _name_values_environment(path: str) -> str:
     if match := _VALUES_FILE_PATTERN.fullmatch(basename(path)):
         return match[1] or match[2]
-    stem = path.rpartition(".")[0]
-    return basename(stem) if basename(dirname(path)) == "values" else split_environment(stem)[0]
+    if basename(dirname(path)) == "values":
+        return basename(path).rpartition(".")[0]
+    return name_file_environment(path)
+
+
+def _are_different_environments(first: str, second: str) -> bool:
+    words = {find_environment_word(first), find_environment_word(second)}
+    return len(words) > 1 and "" not in words
 
 
 def _is_component(_path: str, content: bytes) -> bool:

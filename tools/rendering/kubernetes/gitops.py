@@ -95,7 +95,7 @@ def _iter_children(
             yield from iter_application_targets(files, owner)
         elif (manifest.api_group, manifest.kind) == ("argoproj.io", "ApplicationSet"):
             for application in iter_generated_applications(files, owner):
-                yield from _iter_children(files, application, ())
+                yield from map(application.annotate_child, _iter_children(files, application, ()))
     except BadInput as error:
         environment, unit = owner.name_child()
         yield FailedTarget(
@@ -107,4 +107,5 @@ def _iter_children(
             reason=error.message,
             is_unsupported=isinstance(error, Unsupported),
             definition=owner.spec.raw,
+            application_set=manifest.name if manifest.kind == "ApplicationSet" else "",
         )

@@ -24,7 +24,7 @@ from interlock.core.hcl.expressions import (
     evaluate_expression,
     list_argument_nodes,
 )
-from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, split_environment
+from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT, split_usual_environment
 from interlock.tools.rendering.basis.layers import decode_file
 from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
 from interlock.tools.rendering.terraform.console import (
@@ -152,14 +152,14 @@ def _format_static_value(value: Value, function: str = "") -> str:
 def _assume_environment_variable(scope: ConfigScope, name: str, _default: Value = None) -> Value:
     if not ENVIRONMENT_VARIABLE_PATTERN.fullmatch(name):
         return Unknown(name)
-    environment, _ = split_unit_environment(dirname(scope.unit).lstrip("/"))
+    environment, _ = _split_unit_environment(dirname(scope.unit).lstrip("/"))
     return Unknown(name) if environment == DEFAULT_ENVIRONMENT else environment
 
 
 @lru_cache(maxsize=8192)
-def split_unit_environment(folder: str) -> tuple[str, str]:
-    """Remember `split_environment`, which every `get_env` of a unit needs."""
-    return split_environment(folder)
+def _split_unit_environment(folder: str) -> tuple[str, str]:
+    """Remember `split_usual_environment`, which every `get_env` of a unit needs."""
+    return split_usual_environment(folder)
 
 
 @lru_cache(maxsize=64)

@@ -34,7 +34,7 @@ from interlock.tools.values.lookup.units import (
     iter_comparisons,
     list_units,
 )
-from interlock.tools.values.lookup.words import Words, fold_text
+from interlock.tools.values.lookup.words import Words, fold_text, split_compound_names
 from interlock.tools.values.report import ValuesReport, iter_report_lines, iter_row_lines
 
 _MAX_CHARS = 12_000
@@ -67,11 +67,22 @@ def _describe_unsearched_paths(trees: Sequence[Tree]) -> list[str]:
     return [f"not searched: {join_first_names(descriptions)}"] if descriptions else []
 
 
+def _list_contents(tree: Tree) -> list[bytes]:
+    files = tree.evaluator.files
+    return [f"{tree.name} {' '.join(files)}".encode(), *files.values()]
+
+
+def _quote_words(words: Sequence[str]) -> str:
+    return " or ".join(f"`{word}`" for word in words)
+
+
 class _Lookup:
     def __init__(self, args: IacValuesArgs, trees: Sequence[Tree]) -> None:
         self._args = args
         self._setting = Words(args.setting)
         self._where = Words(args.where)
+        self._where_parts = Words(split_compound_names(args.where))
+        self._trees = trees
         self._deadline = time.monotonic() + args.seconds
         matching_trees = [tree for tree in trees if self._can_tree_match(tree)]
         self._units = [
@@ -111,7 +122,7 @@ class _Lookup:
         self.limits += summarize_notes(parents, set())
 
     def compare_settings(self, live_reader: LiveReader) -> None:
-        units = [unit for unit in self._units if can_unit_match(unit, self._setting, self._where)]
+        units = list(filter(self._can_unit_match, self._units))
         units = drop_stand_ins(units)
         units.sort(key=lambda unit: (not unit.is_deployed, not self._where.matches_text(unit.name)))
         self.report.mode = "values"
@@ -122,6 +133,7 @@ class _Lookup:
             units = [unit for unit in units if unit.is_deployed and len(unit.targets) > 1]
         evaluate_units(units, self._deadline)
         comparisons = [row for unit in units for row in iter_comparisons(unit, self._setting, self._where)]
+        matched_count = len(comparisons)
         if self._args.differences:
             comparisons = self._select_differences(comparisons)
         groups = group_copies(sorted(comparisons, key=self._rank_comparison))
@@ -134,15 +146,50 @@ class _Lookup:
         self.limits += (
             summarize_notes(units, {comparison.unit for comparison in comparisons}) + live_reader.notes
         )
+        if not matched_count:
+            self.limits.append(self._explain_empty_result(units))
         if not groups and not self._args.differences:
             self.limits.append(
                 "only the names of deployed settings were searched; iac_grep searches all text"
             )
 
+    def _explain_empty_result(self, units: Sequence[Unit]) -> str:
+        """Name the first step of the search that left nothing."""
+        if not units:
+            return f"no unit was evaluated: {self._explain_missing_units()}"
+        settings = [
+            setting for unit in units for result in unit.evaluations.values() for setting in result.settings
+        ]
+        names = list({f"{setting.subject}.{setting.key}" for setting in settings})
+        if words := self._setting.list_unmatched_words(names):
+            return f"no setting of the evaluated units has {_quote_words(words)} in its name"
+        places = [f"{unit.label} {target.folder}" for unit in units for target in unit.targets.values()]
+        values = list({str(setting.value) for setting in settings})
+        if words := self._where.list_unmatched_words([*places, *names, *values]):
+            return f"no evaluated unit, object or resource has {_quote_words(words)} in its name"
+        return "no single setting matches all words of `setting` and `where`; use fewer words"
+
+    def _explain_missing_units(self) -> str:
+        texts = [content.decode(errors="replace") for tree in self._trees for content in _list_contents(tree)]
+        words = self._setting.list_unmatched_words(texts) + self._where_parts.list_unmatched_words(texts)
+        if words:
+            return f"no file has {_quote_words(words)}"
+        if not any(map(self._can_tree_match, self._trees)):
+            return "no single repository has all the words; use fewer words"
+        if not self._units:
+            return "no chart, overlay, root or inventory was found; rendering.releases and rendering.roots can declare them"
+        if self._args.differences and any(map(self._can_unit_match, self._units)):
+            return "no unit with these words is deployed in two of the environments"
+        scope = f" in {', '.join(self._args.environments)}" if self._args.environments else ""
+        return f"no unit{scope} has all the words in its own files"
+
+    def _can_unit_match(self, unit: Unit) -> bool:
+        return any(can_unit_match(unit, self._setting, where) for where in (self._where, self._where_parts))
+
     def _can_tree_match(self, tree: Tree) -> bool:
-        files = tree.evaluator.files
-        contents = [f"{tree.name} {' '.join(files)}".encode(), *files.values()]
-        return self._setting.matches_files(contents) and self._where.matches_files(contents)
+        contents = _list_contents(tree)
+        has_place = self._where.matches_files(contents) or self._where_parts.matches_files(contents)
+        return has_place and self._setting.matches_files(contents)
 
     def _rank_comparison(self, comparison: Comparison) -> tuple[bool, ...]:
         """Put exact names first, and what people wrote before what follows from it."""

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import count
+
+from pydantic import JsonValue
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.progress import report_progress
@@ -16,6 +19,9 @@ from interlock.tools.rendering.basis.model import Evaluation, FailedTarget, Sett
 from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
 from interlock.tools.values.lookup.words import Words
 
+_Rows = dict[tuple[str, str], dict[str, Setting]]
+"""The setting in each environment, by subject and key."""
+_NAME_KEY_PATTERN = re.compile(r"name|identifier|bucket|(?!resource_group)\w+_name|name_prefix")
 _WORKERS = 3
 _WHOLLY_UNKNOWN = (COMPUTED, build_placeholder("input"))
 """Such a value can be a map whose entries other environments have under longer keys."""
@@ -135,13 +141,14 @@ def evaluate_units(units: Sequence[Unit], deadline: float) -> None:
 
 def iter_comparisons(unit: Unit, setting: Words, where: Words) -> Iterator[Comparison]:
     """Yield the settings that have the words in their key, or in the name of a value that they are made from."""
-    rows: dict[tuple[str, str], dict[str, Setting]] = {}
+    rows: _Rows = {}
     for environment, evaluation in unit.evaluations.items():
         subjects = _map_neutral_subjects(evaluation, environment)
         for subject in subjects.values():
             unit.subject_environments.setdefault(subject, set()).add(environment)
         for value in evaluation.settings:
             rows.setdefault((subjects[value.subject], value.key), {})[environment] = value
+    resource_names = _map_resource_names(rows)
     place = " ".join([unit.label, *(target.folder or "" for target in unit.targets.values())])
     for (subject, key), settings in rows.items():
         winners = [value.assignments[-1] for value in settings.values() if value.assignments]
@@ -154,9 +161,43 @@ def iter_comparisons(unit: Unit, setting: Words, where: Words) -> Iterator[Compa
         if (
             not is_entry_name
             and any(map(setting.matches_text, names))
-            and where.matches_text(f"{place} {subject} {key}")
+            and where.matches_text(f"{place} {subject} {key} {_join_resource_names(resource_names, subject)}")
         ):
-            yield Comparison(unit, subject, key, settings)
+            yield Comparison(
+                unit, subject, key, settings | _collect_nested_settings(unit, rows, subject, key)
+            )
+
+
+def _map_resource_names(rows: _Rows) -> dict[str, str]:
+    """Return the names that each Terraform resource or module call is given, in all environments."""
+    names: dict[str, str] = {}
+    for (subject, key), settings in rows.items():
+        if "." in subject and " " not in subject and _NAME_KEY_PATTERN.fullmatch(key):
+            values = (str(setting.value) for setting in settings.values() if setting.is_known)
+            names[subject] = " ".join([names.get(subject, ""), *values])
+    return names
+
+
+def _join_resource_names(names: Mapping[str, str], subject: str) -> str:
+    """What is inside a module also goes by the name that the module's call passes."""
+    ends = [index for index, character in enumerate(f"{subject}.") if character == "."]
+    return " ".join(names.get(subject[:end], "") for end in ends)
+
+
+def _collect_nested_settings(unit: Unit, rows: _Rows, subject: str, key: str) -> dict[str, Setting]:
+    """Return the entries below a key, for the environments in which it is no single value."""
+    settings = rows[subject, key]
+    if len(settings) == len(unit.evaluations) or not any(
+        setting.value is None or isinstance(setting.value, list | dict) for setting in settings.values()
+    ):
+        return {}
+    entries: dict[str, dict[str, JsonValue]] = {}
+    for (other_subject, other_key), other_settings in rows.items():
+        if other_subject == subject and other_key.startswith((f"{key}[", f"{key}.")):
+            for environment in other_settings.keys() - settings.keys():
+                entry_key = other_key.removeprefix(key).removeprefix(".")
+                entries.setdefault(environment, {})[entry_key] = other_settings[environment].value
+    return {environment: Setting(subject, key, value) for environment, value in entries.items()}
 
 
 def _map_neutral_subjects(evaluation: Evaluation, environment: str) -> dict[str, str]:

@@ -16,7 +16,13 @@ class Words:
         alternatives = (re.findall(r"\w+", fold_text(part)) for part in re.split("[|,]", text))
         self.alternatives = [words for words in alternatives if words]
         self._patterns = {word: _compile_word(word) for words in self.alternatives for word in words}
+        self._spellings = {fold_text(word): word for word in re.findall(r"[\w-]+", text)}
         self._file_results: dict[tuple[str, bytes], bool] = {}
+
+    def list_unmatched_words(self, texts: Sequence[str]) -> list[str]:
+        """Return the words that no text has, as the question spells them."""
+        words = (word for word, pattern in self._patterns.items() if not any(map(pattern.search, texts)))
+        return [self._spellings.get(word, word) for word in words]
 
     def matches_text(self, text: str) -> bool:
         return not self.alternatives or any(
@@ -41,6 +47,11 @@ class Words:
                 self._patterns[word].search(content.decode(errors="replace"))
             )
         return self._file_results[word, content]
+
+
+def split_compound_names(text: str) -> str:
+    """Separate the parts of a name such as `shop-prod-db`, which code can put together from variables."""
+    return re.sub("[-_]", " ", text)
 
 
 def fold_text(text: str) -> str:
