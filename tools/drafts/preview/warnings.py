@@ -13,7 +13,7 @@ from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN, has_secret_marker
 from interlock.core.text.wording import format_name_list
-from interlock.tools.drafts.editing.files import ChangedFile
+from interlock.tools.drafts.editing.files import ChangedFile, extract_file_text
 from interlock.tools.drafts.preview.comments import changes_only_plain_comments
 from interlock.tools.drafts.preview.inert_files import (
     is_chart_lock,
@@ -33,6 +33,7 @@ from interlock.tools.rendering.kubernetes.deployment import UNKNOWN_CLUSTER_NOTE
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
+from interlock.tools.rendering.kubernetes.packed_charts import is_packed_chart
 from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES
 from interlock.tools.rendering.terraform.roots import TerraformRoot
 
@@ -234,6 +235,8 @@ def list_readers(file: ChangedFile, units: Sequence[UnitComparison]) -> list[Uni
 
 def _describe_hidden_change(file: ChangedFile) -> str:
     """Say which part of a file's change the rendered objects cannot show. Return '' if there is none."""
+    if is_packed_chart(file.path) and (file.after is None or extract_file_text(file.path, file.after)):
+        return ""
     diff = file.build_diff(context=0).diff
     content = file.after or file.before or b""
     has_hidden_kind = re.search(rb"(?m)^kind: *(?:CustomResourceDefinition|Secret)\b", content)

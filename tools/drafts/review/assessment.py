@@ -31,6 +31,7 @@ from interlock.tools.drafts.review.rendered_objects import (
 from interlock.tools.drafts.review.terraform import list_terraform_findings
 from interlock.tools.drafts.review.terraform_code import iter_code_findings
 from interlock.tools.rendering.basis.unknowns import (
+    COMPUTED,
     UNKNOWN_HASH_SUFFIX,
     build_placeholder,
     format_placeholders,
@@ -89,7 +90,8 @@ def assess_units(
         findings += [
             _drop_unknown_hash(finding)
             for finding in assessment.findings
-            if finding.rule != "removed" or finding.subject not in superseded_subjects
+            if (finding.rule != "removed" or finding.subject not in superseded_subjects)
+            and not _is_about_new_job(finding)
         ]
         namespaces.update(assessment.namespaces)
     findings = [finding.model_copy(update={"text": _restore_addresses(finding.text)}) for finding in findings]
@@ -131,6 +133,12 @@ def _collect_superseded_subjects(change: ClusterChange) -> set[str]:
         and (ref.kind, ref.namespace, remove_name_hash(ref.name).removesuffix(UNKNOWN_HASH_SUFFIX))
         in new_names
     }
+
+
+def _is_about_new_job(finding: ChangeFinding) -> bool:
+    """A Job whose name is random, or counts the upgrades, is created anew each time."""
+    is_job = finding.subject.startswith("Job ")
+    return finding.rule == "immutable" and is_job and finding.subject.endswith(COMPUTED)
 
 
 def _drop_unknown_hash(finding: ChangeFinding) -> ChangeFinding:
