@@ -68,7 +68,7 @@ def _iter_unit_namespaces(unit: UnitComparison) -> Iterator[str]:
         yield from unit.unrendered_namespaces
         yield from (target.namespace for target in (unit.pair.before, unit.pair.after) if target)
     # The unit of a manifest that no target renders has no gap of its own.
-    if any(iter_changed_deployers(unit.differences, unit.before, unit.after)):
+    if any(iter_changed_deployers(unit.differences, unit.before, unit.after, followed_subjects=())):
         yield ""
     old_documents = {subject: manifest.document for subject, manifest in unit.before.manifests.items()}
     new_documents = {subject: manifest.document for subject, manifest in unit.after.manifests.items()}
