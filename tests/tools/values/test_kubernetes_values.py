@@ -141,6 +141,7 @@ def test_an_application_set_gives_each_element_its_application():
 kind: ApplicationSet
 metadata: {name: web}
 spec:
+  goTemplate: true
   generators:
     - matrix:
         generators:
