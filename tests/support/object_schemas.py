@@ -25,7 +25,8 @@ _SCALAR_TYPES = {
 # The models call a quantity `str`, and both free content and a number-or-name `object`.
 _QUANTITY_FIELDS = {
     "allocatable", "averageValue", "capacity", "default", "defaultRequest", "divisor", "hard", "limits", "max",
-    "maxLimitRequestRatio", "min", "overhead", "podFixed", "requests", "sizeLimit",
+    "maxLimitRequestRatio", "min", "overhead", "podFixed", "requests", "sizeLimit", "step", "validValues",
+    "maximumVolumeSize",
 }  # fmt: skip
 _QUANTITY_VALUE_TYPES = re.compile(r"MetricTarget|Counter$|Capacity|DeviceRequest|HPAScalingRules")
 _INT_OR_STRING_FIELDS = {"maxSurge", "maxUnavailable", "minAvailable", "port", "targetPort"}
@@ -75,6 +76,8 @@ def _map_fields(type_name):
 
 
 def _convert_type(owner, field, text):
+    if field == "requests" and text.lower() == "list[str]":
+        return "[str]"
     if match := re.fullmatch(r"(?i:list)\[(.*)\]", text):
         return f"[{_convert_type(owner, field, match[1])}]"
     if match := re.fullmatch(r"(?i:dict)[\[(]str, (.*)[\])]", text):

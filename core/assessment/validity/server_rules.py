@@ -1,6 +1,6 @@
 """The API server's most common rules beyond the schema, by the type that they apply to.
 
-`checks/objects.py` has those that also judge direct edits: selectors, mounts and the units of resources.
+`checks/` has those that also judge direct edits: selectors, mounts, resources and autoscalers.
 """
 
 from __future__ import annotations
@@ -22,7 +22,6 @@ from interlock.core.assessment.validity.names import (
     iter_repetitions,
 )
 from interlock.core.assessment.validity.schemas import Rule
-from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.formats.image_names import parse_image_reference, split_image_name
 from interlock.core.formats.json_view import JsonView
 
@@ -60,15 +59,6 @@ def _iter_image_faults(container: JsonView) -> Iterator[ObjectFault]:
         return
     fault = ObjectFault.from_value("image", image, "that is not a valid image reference")
     yield replace(fault, is_omission=image.endswith(":") or image.startswith("/"))
-
-
-def _iter_resource_faults(resources: JsonView) -> Iterator[ObjectFault]:
-    for name, request in resources.get_child("requests").raw.items():
-        limit = resources.get_value("limits", name)
-        request_amount = parse_quantity(request)
-        limit_amount = parse_quantity(limit)
-        if request_amount is not None and limit_amount is not None and request_amount > limit_amount:
-            yield ObjectFault.from_value(f"requests.{name}", request, f"its limit is only {limit}")
 
 
 def _iter_variable_faults(variable: JsonView) -> Iterator[ObjectFault]:
@@ -138,13 +128,6 @@ def _iter_budget_faults(spec: JsonView) -> Iterator[ObjectFault]:
         yield ObjectFault("minAvailable", "cannot be set together with maxUnavailable")
 
 
-def _iter_autoscaler_faults(spec: JsonView) -> Iterator[ObjectFault]:
-    minimum = spec.get_int("minReplicas")
-    maximum = spec.get_int("maxReplicas")
-    if minimum and maximum and minimum > maximum:
-        yield ObjectFault.from_value("minReplicas", minimum, f"maxReplicas is only {maximum}")
-
-
 def _iter_host_faults(rule: JsonView) -> Iterator[ObjectFault]:
     yield from HOST_NAME.iter_faults("host", rule.get_value("host"))
 
@@ -176,7 +159,6 @@ SERVER_RULES: dict[str, Rule] = {
     "V1EnvVar": _iter_variable_faults,
     "V1HTTPGetAction": partial(_iter_port_name_faults, "port"),
     "V1HTTPIngressPath": _iter_path_faults,
-    "V1HorizontalPodAutoscalerSpec": _iter_autoscaler_faults,
     "V1IngressRule": _iter_host_faults,
     "V1JobSpec": _iter_job_faults,
     "V1LabelSelector": partial(iter_label_faults, field="matchLabels"),
@@ -184,12 +166,10 @@ SERVER_RULES: dict[str, Rule] = {
     "V1PodDisruptionBudgetSpec": _iter_budget_faults,
     "V1PodSpec": _iter_pod_faults,
     "V1Probe": _iter_probe_faults,
-    "V1ResourceRequirements": _iter_resource_faults,
     "V1Secret": _iter_data_faults,
     "V1ServicePort": _iter_service_port_faults,
     "V1ServiceSpec": _iter_service_faults,
     "V1StatefulSetSpec": _iter_workload_faults,
     "V1TCPSocketAction": partial(_iter_port_name_faults, "port"),
     "V1Volume": _iter_volume_faults,
-    "V2HorizontalPodAutoscalerSpec": _iter_autoscaler_faults,
 }

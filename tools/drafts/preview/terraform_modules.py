@@ -13,6 +13,7 @@ from interlock.tools.rendering.basis.model import Evaluation, Setting
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.terraform.module import ModuleEvaluation, RemoteCall
 from interlock.tools.rendering.terraform.remote_modules import RemoteModule
+from interlock.tools.rendering.terraform.translation import REPETITION_KEYS
 
 _MAX_CALLS = 30
 _UNIT_SOURCE = "terraform source"
@@ -76,19 +77,61 @@ class ModuleComparison:
             self.has_new_code = True
 
 
-def drop_empty_blocks(
+def select_instance_differences(
     differences: Sequence[Difference], before: Evaluation, after: Evaluation
 ) -> list[Difference]:
-    """A block without instances is neither added nor removed. Inside a fetched module, its count is no news either."""
-    empty_subjects = _collect_empty_blocks(before.settings) ^ _collect_empty_blocks(after.settings)
+    """Leave out the additions and removals that no instance is known to undergo.
+
+    In the repository's own code, the `count` of a block without instances still shows.
+    """
     one_sided_subjects = {difference.subject for difference in differences if not difference.key}
+    empty_subjects = _collect_empty_blocks((*before.settings, *after.settings)) & one_sided_subjects
     fetched_prefixes = (*_get_calls(before), *_get_calls(after))
-    return [
+    quiet_subjects = {
+        subject
+        for subject in one_sided_subjects
+        if subject.startswith(fetched_prefixes) and (subject in empty_subjects or _is_lookup(subject))
+    }
+    quiet_subjects |= _collect_uncertain_instances(one_sided_subjects, before, after)
+    repeated_subjects = {
+        subject.rpartition("[")[0] for subject in one_sided_subjects if subject.endswith("]")
+    }
+    empty_subjects.update(subject for subject in repeated_subjects if subject.startswith(fetched_prefixes))
+    selection = [
         difference
         for difference in differences
-        if difference.subject not in empty_subjects & one_sided_subjects
-        or (difference.key and not difference.subject.startswith(fetched_prefixes))
+        if difference.subject not in quiet_subjects
+        and (difference.key or difference.subject not in empty_subjects)
+        and not (difference.subject.startswith(fetched_prefixes) and _changes_only_type(difference))
     ]
+    # What a call does comes before its arguments.
+    return sorted(
+        selection,
+        key=lambda entry: (
+            f"{entry.subject}." in fetched_prefixes and entry.key not in ("", "source", "version")
+        ),
+    )
+
+
+def _changes_only_type(difference: Difference) -> bool:
+    """Terraform converts "1" and 1 to the type of the argument."""
+    return f'"{difference.before}"' == difference.after or f'"{difference.after}"' == difference.before
+
+
+def _collect_uncertain_instances(subjects: set[str], before: Evaluation, after: Evaluation) -> set[str]:
+    """Return the subjects in a block that both sides have, and whose instances only one side knows."""
+    if not any("[*]" in subject for subject in subjects):
+        return set()
+    old_subjects = {setting.subject for setting in before.settings}
+    new_subjects = {setting.subject for setting in after.settings}
+    blocks = (subject.removesuffix("[*]") for subject in subjects if subject.endswith("[*]"))
+    prefixes = tuple(f"{block}[" for block in blocks if block in old_subjects and block in new_subjects)
+    return {subject for subject in subjects if subject.startswith(prefixes)}
+
+
+def _is_lookup(subject: str) -> bool:
+    address = get_block_address(subject)
+    return address.startswith("data.") and "policy" not in address.split(".")[1]
 
 
 def _collect_empty_blocks(settings: Iterable[Setting]) -> set[str]:
@@ -111,14 +154,21 @@ def _evaluate_call(evaluator: Evaluator, call: RemoteCall | None) -> Evaluation:
     return evaluator.evaluate_target(RemoteModule.from_call(call)) if call else Evaluation()
 
 
+def _is_deployed(setting: Setting, module: ModuleEvaluation) -> bool:
+    """Variables, locals, outputs and the arguments of a local call only lead to resources. Null sets nothing."""
+    address = get_block_address(setting.subject)
+    if setting.value is None or is_input(setting.subject) or address.startswith("output."):
+        return False
+    if address.startswith("module.") and f"{setting.subject}." not in module.remote_calls:
+        return setting.key in REPETITION_KEYS
+    return True
+
+
 def _join_module(evaluation: Evaluation, module: Evaluation) -> Evaluation:
-    """Take the module's resources and calls. Its variables, locals and outputs deploy nothing."""
     if not isinstance(evaluation, ModuleEvaluation) or not isinstance(module, ModuleEvaluation):
         return evaluation
     settings = (
-        replace(setting, assignments=())
-        for setting in module.settings
-        if not is_input(setting.subject) and not get_block_address(setting.subject).startswith("output.")
+        replace(setting, assignments=()) for setting in module.settings if _is_deployed(setting, module)
     )
     return replace(
         evaluation,

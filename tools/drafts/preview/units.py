@@ -13,7 +13,7 @@ from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import changes_only_prose
 from interlock.tools.drafts.preview.differences import compare_evaluations, is_input, select_unevaluated_code
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree, TargetPair
-from interlock.tools.drafts.preview.terraform_modules import ModuleComparison, drop_empty_blocks
+from interlock.tools.drafts.preview.terraform_modules import ModuleComparison, select_instance_differences
 from interlock.tools.drafts.preview.unread_values import ProbedRelease, UnreadValue, iter_unread_values
 from interlock.tools.drafts.preview.unrendered_branches import ReleaseInputs, describe_changed_branches
 from interlock.tools.drafts.preview.unrendered_charts import (
@@ -238,7 +238,7 @@ def _compare_terraform(
     unit.moves = list(iter_moves(tree.head.files, unit.pair.after.paths if unit.pair.after else ()))
     if isinstance(unit.after, ModuleEvaluation):
         unit.moves += unit.after.moves
-    unit.differences = drop_empty_blocks(unit.differences, unit.before, unit.after)
+    unit.differences = select_instance_differences(unit.differences, unit.before, unit.after)
     _select_terraform_differences(unit, code_differences)
     subjects = modules.drop_known_calls(iter_changed_modules(unit.differences, unit.pair.target))
     unit.gap = unit.gap or format_unrendered_note(subjects) or _describe_loaded_files(tree.head.files, unit)

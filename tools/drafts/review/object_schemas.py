@@ -96,8 +96,7 @@ class _ObjectChecker:
             for fault in self._list_faults(manifest, live)
             if not _is_found_elsewhere(manifest.kind, fault)
         ]
-        if old_manifest is None and _may_lack_inputs(unit):
-            faults = [fault for fault in faults if not fault.is_omission]
+        faults = [fault for fault in faults if not _may_be_completed(unit, fault)]
         if not faults:
             return []
         if old_manifest:
@@ -135,6 +134,8 @@ def _is_found_elsewhere(kind: str, fault: ObjectFault) -> bool:
     return bool(is_container_field) and fault.problem in (NEEDS_QUOTES, NEEDS_QUANTITY)
 
 
-def _may_lack_inputs(unit: UnitComparison) -> bool:
-    """A pipeline may give a chart more values, and a file that nothing renders may be a patch."""
-    return unit.tree is None or (unit.pair.before is None and unit.pair.target.deployer == "helm")
+def _may_be_completed(unit: UnitComparison, fault: ObjectFault) -> bool:
+    """A file that nothing renders may be a patch or a base, and a pipeline may give a new chart more values."""
+    if unit.tree is None:
+        return fault.is_omission or fault.field in ("metadata.name", "metadata.namespace")
+    return fault.is_omission and unit.pair.before is None and unit.pair.target.deployer == "helm"

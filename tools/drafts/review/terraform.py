@@ -94,7 +94,7 @@ def _iter_argument_findings(unit: UnitComparison) -> Iterator[ChangeFinding]:
     for address in old_resources | new_resources:
         before = old_resources.get(address, {})
         after = new_resources.get(address, {})
-        if before == after:
+        if before == after or _is_rendered_upgrade(unit, address):
             continue
         is_moved_here = address in move_targets or _is_named(address, hidden_move_targets)
         if not (before and after) and _may_have_no_instances(unit, address):
@@ -113,6 +113,19 @@ def _iter_implied_moves(
         for target in (f"{address}[0]", address.removesuffix("[0]")):
             if target in new_resources and not get_block_address(address).startswith("module."):
                 yield address, target
+
+
+def _is_rendered_upgrade(unit: UnitComparison, address: str) -> bool:
+    """A new version can rename its variables, so its resources are judged instead of the call's arguments."""
+    requests = set()
+    for side in (unit.before, unit.after):
+        if not isinstance(side, ModuleEvaluation):
+            return False
+        call = side.remote_calls.get(f"{address}.")
+        if call is None or call.request not in side.fetched_modules:
+            return False
+        requests.add(call.request)
+    return len(requests) == 2
 
 
 def _may_have_no_instances(unit: UnitComparison, address: str) -> bool:

@@ -147,7 +147,7 @@ class _ModuleInstance:
         variable = self._code.variables[name][1]
         inputs = self._inputs[name]
         expression = inputs[-1].expression
-        if "[*]" in self._prefix or not is_known(expression):
+        if "[*]" in self._prefix or inputs[-1].unknown_paths or not is_known(expression):
             return False
         if self._prefix:
             return True
@@ -156,8 +156,8 @@ class _ModuleInstance:
         return not self._run.has_text_inputs or is_same_as_text(variable, expression)
 
     def _iter_settings(self, translation: Translation, values: dict[str, JsonValue]) -> Iterator[Setting]:
-        for name in translation.console_input.declarations:
-            yield from self._iter_variable_settings(name, values[f"var.{name}"])
+        for name, reference in translation.variable_references.items():
+            yield from self._iter_variable_settings(name, values[reference])
         for name, local in self._code.locals.items():
             for setting in self._iter_argument_settings("local", name, local, values[f"local.{name}"]):
                 self._traces[f"local.{setting.key}"] = setting.assignments

@@ -36,7 +36,8 @@ class Translation:
     """The console input for one instance of a module.
 
     `references` names the local of each argument by address and key. `instance_references` names the local
-    with the instance keys of each repeated block. `conditions` has the validations of each variable by their local.
+    with the instance keys of each repeated block. `variable_references` names the value of each used variable.
+    `conditions` has the validations of each variable by their local.
     """
 
     def __init__(
@@ -55,6 +56,7 @@ class Translation:
         self.console_input = ConsoleInput()
         self.used_outputs: set[str] = set()
         self.references: dict[tuple[str, str], str] = {}
+        self.variable_references: dict[str, str] = {}
         self.instance_references: dict[str, str] = {}
         for name, local in code.locals.items():
             self.console_input.locals[name] = self._rewrite(local.node)
@@ -117,7 +119,7 @@ class Translation:
     def _replace_reference(self, steps: list[str]) -> str | None:
         if steps[0] == "var" and steps[1] in self._code.variables:
             self._declare_variable(steps[1])
-            return None
+            return ".".join([self.variable_references[steps[1]], *steps[2:]])
         if steps[0] == "local" and steps[1] in self._code.locals:
             return None
         if steps[0] == "module":
@@ -143,6 +145,7 @@ class Translation:
     def _declare_variable(self, name: str) -> None:
         attributes = self._code.variables[name][1].attributes
         inputs = self._inputs[name]
+        self.variable_references[name] = f"var.{name}"
         if is_sensitive(self._code, name) or not inputs or not inputs[-1].expression:
             self.console_input.declarations[name] = ""
             return
@@ -151,6 +154,8 @@ class Translation:
             f"{key} = {read_node_text(attributes[key].expression)}" for key in keys
         )
         self.console_input.values[name] = inputs[-1].expression
+        if unknown_paths := inputs[-1].unknown_paths:
+            self.variable_references[name] = self._define_local(_format_overlay(f"var.{name}", unknown_paths))
 
     def _replace_call(self, name: str, call: Node, bound_names: Collection[str]) -> str | None:
         if not IMPURE_FUNCTION_PATTERN.fullmatch(name):
@@ -199,6 +204,18 @@ def depends_on_instance(argument: Argument) -> bool:
     return argument.key not in REPETITION_KEYS and any(
         re.search(r"\b(?:each|count)[.\[]", read_node_text(node)) for node in nodes
     )
+
+
+def _format_overlay(expression: str, unknown_paths: Sequence[tuple[str, ...]]) -> str:
+    """Make entries of a variable unknown, after Terraform has converted it and filled in its defaults."""
+    if () in unknown_paths:
+        return UNKNOWN_REFERENCE
+    entries = []
+    for key in dict.fromkeys(path[0] for path in unknown_paths):
+        quoted_key = format_hcl_value(key)
+        inner_paths = [path[1:] for path in unknown_paths if path[0] == key]
+        entries.append(f"{quoted_key} = {_format_overlay(f'{expression}[{quoted_key}]', inner_paths)}")
+    return f"merge({expression}, {{{', '.join(entries)}}})"
 
 
 def _format_iteration(collection: str) -> str:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.core.formats.placeholders import is_known
 from interlock.core.hcl import terraform_files
 from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.basis.layers import build_layer
@@ -29,11 +30,15 @@ ANY_VARIABLE = "*"
 
 @dataclass(frozen=True)
 class VariableInput:
-    """One value for a variable. `expression` is its HCL text, or '' if it is unknown."""
+    """One value for a variable. `expression` is its HCL text, or '' if it is unknown.
+
+    In a mapping that is known in part, the entries at `unknown_paths` are written as null.
+    """
 
     name: str
     expression: str = ""
     assignments: tuple[Assignment, ...] = ()
+    unknown_paths: tuple[tuple[str, ...], ...] = ()
 
     @classmethod
     def from_literal(cls, name: str, path: str, node: Node) -> VariableInput:
@@ -41,8 +46,24 @@ class VariableInput:
 
     @classmethod
     def from_value(cls, name: str, value: JsonValue, assignments: tuple[Assignment, ...]) -> VariableInput:
-        expression = format_hcl_value(value)
-        return cls(name, "" if COMPUTED in expression else expression, assignments)
+        unknown_paths: list[tuple[str, ...]] = []
+        known_part = _blank_unknown_entries(value, (), unknown_paths)
+        if () in unknown_paths:
+            return cls(name, "", assignments)
+        return cls(name, format_hcl_value(known_part), assignments, tuple(unknown_paths))
+
+
+def _blank_unknown_entries(
+    value: JsonValue, path: tuple[str, ...], unknown_paths: list[tuple[str, ...]]
+) -> JsonValue:
+    if COMPUTED not in str(value):
+        return value
+    if isinstance(value, dict) and is_known(list(value)):
+        return {
+            key: _blank_unknown_entries(child, (*path, key), unknown_paths) for key, child in value.items()
+        }
+    unknown_paths.append(path)
+    return None
 
 
 def locate_leaves(name: str, value: JsonValue, path: str, node: Node) -> tuple[Assignment, ...]:
