@@ -104,7 +104,9 @@ def open_knowledge_base(
     )
     # Without the database the marker key is random, so no other process could use what this one stores.
     options = replace(options, read_only=isinstance(store, UnavailableStore))
-    setups = EvaluationSetups(settings, environment or {}, cache_dir, audit, can_fetch=replay is None)
+    setups = EvaluationSetups(
+        settings, environment or {}, cache_dir, audit, redactor, can_fetch=replay is None
+    )
     options = replace(options, setups=setups)
     return KnowledgeBase(
         [

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from interlock.core.audit.log import AuditLog
     from interlock.core.formats.file_tree import Files
+    from interlock.core.redaction import Redactor
     from interlock.core.settings import Settings
     from interlock.tools.rendering.basis.setup import EvaluationSetup
     from interlock.tools.upstream.fetcher import PackageFetcher
@@ -25,6 +26,7 @@ class EvaluationSetups:
     environment: Mapping[str, str]
     cache_dir: Path
     audit: AuditLog | None = None
+    redactor: Redactor | None = None
     can_fetch: bool = True
     timer: Callable[[], float] = time.time
 
@@ -49,6 +51,12 @@ class EvaluationSetups:
 
         return list_missing_prefixes(files, self._fetcher.module_settings, own_urls)
 
+    def _record_fetch(self, fields: Mapping[str, str]) -> None:
+        """The code wrote the address, and it may hold a token."""
+        if self.audit and self.redactor:
+            body = {name: self.redactor.clean_text(text) for name, text in fields.items()}
+            self.audit.note("upstream.fetched", body)
+
     @cached_property
     def _fetcher(self) -> PackageFetcher:
         from interlock.tools.terraform.modules.sources import list_module_prefixes
@@ -61,6 +69,6 @@ class EvaluationSetups:
             self.environment,
             self.cache_dir,
             module_prefixes=list_module_prefixes(self.settings.get_section(TerraformSettings).module_sources),
-            record_fetch=lambda fields: self.audit and self.audit.note("upstream.fetched", fields),
+            record_fetch=self._record_fetch,
             timer=self.timer,
         )

@@ -15,7 +15,6 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
 from posixpath import join
-from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput, InterlockError, NotServed, Unreachable
 from interlock.core.evidence.gaps import TimedOut, dismiss_failed_read
@@ -37,15 +36,12 @@ from interlock.tools.upstream.packages import (
 from interlock.tools.upstream.routes import Route, require_route
 from interlock.tools.upstream.settings import UpstreamPrefix, UpstreamSettings
 
-if TYPE_CHECKING:
-    from pydantic import JsonValue
-
 MOVING_SECONDS = 300.0
 PINNED_SECONDS = 86_400.0
 OUTAGE_SECONDS = 120.0
 _UNREACHABLE_HINT = "let this machine reach it, or set upstream.mirror or upstream.proxy"
 
-RecordFetch = Callable[[Mapping[str, "JsonValue"]], object]
+RecordFetch = Callable[[Mapping[str, str]], object]
 
 
 class VersionMoved(BadInput):

@@ -22,7 +22,7 @@ _SHORT_COMMIT_PATTERN = re.compile(r"[0-9a-f]{4,39}")
 _PINNED_TAG_PATTERN = re.compile(r"[0-9][._-]?[0-9]")
 """Publishers move tags such as `v1` and `stable` on purpose."""
 _MEDIA_SUFFIXES = (".png", ".gif", ".jpg", ".jpeg", ".svg", ".webp", ".mp4", ".mov", ".pdf", ".psd")
-_MAX_MEDIA_BYTES = 50_000
+_MANUAL_FOLDERS = frozenset({"docs", "doc", "site", "website"})
 _MAX_FILE_BYTES = 16_000_000
 _REDIRECT_PATTERN = re.compile(r"returned error: 30[0-9]")
 _NO_CONNECTION_PATTERN = re.compile(r"(?i)could not resolve|failed to connect|connect to host|timed out")
@@ -113,4 +113,6 @@ def _build_remote(lookup: Lookup, route: Route) -> clone.Remote:
 
 
 def _is_file_wanted(path: str, size: int) -> bool:
-    return size <= (_MAX_MEDIA_BYTES if path.lower().endswith(_MEDIA_SUFFIXES) else _MAX_FILE_BYTES)
+    """The pictures of a manual can be most of a repository, and no renderer reads them."""
+    is_picture = path.lower().endswith(_MEDIA_SUFFIXES) and not _MANUAL_FOLDERS.isdisjoint(path.split("/"))
+    return size <= _MAX_FILE_BYTES and not is_picture

@@ -20,7 +20,9 @@ from interlock.tools.upstream.settings import UpstreamSettings
 
 _HCL_SUFFIXES = (".tf", ".tofu", ".hcl")
 _YAML_SUFFIXES = (".yaml", ".yml", ".gotmpl", "Kustomization")
-_FIELD_PATTERN = re.compile(r"(?m)^[ -]*(repoURL|url|repository|repo|chart): +[\"']?([^\s\"']+)")
+_FIELD_PATTERN = re.compile(r"(?m)^[ -]*(url|repository|repo|chart): +[\"']?([^\s\"']+)")
+_ARGO_SOURCE_PATTERN = re.compile(r"repoURL[\"']?:? +[\"']?([^\s\"',]+)")
+"""It also finds the key in flow style, and in the `dict` of a template."""
 _LIST_ENTRY_PATTERN = re.compile(r"(?m)^ *- +[\"']?((?:https://|ssh://|git@|git::|github\.com/)[^\s\"']+)")
 _FLUX_SOURCE_PATTERN = re.compile(r"(?m)^ *kind: +[\"']?(?:Helm|OCI|Git)Repository\b")
 _TOP_LEVEL_KEY_PATTERN = re.compile(r"(?m)^(?=[A-Za-z])")
@@ -31,7 +33,11 @@ _LOCAL_HOST_PATTERN = re.compile(r"[0-9.]+|[^.]+|.*\.(?:svc|local|localhost)")
 
 
 def can_name_packages(path: str) -> bool:
-    return path.endswith((*_HCL_SUFFIXES, *_YAML_SUFFIXES)) and ".terraform/" not in path
+    return (
+        path.endswith((*_HCL_SUFFIXES, *_YAML_SUFFIXES))
+        and ".terraform/" not in path
+        and not path.endswith(".tflint.hcl")
+    )
 
 
 def list_missing_prefixes(
@@ -65,7 +71,7 @@ def _iter_urls(path: str, text: str) -> Iterator[str]:
     elif "helmfile" in path or "\nreleases:" in text:
         yield from _list_values(_select_blocks(text, "repositories"), "url")
         yield from (url for url in _list_values(text, "chart") if "://" in url)
-    yield from _list_values(text, "repoURL")
+    yield from _ARGO_SOURCE_PATTERN.findall(text)
     for document in text.split("\n---") if "source.toolkit.fluxcd.io" in text else ():
         if (
             _FLUX_SOURCE_PATTERN.search(document)

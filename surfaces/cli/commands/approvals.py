@@ -82,18 +82,19 @@ def _open_approvals_app(settings: Settings, serve_settings: ServeSettings) -> It
         for message, hint in iter_unshared_key_warnings(settings, store):
             logging.getLogger("interlock.service").warning(message, extra={"hint": hint})
         audit = open_audit_log(settings, store, clock, directory)
+        redactor = Redactor(
+            own_secrets=[
+                *list_forge_secrets(settings.get_section(ApprovalsSettings), os.environ),
+                *collect_upstream_secrets(settings.get_section(UpstreamSettings), os.environ),
+            ],
+            marker_key=load_marker_key(store),
+        )
         approval_components = open_approval_services(
             settings,
             store=store,
             audit=audit,
             clock=clock,
-            redactor=Redactor(
-                own_secrets=[
-                    *list_forge_secrets(settings.get_section(ApprovalsSettings), os.environ),
-                    *collect_upstream_secrets(settings.get_section(UpstreamSettings), os.environ),
-                ],
-                marker_key=load_marker_key(store),
-            ),
+            redactor=redactor,
             relations_factory=ClusterRelations,
             environment=os.environ,
             state_dir=directory,
@@ -102,7 +103,7 @@ def _open_approvals_app(settings: Settings, serve_settings: ServeSettings) -> It
             find_sources=refuse_source_lookup,
             editor=PreviewingEditor(
                 Workspaces(settings.get_section(TerraformSettings), os.environ),
-                setups=EvaluationSetups(settings, os.environ, resolve_cache_dir(os.environ), audit),
+                setups=EvaluationSetups(settings, os.environ, resolve_cache_dir(os.environ), audit, redactor),
             ),
         )
         with closing(approval_components):

@@ -23,5 +23,5 @@ def test_both_sides_get_the_prefixes_and_their_logins():
         (pod,) = (pod for name, pod in release.pods().items() if name.endswith(side))
         secret_files = list_secret_files(pod)
         assert not settings.prefixes[0].has_login
-        assert "upstream-token" in secret_files[basename(settings.prefixes[1].secret_file)]
-        assert "mirror-token" in secret_files[basename(settings.mirror.secret_file)]
+        assert secret_files["upstream-token"] == basename(settings.prefixes[1].secret_file)
+        assert secret_files["mirror-token"] == basename(settings.mirror.secret_file)

@@ -26,6 +26,8 @@ def list_prefixes(path, text, listed=()):
         ("a.yaml", "kind: ConfigMap\ndata:\n  url: https://shop.test\n", []),
         ("set.yaml", "sources:\n  - repoURL: 'https://git.test/acme/{{name}}.git'\n", ["git.test/acme"]),
         ("set.yaml", "sources:\n  - repoURL: https://git.test/{{ .owner }}/a.git\n", []),
+        ("app.yaml", '{{ include "app" (dict "repoURL" "https://charts.test/a" "chart" "b") }}', ["charts.test/a"]),
+        (".tflint.hcl", 'plugin "a" {\n  source = "github.com/acme/rules"\n}\n', []),
         ("helmfile.yaml.gotmpl", "repositories:\n- name: a\n  url: registry.test/acme\nreleases:\n- values:\n  - url: https://shop.test\n", ["registry.test/acme"]),
         ("web/Chart.yaml", "dependencies:\n- repository: https://charts.test/db\n- repository: file://../a\n", ["charts.test/db"]),
         ("kustomization.yaml", "resources:\n- github.com/acme/base//app?ref=v1\n- app.yaml\nhelmCharts:\n- repo: https://charts.test\n", ["charts.test", "github.com/acme"]),
