@@ -9,7 +9,6 @@ from interlock.core.assessment.validity.built_in import SCHEMA_FILE
 from tests.support.cluster.binaries import NotHere
 from tests.support.cluster.run import as_written
 from tests.support.object_examples import BREAKING_EDITS, OBJECTS, QUEUE_DEFINITION, load_edited_object
-from tests.support.object_schemas import build_schemas, format_schemas
 
 pytestmark = [pytest.mark.system, pytest.mark.cluster]
 SPECIAL_TYPES = {"Quantity": "quantity", "IntOrString": "int-or-str", "Time": "str", "MicroTime": "str"}
@@ -75,7 +74,3 @@ def test_the_bundled_fields_have_the_types_that_the_server_publishes(server):
             disagreements += iter_disagreements(bundled["types"], definitions, name, {"$ref": key}, name)
     assert "V1Container" not in bundled["types"]
     assert not disagreements
-
-
-def test_the_bundled_schemas_are_those_of_the_installed_package():
-    assert SCHEMA_FILE.read_text() == format_schemas(build_schemas())

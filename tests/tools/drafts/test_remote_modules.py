@@ -136,6 +136,14 @@ def test_a_symbolic_reference_is_rendered_without_a_gap_or_placeholder():
     assert "UNKNOWN__" not in preview.model_dump_json()
 
 
+@pytest.mark.parametrize(("version", "has_gap"), [("5.2", False), ("6.0", True)])
+def test_only_a_new_major_version_of_a_provider_is_a_gap_without_a_plan(version, has_gap):
+    providers = 'terraform {\n  required_providers {\n    aws = { version = "~> 5.1" }\n  }\n}\n'
+    [unit] = compare_edit("5.1", version, {**ROOT, "prod/versions.tf": providers}).units
+    assert bool(unit.gap) == has_gap
+    assert "provider" in unit.gap_with_plan
+
+
 @pytest.mark.parametrize("repetition", ["count = 0", "for_each = {}"])
 def test_a_resource_without_instances_is_not_added(repetition):
     block = f'resource "aws_sqs_queue" "off" {{\n  {repetition}\n  name = "off"\n}}\nresource'

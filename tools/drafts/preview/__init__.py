@@ -244,8 +244,8 @@ class TreeComparison:
                 check = checker.check_root(pair.before, pair.after)
                 check = check.model_copy(update={"notes": tuple(map(self._redact, check.notes))})
         unit.terraform = check
-        if check and check.verdict and unit.can_plan_close_gap:
-            unit.gap = ""
+        if check and check.verdict and unit.gap_with_plan is not None:
+            unit.gap = unit.gap_with_plan
         differences = list(map(find_secret_fields(unit).hide_values, unit.differences))
         differences.sort(key=lambda difference: difference.is_version_label)
         return UnitEffect(

@@ -14,6 +14,10 @@ from interlock.tools.drafts.preview.comments import changes_only_prose
 from interlock.tools.drafts.preview.differences import compare_evaluations, is_input, select_unevaluated_code
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree, TargetPair
 from interlock.tools.drafts.preview.terraform_modules import ModuleComparison, select_instance_differences
+from interlock.tools.drafts.preview.terraform_providers import (
+    describe_major_upgrades,
+    describe_unplanned_providers,
+)
 from interlock.tools.drafts.preview.unread_values import ProbedRelease, UnreadValue, iter_unread_values
 from interlock.tools.drafts.preview.unrendered_branches import ReleaseInputs, describe_changed_branches
 from interlock.tools.drafts.preview.unrendered_charts import (
@@ -58,8 +62,8 @@ class UnitComparison:
     """The source and the target of each `moved` block of the new Terraform code."""
     unread_values: list[UnreadValue] = field(default_factory=list)
     terraform: TerraformCheck | None = None
-    can_plan_close_gap: bool = False
-    """Whether the gap is only that a module with unchanged code could not be fetched."""
+    gap_with_plan: str | None = None
+    """The gap if a plan is made, which loads the modules and providers of the unchanged code."""
     tree: ChangedTree | None = field(default=None, repr=False)
     """The tree in which its target was evaluated."""
 
@@ -242,9 +246,14 @@ def _compare_terraform(
     _select_terraform_differences(unit, code_differences)
     subjects = modules.drop_known_calls(iter_changed_modules(unit.differences, unit.pair.target))
     unit.gap = unit.gap or format_unrendered_note(subjects) or _describe_loaded_files(tree.head.files, unit)
-    if module_gap := modules.describe_gap():
-        unit.can_plan_close_gap = not unit.gap and not modules.has_new_code
-        unit.gap = "; ".join(filter(None, (unit.gap, module_gap)))
+    module_gap = modules.describe_gap()
+    planned_gaps = (
+        unit.gap,
+        module_gap if modules.has_new_code else "",
+        describe_unplanned_providers(unit.differences),
+    )
+    unit.gap_with_plan = "; ".join(filter(None, planned_gaps))
+    unit.gap = "; ".join(filter(None, (unit.gap, module_gap, describe_major_upgrades(unit.differences))))
 
 
 def _describe_unrendered_inputs(

@@ -147,13 +147,12 @@ def iter_changed_releases(differences: Iterable[Difference], after: Evaluation) 
 
 
 def iter_changed_modules(differences: Iterable[Difference], target: Target) -> Iterator[str]:
-    """Yield the remote modules and providers that change. A plan has only those of the unchanged code."""
+    """Yield the remote modules that change. A plan has only those of the unchanged code."""
     for difference in differences:
         if difference.after is None or difference.after.startswith('".'):
             continue
         if difference.subject == "terraform":
-            is_remote_source = difference.key == "source" and target.folder is None
-            if is_remote_source or difference.key.startswith("required_providers."):
+            if difference.key == "source" and target.folder is None:
                 yield f"terraform {difference.key}"
         elif difference.key in ("source", "version") and _MODULE_CALL_PATTERN.fullmatch(difference.subject):
             yield difference.subject
