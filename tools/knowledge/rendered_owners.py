@@ -68,7 +68,9 @@ def _iter_candidates(
             for line in setting.assignments
             if line.path in paths
         ]
-        path, line = places[0] if places else (paths[0] if len(paths) == 1 else manifest.path, 1)
+        path, line = (
+            places[0] if places else (paths[0] if len(paths) == 1 or target.is_remote else manifest.path, 1)
+        )
         location = LineRange(tree.source_paths.get(path, path), line or 1, line or 1)
         reason = f"{target.unit} renders it in {target.environment}"
         yield OwnerCandidate(location, live.title, _SCORE, (reason,))

@@ -144,17 +144,16 @@ class Evaluator:
         return list(targets.values())
 
     def is_stand_in(self, target: Target, neighbours: Iterable[Target]) -> bool:
-        """Return whether a chart with assumed values is one that a neighbour renders through a HelmRelease."""
+        """Return whether a chart with assumed values is one that a neighbour renders through Flux or Kustomize."""
         if target.deployer != "helm":
             return False
         chart_file = join(target.folder or "", CHART_FILE_NAME)
-        overlays = (
-            other for other in neighbours if isinstance(other, Overlay) and chart_file in other.chart_paths
-        )
+        overlays = (other for other in neighbours if isinstance(other, Overlay) and chart_file in other.paths)
         users = [
             overlay
             for overlay in overlays
-            if any(
+            if chart_file not in overlay.chart_paths
+            or any(
                 manifest.path == chart_file for manifest in self.evaluate_target(overlay).manifests.values()
             )
         ]

@@ -7,6 +7,7 @@ import tarfile
 import pytest
 
 from interlock.tools.drafts.review.assessment import assess_units_offline
+from interlock.tools.rendering.kubernetes.helmfile_templates import collect_template_reads
 from interlock.tools.rendering.kubernetes.packed_charts import convert_archive_to_text
 from interlock.tools.rendering.kubernetes.remote_files import RemotePath
 from interlock.tools.rendering.kubernetes.remote_resources import parse_remote_resource
@@ -314,3 +315,41 @@ def test_an_archive_that_escapes_or_is_too_large_is_not_read(files):
 )
 def test_a_remote_base_is_split_as_kustomize_does(text, url, path):
     assert parse_remote_resource(text) == RemotePath(GitRequest(url, "v1"), path)
+
+
+@pytest.mark.parametrize(("values", "is_valid"), [({"size": 2}, True), ({"sise": 2}, False)])
+def test_an_unknown_secret_excuses_a_missing_key_but_not_a_forbidden_one(values, is_valid):
+    schema = {"properties": {"size": {}, "owner": {}}, "required": ["owner"], "additionalProperties": False}
+    upstream = serve_charts(build_chart("1.0.0") | {"values.schema.json": json.dumps(schema)})
+    release = build_release(
+        chart=build_template(), values=values, valuesFrom=[{"kind": "Secret", "name": "a"}]
+    )
+    preview = compare_trees({}, build_folder("apps/prod", HELM_SOURCE, release), upstream).build_preview()
+    assert preview.is_valid == is_valid
+
+
+def test_a_template_that_reads_the_folder_of_its_release_reads_no_other():
+    files = {
+        "helmfile.yaml": b"releases: [{name: till, values: [values.gotmpl]}]",
+        "values.gotmpl": b'{{ readFile (printf "apps/%s/size.yaml" .Release.Name) }}',
+    }
+    paths = ["apps/till/size.yaml", "apps/bank/size.yaml"]
+    assert collect_template_reads(files, paths) == {"apps/till/size.yaml"}
+
+
+def test_a_flux_path_in_a_generated_artifact_is_the_folder_that_was_copied():
+    artifact = {"name": "till", "copy": [{"from": "@code/apps/**", "to": "@artifact/"}]}
+    generator = build_object("source.extensions.fluxcd.io", "ArtifactGenerator", artifacts=[artifact])
+    files = build_folder("clusters/prod", generator, build_flux_kustomization("ExternalArtifact", "./till"))
+    files |= build_folder("apps/till", CONFIG_MAP % "1.0.0")
+    (effect,) = compare_replacement(files, *VERSIONS, None).build_preview().effects
+    assert (effect.deployer, effect.environment) == ("flux", "prod")
+
+
+def test_a_local_chart_of_a_kustomization_is_rendered():
+    files = build_chart("1.0.0", folder="apps/prod/charts/till/")
+    files = {path: text.partition("kubeVersion")[0] for path, text in files.items()}
+    files["apps/prod/kustomization.yaml"] = "helmCharts: [{name: till}]\n"
+    preview = compare_replacement(files, *VERSIONS, None).build_preview()
+    assert [effect.deployer for effect in preview.effects] == ["kustomize"]
+    assert list_lines(preview) == [UPGRADE_LINE]

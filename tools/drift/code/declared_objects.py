@@ -268,6 +268,8 @@ class _Loader:
                 )
                 continue
             located_manifest = _attach_source(manifest, sources, origin, twin.namespace)
+            if target.is_remote:  # of its files, only the values are in the repository
+                located_manifest = replace(located_manifest, path=min(target.paths & self._paths))
             if has_secrets:
                 located_manifest = replace(
                     located_manifest, render_redacted=partial(render_redacted, subject)
@@ -320,8 +322,12 @@ class _Loader:
         return " ".join([*texts, twin.unit, twin.environment, twin.namespace, getattr(twin, "release", "")])
 
     def _iter_unrendered_parts(self, target: Target, evaluation: Evaluation) -> Iterator[str]:
-        if isinstance(target, HelmRelease) and target.folder is None:
+        if isinstance(target, HelmRelease) and target.folder is None and not evaluation.manifests:
             yield f"the remote chart of {target.unit}"
+        elif evaluation.has_fetched_chart and any(
+            b".Capabilities" in text for text in evaluation.chart_files.values()
+        ):
+            yield f"cluster-dependent branches of the remote chart of {target.unit}"
         chart_paths = target.chart_paths if isinstance(target, Overlay) else target.paths
         rendered_files = {manifest.path for manifest in evaluation.manifests.values()}
         for path in sorted(chart_paths & self._paths):

@@ -16,6 +16,7 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, InterlockError, NotServed, PolicyDenied
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.placeholders import is_known
 from interlock.tools.rendering.basis.layers import Layer, get_leaf_name, is_same_scalar, list_layered_settings
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, Setting, Target
@@ -40,7 +41,11 @@ from interlock.tools.rendering.kubernetes.fetched_charts import (
     list_likely_api_versions,
     relax_chart,
 )
-from interlock.tools.rendering.kubernetes.helm_schemas import has_real_violation, is_schema_error
+from interlock.tools.rendering.kubernetes.helm_schemas import (
+    has_forbidden_key,
+    has_real_violation,
+    is_schema_error,
+)
 from interlock.tools.rendering.kubernetes.helm_values import HelmInput, merge_layers, sort_inputs
 from interlock.tools.rendering.kubernetes.kustomizations import apply_kustomize_fields
 from interlock.tools.rendering.kubernetes.objects import (
@@ -206,11 +211,16 @@ class HelmRelease(Target):
         evaluation = replace(values, notes=notes, is_complete=False)
         if isinstance(error, PackageNotFound):
             return replace(evaluation, error=error.message, fault="missing_package")
-        if not isinstance(error, ProgramFailed) or self.unknown_inputs:
+        if not isinstance(error, ProgramFailed):
+            return evaluation
+        # Further values can mend any fault but a key that the schema forbids.
+        if self.unknown_inputs and not has_forbidden_key(error.stderr):
             return evaluation
         if chart.is_fetched and is_schema_error(error.stderr):
             return replace(evaluation, error=error.message, fault="schema")
-        if chart.is_fetched and _has_failed_on_cluster(chart.files, error.stderr):
+        if chart.is_fetched and (
+            not is_known(error.stderr) or _has_failed_on_cluster(chart.files, error.stderr)
+        ):
             return evaluation
         return replace(evaluation, error=error.message)
 
@@ -243,7 +253,10 @@ class HelmRelease(Target):
             try:
                 rendering = self._render_usable_files(_omit_schemas(chart_files), inputs)
             except ProgramFailed:
-                raise failure from None
+                values = merge_layers([layer for helm_input in inputs for layer in helm_input.layers])
+                if has_real_violation(failure.stderr, values):
+                    raise failure from None
+                raise
             if has_real_violation(failure.stderr, rendering.values):
                 raise failure
             return replace(rendering, gaps=(_UNCHECKED_SCHEMA_GAP,))

@@ -17,6 +17,13 @@ def is_schema_error(stderr: str) -> bool:
     return "specifications of the schema" in stderr
 
 
+def has_forbidden_key(stderr: str) -> bool:
+    """Return whether a schema forbids a key outright, and not only in one of its alternatives."""
+    reasons = [reason.lower() for _, _, reason in _VIOLATION_PATTERN.findall(stderr)]
+    has_alternatives = any("oneof" in reason or "anyof" in reason for reason in reasons)
+    return not has_alternatives and any(reason.startswith("additional propert") for reason in reasons)
+
+
 def has_real_violation(stderr: str, values: Mapping[str, JsonValue]) -> bool:
     """Return whether Helm objects to a value that is known. A schema that cannot be loaded objects to none."""
     if "metaschema" in stderr:  # the redaction can damage a schema

@@ -41,6 +41,7 @@ _VARIABLE_PATTERN = re.compile(r'\b(requiredEnv|env)\s+"(\w+)"')
 _COMPARED_VARIABLE_PATTERN = re.compile(
     r'\b(?:eq|ne)\s+\(\s*(?:requiredEnv|env)\s+"(\w+)"[^()]*\)\s+("[^"\\]+")'
 )
+_READ_PATTERN = re.compile(r'readFile[^"\n]{0,99}"([^"\n]{1,300})"([\w. ]{0,200})')
 _SECRET_REFERENCE_PATTERN = re.compile(r"(?:secret)?ref\+\w+://")
 _FILE_TEST_PATTERN = re.compile(r"\b(?:isFile|isDir|readDir\w*)\b")
 _OVERRIDES_FOLDER = "overrides"
@@ -118,14 +119,34 @@ def render_templates(templates: Sequence[Template], state: StateInputs) -> list[
 
 def collect_template_reads(files: Files, paths: Iterable[str]) -> set[str]:
     """Return those of `paths` whose name a template passes to `readFile`. Its result is always unknown."""
-    templates = (path for path in files if path.endswith(".gotmpl") or "helmfile" in path)
-    names = {name for path in templates for name in skim_file(files, path, _list_read_names)}
-    return {path for path in paths if basename(path) in names}
+    templates = [path for path in files if path.endswith(".gotmpl") or "helmfile" in path]
+    reads = {read for path in templates for read in skim_file(files, path, _list_reads)}
+    if not reads:
+        return set()
+    release_names = {name for path in templates for name in skim_file(files, path, _list_release_names)}
+    known_names = set() if COMPUTED in release_names else release_names
+
+    def can_read_path(path: str, file_name: str, is_named_by_release: bool) -> bool:
+        if basename(path) != file_name:
+            return False
+        return not (is_named_by_release and known_names) or not known_names.isdisjoint(path.split("/"))
+
+    return {path for path in paths if any(can_read_path(path, *read) for read in reads)}
 
 
-def _list_read_names(_path: str, content: bytes) -> list[str]:
-    texts = re.findall(rb'readFile[^"\n]{0,99}"([^"\n]{1,300})"', content)
-    return [basename(text.decode(errors="replace")) for text in texts]
+def _list_reads(_path: str, content: bytes) -> list[tuple[str, bool]]:
+    """Return each file name, and whether a folder above it has the name of a release."""
+    reads = []
+    for text, arguments in _READ_PATTERN.findall(content.decode(errors="replace")):
+        folders = [folder for folder in text.split("/")[:-1] if "%" in folder]
+        is_named_by_release = set(folders) == {"%s"} and ".Release.Name" in arguments.split()
+        reads.append((basename(text), is_named_by_release))
+    return reads
+
+
+def _list_release_names(_path: str, content: bytes) -> list[str]:
+    names = re.findall(r"""\bname: *["']?([\w.{-]{1,100})""", content.decode(errors="replace"))
+    return [COMPUTED if "{" in name else name for name in names]
 
 
 def hide_secret_references(text: str) -> str:

@@ -11,7 +11,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import cache
-from posixpath import join
+from posixpath import basename, join
 
 from pydantic import JsonValue
 
@@ -63,7 +63,7 @@ class RemotePath:
             package = fetch_package(self.request)
         except PackageUnavailable as error:
             reason = error.format_with_hint()
-            if "://" not in reason:
+            if basename(self.address) not in reason:
                 reason = f"{self.address}: {reason}"
             raise type(error)(reason) from None
         return FileTree(package.files, _replace_markers)
