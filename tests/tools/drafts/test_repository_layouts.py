@@ -111,6 +111,17 @@ def test_a_file_of_another_environment_does_not_claim_a_chart():
     assert [target.environment for target in list_targets(files)] == ["prod"]
 
 
+def test_a_file_that_a_template_opens_is_no_environment():
+    files = {
+        "till/Chart.yaml": CHART,
+        "till/templates/a.yaml": '{{ .Files.Glob "rules/**" }}{{ .Files.Get "db-values.yaml" }}',
+    }
+    files |= dict.fromkeys(
+        ("till/rules/prod/a.yaml", "till/db-values.yaml", "till/values-qa.yaml"), "size: 1\n"
+    )
+    assert [target.environment for target in list_targets(files)] == ["qa"]
+
+
 def test_declared_releases_replace_the_guessed_ones():
     files = TILL_CHART | dict.fromkeys(
         ("charts/till/values-qa.yaml", "d/blue/till.yaml", "d/blue.yaml", "d/red/till.yaml"), ""
@@ -249,3 +260,9 @@ def test_a_computed_name_does_not_lead_to_the_variables_of_another_environment()
 def test_a_version_file_beside_the_workflows_stays_a_gap():
     path = ".github/workflows/version.txt"
     assert preview_change({path: "1\n"}, {path: "2\n"}).gaps
+
+
+@pytest.mark.system
+def test_a_tag_that_go_ignores_does_not_fail_a_chart():
+    files = TILL_CHART | {"charts/till/values.yaml": "size: 1\noperator: !=\n"}
+    assert not preview_change(files, {"charts/till/values.yaml": "size: 2\noperator: !=\n"}).gaps

@@ -132,6 +132,8 @@ class _DocumentReader:
             return time
         if node.tag == _UNQUOTED_TAG:
             return _resolve_go_scalar(text, is_kubernetes=self._dialect == "kubernetes")
+        if node.tag.startswith("!") and self._dialect != "ansible":  # Go ignores a tag that it does not know
+            return text
         value = self._loader.construct_object(node)
         return value if value is None or isinstance(value, str | int | float | bool) else text
 

@@ -26,6 +26,7 @@ from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.objects import has_gitops_objects, is_manifest_file
 
 _VALUES_FILE_PATTERN = re.compile(r"values[-._](.+)\.ya?ml|(.+)[-._]values\.ya?ml")
+_FIRST_NAME_PATTERN = re.compile(rb'"([\w.-]++)["/]')
 _YAML_SUFFIXES = (".yaml", ".yml")
 _UNDEPLOYED_FOLDER_PATTERN = re.compile(r"(?:^|/)(?:\.\w+|templates|ci|tests)/")
 _CHART_NOTE = (
@@ -131,13 +132,14 @@ def _iter_chart_releases(
 ) -> Iterator[HelmRelease]:
     all_paths = values_paths.get("", set())
     related_paths = all_paths & list_folder_files(files, folder)
+    data_paths = _select_template_data(files, folder, related_paths)
     if folder:
         related_paths |= values_paths.get(basename(folder), set())
     if is_only_chart:
         related_paths.update(path for path in all_paths if "values" in path)
     folder_environment, unit = split_environment(folder)
     layers: dict[str, list[str]] = {}
-    for path in sorted(related_paths):
+    for path in sorted(related_paths - data_paths):
         name = find_declared_environment(path) or _name_values_environment(
             path.removeprefix(join(folder, ""))
         )
@@ -159,6 +161,19 @@ def _iter_chart_releases(
                 inputs=(*shared_layers, *own_layers),
                 options=(INCLUDE_CRDS,),
             )
+
+
+def _select_template_data(files: Files, folder: str, paths: set[str]) -> set[str]:
+    """Return the files that the chart's templates open themselves. They are no values of an environment."""
+    templates = list_folder_files(files, join(folder, "templates"))
+    names = {name for template in templates for name in skim_file(files, template, _list_opened_names)}
+    first_names = {path: path.removeprefix(join(folder, "")).partition("/")[0] for path in paths}
+    return {path for path, name in first_names.items() if name in names and not name.startswith("values")}
+
+
+def _list_opened_names(_path: str, content: bytes) -> set[str]:
+    lines = (line for line in content.splitlines() if b".Files." in line)
+    return {name.decode() for line in lines for name in _FIRST_NAME_PATTERN.findall(line)}
 
 
 def _name_values_environment(path: str) -> str:
