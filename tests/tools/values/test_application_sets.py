@@ -108,6 +108,13 @@ def test_a_matrix_feeds_a_list_and_a_patch_edits_each_application():
     assert applications[2].generator_paths == {"sites/south/site.yaml"}
 
 
+@needs_helm
+def test_a_template_that_cannot_be_parsed_is_a_fault_whatever_the_clusters_are():
+    with pytest.raises(BadInput, match="normalise") as failure:
+        list_names("clusters: {}", "{{ normalise .name }}", goTemplate=True)
+    assert not isinstance(failure.value, Unsupported)
+
+
 def test_clusters_come_from_secrets_and_settings():
     options = {"files": {"argo/blue.yaml": CLUSTER_SECRET}, "settings": {"clusters": {"weu-dev": {}}}}
     applications = generate_applications("clusters: {}", "{{name}}", **options)

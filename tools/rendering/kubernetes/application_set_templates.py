@@ -112,7 +112,9 @@ class TemplateEngine:
         except (NotServed, PolicyDenied) as error:
             raise Unsupported(f"the ApplicationSet's templates need Helm: {error.message}") from None
         except ProgramFailed as error:
-            is_doubtful = self.has_assumed_parameters or not is_known(str(jobs))
+            is_redacted = not all(is_known(template) for template, _ in jobs)
+            has_doubtful_parameters = self.has_assumed_parameters or not is_known(str(jobs))
+            is_doubtful = is_redacted or (has_doubtful_parameters and "parse error" not in error.stderr)
             reason = f"a template of the ApplicationSet fails: {_extract_reason(error.stderr)}"
             raise (Unsupported(reason) if is_doubtful else BadInput(reason)) from None
         return [b64decode(text).decode(errors="replace") for text in _RESULT_PATTERN.findall(output)]
