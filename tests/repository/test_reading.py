@@ -65,6 +65,7 @@ OTHER = {
     "tools/rendering/terraform/terragrunt.py": "our own source code, for a digest",
     "tools/terraform/run/": "bytes of a workspace and of packages, for the sandbox and their hashes",
     "tools/upstream/archives.py": "archives in memory",
+    "tools/rendering/kubernetes/packed_charts.py": "archives in memory",
     "tools/terraform/setup/": "bytes for the parser of HCL, and of packages",
     "tools/logs/jsonl.py": "bytes for text_stream",
 }
