@@ -150,3 +150,10 @@ def test_a_resource_without_instances_is_not_added(repetition):
     lines = list_lines(compare_edit("resource", block))
     assert lines
     assert not any(line.endswith("added") or "name" in line for line in lines)
+
+
+def test_a_repeated_resource_is_added_as_its_instances():
+    lines = list_lines(
+        compare_edit("resource", 'resource "aws_sqs_queue" "on" {\n  count = 1\n  name = "on"\n}\nresource')
+    )
+    assert [line for line in lines if line.endswith("added")] == ["aws_sqs_queue.on[0]: added"]

@@ -115,6 +115,11 @@ def test_a_hidden_or_ignored_file_is_not_missing():
     assert not list_texts(ROOT, files | {".gitignore": "build/\n"})
 
 
+@pytest.mark.parametrize(("name", "text"), [("ca.pem", "key"), ("blob.txt", "\0\1")])
+def test_a_file_that_is_never_read_is_not_missing(name, text):
+    assert not list_texts(ROOT, replace_text(ROOT, "policy.json", name) | {f"prod/{name}": text})
+
+
 UNITS = {
     "live/prod/net/terragrunt.hcl": 'terraform { source = "../../../modules/net" }\n',
     "live/prod/app/terragrunt.hcl": """\

@@ -143,12 +143,14 @@ class TreeComparison:
         texts = {path: extract_file_text(path, before[path]) for path in sorted(before)}
         readable_texts = {path: text for path, text in texts.items() if text is not None}
         new_texts = {file.path: extract_file_text(file.path, file.after) for file in changes}
+        unreadable_paths = texts.keys() - readable_texts
+        unreadable_paths.update(path for path, text in new_texts.items() if text is None and path in after)
         return cls(
             Evaluator(
                 readable_texts,
                 redact=redact_text,
                 cache=cache,
-                is_hidden=is_hidden,
+                is_hidden=lambda path: path in unreadable_paths or is_hidden(path),
                 missing_paths=missing_paths,
                 setup=setup,
             ),

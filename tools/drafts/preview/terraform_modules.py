@@ -96,7 +96,13 @@ def select_instance_differences(
     repeated_subjects = {
         subject.rpartition("[")[0] for subject in one_sided_subjects if subject.endswith("]")
     }
-    empty_subjects.update(subject for subject in repeated_subjects if subject.startswith(fetched_prefixes))
+    # Its instances stand for a block. A removal in the repository's own code is needed to hide that code.
+    added_subjects = {entry.subject for entry in differences if not entry.key and entry.after}
+    empty_subjects.update(
+        subject
+        for subject in repeated_subjects
+        if subject in added_subjects or subject.startswith(fetched_prefixes)
+    )
     selection = [
         difference
         for difference in differences

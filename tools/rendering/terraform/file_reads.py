@@ -22,6 +22,7 @@ from interlock.core.hcl.expressions import (
     list_argument_nodes,
 )
 from interlock.core.hcl.parser import read_node_text
+from interlock.index.formats import find_file_refusal_reason
 from interlock.tools.rendering.terraform.faults import CodeFault
 from interlock.tools.rendering.terraform.outlines import collect_template_variables, iter_ancestors
 from interlock.tools.rendering.terraform.variables import parse_hcl
@@ -78,7 +79,7 @@ def _list_candidates(argument: Node, folder: str, run_folders: Sequence[str]) ->
 
 def _may_exist(files: Files, path: str) -> bool:
     """A pipeline may write a file that Git ignores."""
-    if may_file_exist(files, path):
+    if may_file_exist(files, path) or find_file_refusal_reason(path):
         return True
     for folder in iter_parent_folders(path):
         own_path = path.removeprefix(join(folder, ""))
