@@ -45,6 +45,15 @@ SUITES = (
     ),
     Entry(
         "suite",
+        "real-reviews",
+        "Reviews of consecutive and of reverted commits of public repositories",
+        "evals.reviews.history",
+        servers=True,
+        written_by="the repositories' authors",
+        judged_by="a language model",
+    ),
+    Entry(
+        "suite",
         "repositories",
         "Questions about public repositories and a Terraform plan",
         "evals.team.repositories",
