@@ -79,10 +79,11 @@ class ResourceType:
     def matches_name(self, name: str) -> bool:
         """Return whether `name` is the plural, singular, kind, short name or full name of this type.
 
-        Case is ignored.
+        Case is ignored. As for kubectl, the kind may have its group.
         """
         name = name.lower()
-        return name in {self.plural, self.kind.lower(), self.full_name, *self.short_names}
+        kind = self.kind.lower()
+        return name in {self.plural, kind, f"{kind}.{self.group}", self.full_name, *self.short_names}
 
 
 @dataclass

@@ -5,12 +5,18 @@ import json
 import pytest
 import yaml
 
+from evals.runner import opened
 from interlock.core.assessment.validity.built_in import SCHEMA_FILE
+from interlock.tools.drafts.review.report import ChangeReview
 from tests.support.cluster.binaries import NotHere
 from tests.support.cluster.run import as_written
+from tests.support.code_reviews import replace_text
+from tests.support.deployments.oracle import write_files
+from tests.support.git_files import commit_files
 from tests.support.object_examples import BREAKING_EDITS, OBJECTS, QUEUE_DEFINITION, load_edited_object
 
 pytestmark = [pytest.mark.system, pytest.mark.cluster]
+QUEUES_PATH = "/apis/shop.invalid/v1/namespaces/default/queues"
 SPECIAL_TYPES = {"Quantity": "quantity", "IntOrString": "int-or-str", "Time": "str", "MicroTime": "str"}
 PLAIN_TYPES = {"string": "str", "integer": "int", "boolean": "bool", "number": "float"}
 
@@ -20,6 +26,8 @@ def server(tmp_path_factory):
     """A present-day API server. That of `kube_cluster` has no strict validation."""
     try:
         with as_written(tmp_path_factory.mktemp("server")) as cluster:
+            cluster.apply(yaml.safe_load(QUEUE_DEFINITION))
+            cluster.wait_for(lambda: is_accepted(cluster, load_edited_object("Queue")), "the kind Queue")
             yield cluster
     except NotHere as error:
         pytest.skip(str(error))
@@ -34,12 +42,23 @@ def is_accepted(cluster, document):
 
 
 def test_the_server_takes_the_valid_examples_and_refuses_the_broken_ones(server):
-    server.apply(yaml.safe_load(QUEUE_DEFINITION))
-    server.wait_for(lambda: is_accepted(server, load_edited_object("Queue")), "the kind Queue")
     for kind in OBJECTS:
         assert is_accepted(server, load_edited_object(kind)), kind
     for kind, old, new, _ in BREAKING_EDITS:
         assert not is_accepted(server, load_edited_object(kind, old, new)), new
+
+
+def test_a_review_reads_the_definition_from_the_cluster(server, tmp_path):
+    files = {"queues/orders.yaml": OBJECTS["Queue"].replace("name: orders", "name: jobs, namespace: default")}
+    status, _ = server.request("POST", QUEUES_PATH, yaml.safe_load(files["queues/orders.yaml"]))
+    assert status == 201
+    repository = tmp_path / "infra"
+    commit_files(repository, files)
+    write_files(repository, replace_text(files, "size: 3", "size: 10"))
+    environment = {"KUBECONFIG": str(server.kubeconfig)}
+    with opened(tmp_path, knowledge=[repository], environment=environment) as runtime:
+        review = runtime.call_tool("iac_review", {}).parse_data(ChangeReview)
+    assert [finding.text for finding in review.checks.findings] == ["spec.size is 10, but must be at most 9"]
 
 
 def iter_disagreements(bundled_types, definitions, name, schema, place):
