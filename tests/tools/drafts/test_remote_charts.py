@@ -353,3 +353,9 @@ def test_a_local_chart_of_a_kustomization_is_rendered():
     preview = compare_replacement(files, *VERSIONS, None).build_preview()
     assert [effect.deployer for effect in preview.effects] == ["kustomize"]
     assert list_lines(preview) == [UPGRADE_LINE]
+
+
+def test_a_new_release_name_for_a_chart_that_cannot_be_had_is_a_gap():
+    files = build_chart_application(releaseName="north")
+    preview = compare_replacement(files, "north", "south", MemoryUpstream({})).build_preview()
+    assert REMEDY in " ".join(preview.gaps)

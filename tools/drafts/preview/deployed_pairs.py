@@ -153,7 +153,7 @@ class DeployedPairFinder:
     ) -> None:
         """Add the releases of any target that use a changed source or ConfigMap."""
         reference = Reference(manifest.kind, manifest.name, manifest.namespace)
-        releases = []
+        releases: list[HelmRelease] = []
         for parent in self._iter_possible_users(origin, manifest):
             if time.monotonic() >= self._deadline:
                 return

@@ -12,7 +12,12 @@ from interlock.core.formats.file_tree import Files
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.comments import changes_only_prose
 from interlock.tools.drafts.preview.differences import compare_evaluations, is_input, select_unevaluated_code
-from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree, TargetPair
+from interlock.tools.drafts.preview.targets import (
+    TERRAFORM_DEPLOYERS,
+    ChangedTree,
+    TargetPair,
+    has_same_inputs,
+)
 from interlock.tools.drafts.preview.terraform_modules import ModuleComparison, select_instance_differences
 from interlock.tools.drafts.preview.terraform_providers import (
     describe_major_upgrades,
@@ -344,10 +349,8 @@ def _list_input_names(evaluation: Evaluation) -> set[str]:
 def _select_helm_differences(unit: UnitComparison, files: Files) -> None:
     """Show objects where the chart was rendered, and otherwise values."""
     target = unit.pair.target
-    is_added_or_removed = not (unit.pair.before and unit.pair.after)
     sides = ((unit.pair.before, unit.before), (unit.pair.after, unit.after))
-    charts = {side.chart for side, _ in sides if isinstance(side, HelmRelease)}
-    is_changed = unit.differences or is_added_or_removed or len(charts) > 1
+    is_changed = unit.differences or not has_same_inputs(unit.pair.before, unit.pair.after)
     for side, evaluation in sides:
         if is_changed and _lacks_chart(side, evaluation):
             unit.gap = ": ".join(filter(None, (REMOTE_CHART_NOTE, evaluation.fetch_failure)))
