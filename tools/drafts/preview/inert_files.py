@@ -22,7 +22,7 @@ _PROJECT_FILE_PATTERNS = (
     # Continuous integration and the forge. Another file beside a workflow can hold a version that it deploys.
     ".git*/workflows/*.y*ml", ".forgejo/workflows/*.y*ml", ".github/actions/**/action.y*ml", ".circleci/config.yml",
     ".gitlab-ci.yml", ".travis.yml", "azure-pipelines.y*ml", "bitbucket-pipelines.yml", "**/Jenkinsfile",
-    ".github/ISSUE_TEMPLATE", ".github/dependabot.y*ml", ".github/label*.y*ml", "**/CODEOWNERS", "**/OWNERS",
+    ".github/ISSUE_TEMPLATE", ".github/dependabot.y*ml", ".github/label*.y*ml",
     # Update bots
     "**/renovate.json*", "**/.renovaterc*", ".renovate", ".github/renovate",
     # Editors and linters
