@@ -12,6 +12,7 @@ from functools import cache
 from pathlib import Path
 
 from interlock.core.assessment.validity.schemas import INT_OR_STRING, Schema
+from interlock.core.formats.text_file import read_text_file
 
 SCHEMA_FILE = Path(__file__).with_name("built_in.json")
 _SCALAR_SCHEMAS: dict[str, Schema] = {
@@ -136,5 +137,5 @@ def _restrict_field(field: str, type_name: str) -> Schema | str:
 
 @cache
 def _load_schema_file() -> dict[str, dict[str, dict[str, str]]]:
-    content: dict[str, dict[str, dict[str, str]]] = json.loads(SCHEMA_FILE.read_bytes())
+    content: dict[str, dict[str, dict[str, str]]] = json.loads(read_text_file(SCHEMA_FILE))
     return content
