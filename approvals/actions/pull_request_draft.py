@@ -157,7 +157,7 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
             files=tuple(_plan_file(file, repository, commit) for file in args.draft.files),
             text=build_draft_description(preview, forges.redact_for_publishing),
             warnings=(
-                *(warning.text for warning in preview.warnings),
+                *preview.warning_texts,
                 *(f"not previewed: {gap}" for gap in preview.gaps),
             ),
             inputs=compute_json_digest(preview.model_dump(mode="json")),

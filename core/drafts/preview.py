@@ -182,6 +182,11 @@ class ChangePreview(StrictModel):
         return sorted({effect.environment for effect in self.effects})
 
     @property
+    def warning_texts(self) -> list[str]:
+        """Each text once, because the warnings of several environments can share one."""
+        return list(dict.fromkeys(warning.text for warning in self.warnings))
+
+    @property
     def is_valid(self) -> bool:
         return all(warning.kind != "invalid" for warning in self.warnings)
 
@@ -212,7 +217,7 @@ class ChangePreview(StrictModel):
         return [(group.heading, group.lines) for group in merge_effect_groups(groups)]
 
     def iter_remarks(self) -> Iterator[str]:
-        yield from (f"warning: {warning.text}" for warning in self.warnings)
+        yield from (f"warning: {text}" for text in self.warning_texts)
         yield from (f"not previewed: {gap}" for gap in self.gaps)
 
     def iter_effect_lines(self) -> Iterator[str]:

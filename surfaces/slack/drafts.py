@@ -16,7 +16,7 @@ _LONG_PATCH_NOTICE = (
 def build_draft_blocks(draft: AnswerDraft) -> list[Block]:
     preview = draft.preview
     blocks = [build_text_block(draft.heading, bold=True)]
-    remarks = [f"⚠ {warning.text}" for warning in preview.warnings]
+    remarks = [f"⚠ {text}" for text in preview.warning_texts]
     remarks += [f"⚠ {finding.format_line()}" for finding in draft.checks.findings]
     remarks += [*draft.notes, *(f"Not previewed: {gap}" for gap in preview.gaps)]
     remarks += [f"Not checked: {gap}" for gap in draft.checks.gaps]

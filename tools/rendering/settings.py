@@ -8,7 +8,7 @@ from typing import Self
 from pydantic import Field, model_validator
 
 from interlock.core.strict_model import StrictModel
-from interlock.tools.rendering.basis.path_templates import list_placeholders
+from interlock.tools.rendering.path_templates import list_placeholders
 
 _MATCH_DESCRIPTION = (
     "each file or folder that matches is one unit, such as `deploy/{environment}/{name}.yaml`"

@@ -29,6 +29,7 @@ from interlock.core.redaction import Redactor
 from interlock.tools.rendering.basis.layers import iter_leaves
 from interlock.tools.rendering.basis.setup import EvaluationSetup
 from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.rendering.settings import RenderingSettings
 from interlock.tools.upstream.fetcher import PackageFetcher
 from interlock.tools.upstream.session import UpstreamSession
 from interlock.tools.upstream.settings import UpstreamSettings
@@ -40,6 +41,7 @@ _NAMESPACE_PREFIX = "equal-"
 _PACKED_PATH = "charts/packed/charts/site-1.0.0.tgz"
 _TRACKING_KEY = "metadata.annotations.argocd.argoproj.io/tracking-id"
 _PATIENCE_SECONDS = 400
+_RENDERING_SETTINGS = RenderingSettings.model_validate({"clusters": {"in-cluster": {}}})
 Fields = dict[tuple[str, str, str], object]
 """The value of each kind, name and key."""
 
@@ -174,7 +176,8 @@ def _render_applications(gitops: GitOps, files: Mapping[str, bytes]) -> dict[str
     prefixes = [f"{gitops.url}/api/packages/vendor", f"{gitops.url}/vendor"]
     settings = UpstreamSettings.model_validate({"prefixes": prefixes})
     fetcher = PackageFetcher(settings, {}, gitops.cluster.scratch)
-    evaluator = Evaluator(files, setup=EvaluationSetup(UpstreamSession(fetcher, Redactor().clean_text)))
+    setup = EvaluationSetup(UpstreamSession(fetcher, Redactor().clean_text), _RENDERING_SETTINGS)
+    evaluator = Evaluator(files, setup=setup)
     fields_by_namespace: dict[str, Fields] = {}
     for target in evaluator.list_targets():
         if target.deployer != "argocd":

@@ -69,7 +69,12 @@ def render_helm_application(root: Path) -> Rendering:
         write_files(root, {f"{CHART_FOLDER}/Chart.yaml": "apiVersion: v2\nname: web\nversion: 1.0.0\n"})
     options = source["helm"]
     arguments = [f"--values={name.replace('$values', str(root))}" for name in options["valueFiles"]]
-    inline_text = json.dumps(options["valuesObject"]) if "valuesObject" in options else options.get("values")
+    # kubectl's client-side apply drops the null fields of the Application.
+    applied_values = json.loads(
+        json.dumps(options.get("valuesObject")),
+        object_pairs_hook=lambda pairs: {key: value for key, value in pairs if value is not None},
+    )
+    inline_text = json.dumps(applied_values) if "valuesObject" in options else options.get("values")
     if inline_text:
         arguments.append(_write_values_file(root, "inline", inline_text))
     for parameter in options["parameters"]:

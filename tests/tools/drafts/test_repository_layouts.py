@@ -231,9 +231,8 @@ def test_equal_warnings_about_environments_become_one():
     preview = preview_change(
         dict.fromkeys(paths, CONFIG_MAP % 1), dict.fromkeys(paths, CONFIG_MAP % 2), ["prod"]
     )
-    assert [warning.text for warning in preview.warnings] == [
-        "this changes neu-dev and weu-dev, which the request does not name"
-    ]
+    assert preview.warning_texts == ["this changes neu-dev and weu-dev, which the request does not name"]
+    assert [warning.environment for warning in preview.warnings] == ["neu-dev", "weu-dev"]
 
 
 @pytest.mark.system

@@ -57,7 +57,7 @@ _FETCHED_KEYS = r"values|valuesFrom|releaseName|targetNamespace|postRenderers|ch
 _ARGO_SOURCE_PATTERN = re.compile(r"(?:generators|sources?\b).*\.(?:repoURL|targetRevision|chart|ref)$")
 _ARGO_KEYS = (
     r"destination|generators(?!.*\.(repoURL|targetRevision|revision|chart)$)|goTemplate|goTemplateOptions|strategy"
-    r"|template\.metadata|sources?(\[[^\]]*\])?\.(path|name|directory\.recurse"
+    r"|template\.metadata|sources?(\[[^\]]*\])?\.(path|name|directory\.(recurse|include|exclude)"
     r"|helm\.(values|valuesObject|valueFiles|ignoreMissingValueFiles|parameters|releaseName)"
     rf"|kustomize\.({'|'.join((*KUSTOMIZE_FIELDS, 'images'))}))"
 )

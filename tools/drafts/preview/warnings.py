@@ -79,7 +79,7 @@ def iter_environment_warnings(
         )
         if family == DEFAULT_ENVIRONMENT:
             text = f"this {verb} code that belongs to no single environment"
-        yield PreviewWarning(kind="unnamed-environment", text=text, environment=", ".join(group))
+        yield from (PreviewWarning(kind="unnamed-environment", text=text, environment=name) for name in group)
     if names and DEFAULT_ENVIRONMENT not in names:
         for request in named_environments:
             if not any(matches_environment(name, [request]) for name in names):

@@ -46,7 +46,7 @@ def _iter_alarm_bullets(review: ChangeReview) -> Iterator[str]:
         subject = format_code_span(_join_lines(finding.subject))
         text = _escape_line(f"{finding.format_text()} ({places})")
         yield f"- {LEVEL_ICONS[finding.level]} **{finding.level}** {subject}: {text}"
-    yield from map(_format_warning_bullet, review.preview.warnings)
+    yield from dict.fromkeys(map(_format_warning_bullet, review.preview.warnings))
     if review.edited_settings:
         yield f"- **note** {_escape_line(describe_settings_edits(review.edited_settings))}"
 

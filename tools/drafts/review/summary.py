@@ -6,13 +6,13 @@ import re
 from collections.abc import Iterable, Sequence
 
 from interlock.core.drafts.preview import ChangePreview, Difference
-from interlock.core.text.wording import format_count, format_name_list, truncate_with_ellipsis
+from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.drafts.preview.differences import is_input
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT
 
 _VERSION_KEY_PATTERN = re.compile(r"(?:^|\.)(?:version|tag|targetRevision|image|source)$")
 _CONTAINER_PREFIX_PATTERN = re.compile(r"^spec\.[\w.]{1,60}\.containers\[[^\]]{1,63}\]\.")
-_MAX_VALUE_CHARS = 100
+_MAX_VALUE_CHARS = 80
 
 
 def summarize_change(preview: ChangePreview) -> str:
@@ -87,10 +87,12 @@ def _describe_edits(edits: Sequence[Difference], *, is_cut: bool) -> str:
 
 
 def _describe_values(field: str, edit: Difference) -> str:
-    before = truncate_with_ellipsis(edit.before or "", _MAX_VALUE_CHARS)
-    after = truncate_with_ellipsis(edit.after or "", _MAX_VALUE_CHARS)
+    """Name the values only if they are short."""
+    before, after = (
+        text if text and len(text) <= _MAX_VALUE_CHARS else "" for text in (edit.before, edit.after)
+    )
     if edit.before is None:
-        return f"sets {field} to {after}"
+        return f"sets {field} to {after}" if after else f"sets {field}"
     if edit.after is None:
         return f"removes {field}"
     return (

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from interlock.core.formats.file_tree import Files, iter_parent_folders, join_repository_path, may_file_exist
 from interlock.tools.rendering.basis.environments import name_file_environment, split_environment
-from interlock.tools.rendering.basis.path_templates import (
+from interlock.tools.rendering.path_templates import (
     fill_placeholders,
     list_placeholders,
     match_path_template,

@@ -7,12 +7,12 @@ from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from posixpath import dirname
 
-from interlock.tools.rendering.basis.path_templates import (
+from interlock.tools.rendering.basis.setup import get_rendering_settings
+from interlock.tools.rendering.path_templates import (
     fill_placeholders,
     list_placeholders,
     match_path_template,
 )
-from interlock.tools.rendering.basis.setup import get_rendering_settings
 
 DEFAULT_ENVIRONMENT = "default"
 SHARED_NAMES = frozenset(

@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from fnmatch import fnmatchcase
+from functools import partial
 from posixpath import basename
 
 from pydantic import JsonValue
@@ -41,6 +43,7 @@ from interlock.tools.rendering.kubernetes.remote_folders import (
 )
 from interlock.tools.upstream.packages import ArtifactRequest, ChartRequest, FileRequest, GitRequest
 
+_DROPPED_NULL_NOTE = "a null in valuesObject was ignored; it removes a default only after a server-side apply"
 KUSTOMIZE_FIELDS = (
     "namePrefix",
     "nameSuffix",
@@ -89,7 +92,7 @@ def iter_application_targets(files: Files, application: DeployingObject) -> Iter
             for revision in dict.fromkeys(revision for _, revision in local_sources)
             if revision not in ("", "HEAD", "main", "master")
         )
-        yield replace(target, notes=tuple(notes), local_sources=local_sources)
+        yield replace(target, notes=(*target.notes, *notes), local_sources=local_sources)
 
 
 def _list_local_sources(
@@ -162,11 +165,12 @@ def _is_other_repository(files: Files, source: JsonView) -> bool:
 def _build_source_target(
     files: Files, application: DeployingObject, key: str, source: JsonView, all_sources: Sequence[JsonView]
 ) -> Target:
-    if source.get_value("plugin") is not None or any(
-        source.get_value("directory", name) for name in ("include", "exclude", "jsonnet")
-    ):
-        raise Unsupported("plugins, Jsonnet and directory filters are not supported")
+    directory = source.get_child("directory")
+    if source.get_value("plugin") is not None or directory.get_value("jsonnet"):
+        raise Unsupported("plugins and Jsonnet are not supported")
     location = _locate_remote_source(files, source)
+    if location and (directory.get_text("include") or directory.get_text("exclude")):
+        raise Unsupported("directory filters are not supported for another repository")
     folder = (
         None if location or source.get_text("chart") else join_repository_path("", source.get_text("path"))
     )
@@ -186,8 +190,31 @@ def _build_source_target(
         deployer="argocd",
         overrides=_read_kustomize_overrides(source.get_child("kustomize")),
         prefix=f"{key}.kustomize.",
-        recurse=bool(source.get_bool("directory", "recurse")),
+        recurse=bool(directory.get_bool("recurse")),
+        is_included=partial(_passes_directory_filters, directory),
     )
+
+
+def _passes_directory_filters(directory: JsonView, path: str) -> bool:
+    include = directory.get_text("include")
+    if _matches_argo_glob(path, directory.get_text("exclude")):
+        return False
+    return not include or _matches_argo_glob(path, include)
+
+
+def _matches_argo_glob(path: str, glob: str) -> bool:
+    """In these globs, `*` also matches `/`."""
+    prefix, _, rest = glob.partition("{")
+    choices, _, suffix = rest.partition("}")
+    if "{" in rest:
+        raise Unsupported("a directory filter with several pairs of braces is not supported")
+    return any(fnmatchcase(path, prefix + choice + suffix) for choice in choices.split(","))
+
+
+def _drop_null_fields(value: JsonValue) -> JsonValue:
+    if isinstance(value, dict):
+        return {key: _drop_null_fields(child) for key, child in value.items() if child is not None}
+    return list(map(_drop_null_fields, value)) if isinstance(value, list) else value
 
 
 def _build_remote_folder(source: JsonView, release: HelmRelease, location: RemotePath) -> RemoteFolder:
@@ -234,6 +261,11 @@ def _build_release(
     folder: str | None,
 ) -> HelmRelease:
     helm = source.get_child("helm")
+    # A client-side apply, which is Argo CD's default, drops the null fields of an Application.
+    applied_values = _drop_null_fields(helm.get_value("valuesObject"))
+    has_nulls = applied_values != helm.get_value("valuesObject")
+    if has_nulls:
+        helm = JsonView({**helm.raw, "valuesObject": applied_values, "values": ""})
     chart_folder = find_chart_folder(files, folder)
     for reference, path in list_value_files(source):
         if chart_folder is None and not reference and path in value_files:
@@ -263,6 +295,7 @@ def _build_release(
         folder=chart_folder,
         paths=list_chart_paths(files, chart_folder).union(local_files, parameter_files.values()),
         inline_text=str(helm.raw),
+        notes=(_DROPPED_NULL_NOTE,) if has_nulls else (),
         release=helm.get_text("releaseName") or application.manifest.name,
         namespace=helm.get_text("namespace") or application.spec.get_text("destination", "namespace"),
         inputs=(*value_files, *inputs),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from pydantic import JsonValue
@@ -162,11 +162,16 @@ def build_overlay(
     overrides: Mapping[str, JsonValue],
     prefix: str,
     recurse: bool,
+    is_included: Callable[[str], bool] = lambda _path: True,
 ) -> Overlay:
-    """Return the target for a folder. `prefix` is the key of the owner below which `overrides` are written."""
+    """Return the target for a folder. `prefix` is the key of the owner below which `overrides` are written.
+
+    `is_included` filters the plain manifests by their paths within the folder.
+    """
     plain_paths, resources = split_deployed_folder(files, folder, recurse=recurse)
     if deployer == "flux":
         plain_paths = [path for path in plain_paths if not path.endswith(".json")]
+    plain_paths = [path for path in plain_paths if is_included(path.removeprefix(folder).lstrip("/"))]
     resources += [path for path in plain_paths if is_manifest_file(files, path)]
     if not resources:
         raise BadInput(f"{folder} holds no manifests in this repository")

@@ -17,7 +17,7 @@ def render_change_draft(turn_view: TurnView) -> Html:
     return render_tag(
         "figure",
         render_tag("figcaption", draft.heading),
-        *(_render_remark("Warning", warning.text, "pill warn") for warning in preview.warnings),
+        *(_render_remark("Warning", text, "pill warn") for text in preview.warning_texts),
         *(_render_remark("Finding", finding.format_line(), "pill warn") for finding in draft.checks.findings),
         *(_render_remark("Query run", outcome, "pill") for outcome in draft.checks.query_runs),
         *(_render_remark("Not checked", gap, "pill") for gap in draft.checks.gaps),
