@@ -51,6 +51,7 @@ def render_real_values(files: Files, target: Target) -> Values:
     inputs = [
         HelmInput("values", files[entry].decode()) if isinstance(entry, str) else entry
         for entry in target.inputs
+        if isinstance(entry, str | HelmInput)
     ]
     return _run_helm(files, target, inputs)
 

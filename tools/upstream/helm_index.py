@@ -41,7 +41,8 @@ def find_release(index: bytes, name: str, wanted_version: str) -> ChartRelease |
     entries = document.get("entries") if isinstance(document, dict) else None
     if not isinstance(entries, dict):
         raise Unreachable("its index.yaml is not a Helm index", hint="check the repository's address")
-    releases = entries.get(name) if isinstance(entries.get(name), list) else []
+    entry = entries.get(name)
+    releases = entry if isinstance(entry, list) else []
     fields_by_version = {
         str(fields.get("version")): fields for fields in releases if isinstance(fields, dict)
     }

@@ -109,7 +109,7 @@ def collect_chart(files: Files, folder: str, destination: str = CHART_FOLDER, de
 def _read_own_files(files: Files, folder: str) -> dict[str, bytes]:
     """Return the files by their path in the chart, with its packed subcharts unpacked."""
     prefix = join(folder, "")
-    own_files = {}
+    own_files: dict[str, bytes] = {}
     for path in sorted(path for path in list_chart_paths(files, folder) if path.startswith(prefix)):
         name = path.removeprefix(prefix)
         members = split_archive_text(files[path]) if is_packed_chart(path) else {}
