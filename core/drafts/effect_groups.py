@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 
 _NAME_PLACEHOLDER = "<name>"
 _MIN_ALIKE_UNITS = 3
-_MIN_SHARED_LINES = 3
-"""Fewer equal lines are easier to read in each environment than in a group of their own."""
+_MIN_SAVED_LINES = 3
+"""Fewer repeated lines are easier to read in each environment than in a group of their own."""
 
 
 @dataclass(frozen=True)
@@ -52,21 +52,24 @@ def _merge_environments(groups: Sequence[EffectGroup]) -> list[EffectGroup]:
 
 
 def _extract_shared_lines(groups: Sequence[EffectGroup]) -> Iterator[EffectGroup]:
-    """Yield the lines that all environments of one unit have, and then the rest of each."""
-    shared_lines = set(groups[0].lines).intersection(*(group.lines for group in groups))
-    environments = [name for group in groups for name in group.environments]
-    if (
-        len(groups) == 1
-        or len(shared_lines) < _MIN_SHARED_LINES
-        or len(set(environments)) < len(environments)
-    ):
+    """Yield each line of one unit once, with the environments that have it. The widest groups come first."""
+    environments_by_line: dict[str, tuple[str, ...]] = {}
+    for group in groups:
+        for line in dict.fromkeys(group.lines):
+            environments_by_line[line] = (*environments_by_line.get(line, ()), *group.environments)
+    saved_count = sum(len(set(group.lines)) for group in groups) - len(environments_by_line)
+    names = [name for group in groups for name in group.environments]
+    if saved_count < _MIN_SAVED_LINES or len(set(names)) < len(names):
         yield from groups
         return
-    first_lines = tuple(line for line in groups[0].lines if line in shared_lines)
-    yield replace(groups[0], environments=tuple(environments), lines=first_lines)
-    for group in groups:
-        if own_lines := tuple(line for line in group.lines if line not in shared_lines):
-            yield replace(group, lines=own_lines, is_part=True)
+    lines_by_environments: dict[tuple[str, ...], list[str]] = {}
+    for line, environments in environments_by_line.items():
+        lines_by_environments.setdefault(environments, []).append(line)
+    told_names: set[str] = set()
+    for environments in sorted(lines_by_environments, key=len, reverse=True):
+        lines = tuple(lines_by_environments[environments])
+        yield replace(groups[0], environments=environments, lines=lines, is_part=told_names.issuperset(environments))
+        told_names.update(environments)
 
 
 def _merge_units(groups: Sequence[EffectGroup]) -> list[EffectGroup]:

@@ -21,6 +21,7 @@ _VERSION_LABEL_PATTERN = re.compile(
     r"metadata\.labels\.(?:helm\.sh/|app\.kubernetes\.io/)?(?:chart|version)$"
 )
 _MIN_FOLDED_OBJECTS = 3
+_LINE_NUMBER_PATTERN = re.compile(r" \(line \d{1,9}\)$")
 WarningKind = Literal[
     "invalid", "unnamed-environment", "unchanged-environment", "no-effect", "replacement", "addresses"
 ]
@@ -51,6 +52,11 @@ class Difference(StrictModel):
     key: str
     before: str | None = None
     after: str | None = None
+
+    def drop_line_number(self) -> Difference:
+        """Return the difference without its line in a long text, which moves from one environment to the next."""
+        key = _LINE_NUMBER_PATTERN.sub(" (in part)", self.key)
+        return self if key == self.key else self.model_copy(update={"key": key})
 
     @property
     def field_change(self) -> tuple[str, str | None, str | None]:
@@ -129,6 +135,11 @@ class UnitEffect(StrictModel):
         shown_count = len(self._list_unfolded_differences())
         shown_count += sum(change.object_count for change in self.label_changes)
         return len(self.differences) + self.omitted_count - shown_count
+
+    def drop_line_numbers(self) -> UnitEffect:
+        """Keep the numbers if two changed places would read the same without them."""
+        differences = tuple(difference.drop_line_number() for difference in self.differences)
+        return self.model_copy(update={"differences": differences}) if len(set(differences)) == len(differences) else self
 
     def _list_unfolded_differences(self) -> list[Difference]:
         folded_changes = {(change.key, change.before, change.after) for change in self.label_changes}
@@ -210,9 +221,11 @@ class ChangePreview(StrictModel):
 
     def group_effects(self) -> list[tuple[str, tuple[str, ...]]]:
         """Return a heading and the lines of each effect. Places with equal lines share an entry."""
+        effect_counts = Counter(effect.unit for effect in self.effects)
+        effects = (effect.drop_line_numbers() if effect_counts[effect.unit] > 1 else effect for effect in self.effects)
         groups = (
             EffectGroup((effect.environment,), (effect.unit,), effect.deployer, tuple(effect.iter_lines()))
-            for effect in self.effects
+            for effect in effects
         )
         return [(group.heading, group.lines) for group in merge_effect_groups(groups)]
 

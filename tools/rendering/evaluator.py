@@ -7,6 +7,8 @@ files hold, so the files must be redacted if people will see them.
 
 from __future__ import annotations
 
+from interlock.tools.rendering.kubernetes.helm import HelmRelease
+
 import copy
 import math
 import time
@@ -124,9 +126,14 @@ class Evaluator:
         families: dict[Target, list[Target]] = {}
         users: dict[str | None, list[tuple[Target, Target]]] = {}
 
-        def is_deployed(target: Target) -> bool:
-            pairs = users.get(target.source, ()) if target.source is not None else ()
+        def is_source_deployed(target: Target, source: str | None) -> bool:
+            pairs = users.get(source, ()) if source is not None else ()
             return _is_covered_by(target, [user for parent, user in pairs if parent.source != target.source])
+
+        def is_deployed(target: Target) -> bool:
+            if is_source_deployed(target, target.source):
+                return True
+            return target.deployer == "manifests" and all(is_source_deployed(target, path) for path in target.paths)
 
         for top_target in self.top_targets if top_targets is None else top_targets:
             if not is_deployed(top_target):
@@ -143,8 +150,8 @@ class Evaluator:
         }
         return list(targets.values())
 
-    def is_stand_in(self, target: Target, neighbours: Iterable[Target]) -> bool:
-        """Return whether a chart with assumed values is one that a neighbour renders through Flux or Kustomize."""
+    def is_stand_in(self, target: Target, neighbours: Sequence[Target]) -> bool:
+        """Return whether a chart with assumed values is one that a neighbour renders, or has as a subchart."""
         if target.deployer != "helm":
             return False
         chart_file = join(target.folder or "", CHART_FILE_NAME)
@@ -157,7 +164,13 @@ class Evaluator:
                 manifest.path == chart_file for manifest in self.evaluate_target(overlay).manifests.values()
             )
         ]
-        return _is_covered_by(target, users)
+        parent_charts = [
+            other
+            for other in neighbours
+            if isinstance(other, HelmRelease) and other.folder != target.folder and chart_file in other.paths
+        ]
+        has_own_values = isinstance(target, HelmRelease) and bool(target.inputs)
+        return _is_covered_by(target, users) or (bool(parent_charts) and not has_own_values)
 
     def is_evaluated(self, target: Target) -> bool:
         return target.fingerprint in self._evaluations

@@ -103,6 +103,29 @@ def test_lines_that_all_environments_share_appear_once():
     assert groups == [("prod, staging: web (helm)", 3), ("prod: web (helm), in addition", 1)]
 
 
+def test_an_edit_of_a_long_text_appears_once_although_its_line_differs():
+    effects = tuple(
+        build_effect(build_difference(f"data.conf (line {line})"), environment=name)
+        for name, line in (("prod", 40), ("qa", 12))
+    )
+    preview = ChangePreview(effects=effects)
+    assert preview.group_effects() == [("prod, qa: web (helm)", ("Deployment web data.conf (in part): 2 → 4",))]
+    assert "more field" not in summarize_change(preview)
+
+
+@given(st.lists(st.sets(st.sampled_from("abcdef"), min_size=1), min_size=1, max_size=5))
+def test_grouping_keeps_every_line_with_exactly_its_environments(key_sets):
+    effects = [
+        build_effect(*map(build_difference, sorted(keys)), environment=f"e{number}")
+        for number, keys in enumerate(key_sets)
+    ]
+    groups = ChangePreview(effects=tuple(effects)).group_effects()
+    shown_pairs = [
+        (name, line) for heading, lines in groups for name in heading.partition(":")[0].split(", ") for line in lines
+    ]
+    assert sorted(shown_pairs) == sorted((effect.environment, line) for effect in effects for line in effect.iter_lines())
+
+
 def test_units_that_differ_only_in_their_names_appear_once():
     effects = tuple(
         build_effect(build_difference(subject=f"Job {name}-tidy"), unit=f"apps/{name}")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from interlock.tools.rendering.kubernetes.kustomize_plugins import PLUGIN_SUBJECT_PREFIX
+
 import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -174,7 +176,8 @@ def _find_new_error(pair: TargetPair, before: Evaluation, after: Evaluation) -> 
         return ""
     if after.fault:
         return after.error
-    if pair.before is None or (pair.before.is_remote and not before.manifests):
+    lacks_old_result = not (before.is_complete or before.settings)
+    if pair.before is None or lacks_old_result or (pair.before.is_remote and not before.manifests):
         return ""  # nothing shows that it could be rendered here before
     return after.error
 
@@ -269,6 +272,7 @@ def _describe_unrendered_inputs(
     subjects = [
         *iter_changed_dependencies(tree.base.files, tree.head.files, paths),
         *iter_changed_deployers(unit.differences, unit.before, unit.after, followed_subjects),
+        *{entry.subject: None for entry in unit.differences if entry.subject.startswith(PLUGIN_SUBJECT_PREFIX)},
         *(name for name in iter_users_of_changed_charts(unit.after, paths) if name not in followed_subjects),
     ]
     if not subjects:

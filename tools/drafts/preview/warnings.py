@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from interlock.tools.rendering.kubernetes.kustomize_plugins import SECRET_PLUGIN_NOTE
+
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from posixpath import basename
@@ -185,6 +187,8 @@ def describe_file_gap(file: ChangedFile, units: Sequence[UnitComparison], *, is_
         return _UNREAD_GAP
     if not is_review and any(UNKNOWN_CLUSTER_NOTE in unit.pair.target.notes for unit in readers):
         return UNKNOWN_CLUSTER_NOTE
+    if not is_review and any(SECRET_PLUGIN_NOTE in unit.after.notes for unit in readers):
+        return SECRET_PLUGIN_NOTE
     if hidden_change := _describe_hidden_change(file):
         return hidden_change
     if not any(unit.differences or unit.key_uses or unit.error or unit.gap for unit in readers):
@@ -241,8 +245,12 @@ def _describe_hidden_change(file: ChangedFile) -> str:
     content = file.after or file.before or b""
     has_hidden_kind = re.search(rb"(?m)^kind: *(?:CustomResourceDefinition|Secret)\b", content)
     has_personal_change = bool(MARKER_TEXT_PATTERN.search(diff) or (not diff and file.find_address_change()))
-    if has_hidden_kind or has_secret_marker(diff) or "ENC[" in diff or not (diff or has_personal_change):
+    if has_hidden_kind or "ENC[" in diff:
         return "secrets and the schemas of custom resources are not compared"
+    if has_secret_marker(diff):
+        return "a changed line has a value that is hidden as a secret, and is not compared"
+    if not (diff or has_personal_change) and (file.before or file.after):
+        return "it differs only in what is hidden as a secret or is not text"
     if has_personal_change:
         return "e-mail addresses and IBANs are compared in the file, but not in what it renders"
     return ""

@@ -84,7 +84,7 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         preview=preview,
         edited_settings=_list_edited_settings(trees, context.get_backend(ReviewBase)),
         summary=summarize_change(preview),
-        coverage=_count_coverage(comparison.units, placement, is_code_only=args.code_only),
+        coverage=_count_coverage(comparison.units, preview, placement, is_code_only=args.code_only),
     )
     return TypedResult(
         kind="report",
@@ -118,7 +118,7 @@ def _check_placed_units(
 
 
 def _count_coverage(
-    units: Sequence[UnitComparison], placement: Placement, *, is_code_only: bool
+    units: Sequence[UnitComparison], preview: ChangePreview, placement: Placement, *, is_code_only: bool
 ) -> ReviewCoverage:
     terraform_checks = [unit.terraform for unit in units if unit.terraform]
     cluster_names = [name for name in placement.clusters if name]
@@ -126,6 +126,7 @@ def _count_coverage(
         is_code_only=is_code_only,
         unit_count=len(units),
         rendered_count=sum(not (unit.gap or unit.error) for unit in units),
+        gap_count=len(preview.gaps),
         terraform_count=len(terraform_checks),
         planned_count=sum(bool(check.verdict) for check in terraform_checks),
         kubernetes_count=len(placement.clusters),

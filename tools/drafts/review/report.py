@@ -36,6 +36,7 @@ class ReviewCoverage(StrictModel):
     is_code_only: bool = False
     unit_count: int = 0
     rendered_count: int = 0
+    gap_count: int = 0
     terraform_count: int = 0
     """The units whose Terraform code changes."""
     planned_count: int = 0
@@ -45,7 +46,10 @@ class ReviewCoverage(StrictModel):
     clusters: tuple[str, ...] = ()
 
     def format_line(self) -> str:
-        sentences = [f"Rendered: {self.rendered_count} of {format_count(self.unit_count, 'affected unit')}."]
+        units = format_count(self.unit_count, "affected unit")
+        has_file_gaps = self.gap_count and self.rendered_count == self.unit_count
+        remainder = f", with {format_count(self.gap_count, 'gap')}" if has_file_gaps else ""
+        sentences = [f"Rendered: {self.rendered_count} of {units}{remainder}."]
         if self.terraform_count:
             remark = "" if self.planned_count == self.terraform_count else "; only a plan shows replacements"
             sentences.append(f"Planned: {self.planned_count} of {self.terraform_count}{remark}.")

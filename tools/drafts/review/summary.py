@@ -12,6 +12,7 @@ from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT
 
 _VERSION_KEY_PATTERN = re.compile(r"(?:^|\.)(?:version|tag|targetRevision|image|source)$")
 _CONTAINER_PREFIX_PATTERN = re.compile(r"^spec\.[\w.]{1,60}\.containers\[[^\]]{1,63}\]\.")
+_INPUT_NAMES = {"local": "the locals", "var": "the variables"}
 _MAX_VALUE_CHARS = 80
 
 
@@ -20,7 +21,7 @@ def summarize_change(preview: ChangePreview) -> str:
     if not effects:
         return _describe_missing_effect(preview)
     differences = [
-        difference
+        difference.drop_line_number()
         for effect in effects
         for difference in [entry for entry in effect.differences if not entry.is_version_label]
         or effect.differences
@@ -75,13 +76,15 @@ def _describe_edits(edits: Sequence[Difference], *, is_cut: bool) -> str:
     equal_edits = [edit for edit in edits if edit.field_change == lead.field_change]
     short_key = _CONTAINER_PREFIX_PATTERN.sub("", lead.key)
     field = f"{short_key} of {format_name_list(_list_distinct(edit.subject for edit in equal_edits))}"
+    if lead.subject in _INPUT_NAMES:
+        field = f"{lead.subject}.{lead.key}"
     has_several_values = any(edit.field_change != lead.field_change for edit in namesakes)
     action = f"changes {field}" if has_several_values else _describe_values(field, lead)
     told_fields = {(edit.subject, edit.key) for edit in equal_edits}
     other_fields = {(edit.subject, edit.key) for edit in edits} - told_fields
     if not other_fields:
         return f"{action}, among other fields" if is_cut else action
-    subjects = format_name_list(sorted({subject for subject, _ in other_fields}))
+    subjects = format_name_list(sorted({_INPUT_NAMES.get(subject, subject) for subject, _ in other_fields}))
     count = format_count(len(other_fields), "more field")
     return f"{action}, and changes {'at least ' if is_cut else ''}{count} in {subjects}"
 

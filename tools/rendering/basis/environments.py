@@ -154,7 +154,7 @@ def remove_environment(name: str, environment: str) -> str:
     if word := find_environment_word(environment):
         spellings += list_environment_spellings(word)
     words = "|".join(map(re.escape, spellings))
-    return re.sub(rf"(?<![\w-])(?:{words})-|-(?:{words})\b", "", name)
+    return re.sub(rf"(?<![\w-])(?:{words})-{{1,3}}|-{{1,3}}(?:{words})\b", "", name)
 
 
 @lru_cache(maxsize=4096)

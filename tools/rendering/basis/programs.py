@@ -37,6 +37,8 @@ _MAX_ADDRESS_BYTES = 16_000_000_000
 _TIMEOUT_SECONDS = 30.0
 _MAX_OUTPUT_BYTES = 20_000_000
 _MAX_REASON_CHARS = 240
+_LOG_ENTRY_PATTERN = re.compile(r'"command failed" err="(.*)')
+"""Newer versions of kubectl log their error, with a time and a line of their source."""
 _KUSTOMIZE_WRAPPER_PATTERN = re.compile(r"recursed accumulation of path '[^']{1,500}': ")
 """Kustomize puts this before the cause, once for each overlay that it passed."""
 _OUT_OF_MEMORY_PATTERN = re.compile(
@@ -52,6 +54,8 @@ class ProgramFailed(BadInput):
 
     def __init__(self, program: str, stderr: str) -> None:
         reason = " ".join(stderr.partition("Use --debug")[0].split())
+        if log_entry := _LOG_ENTRY_PATTERN.search(reason):
+            reason = log_entry[1].removesuffix('"').replace('\\"', '"')
         cause = _KUSTOMIZE_WRAPPER_PATTERN.split(reason)[-1]
         if len(cause) > _MAX_REASON_CHARS:
             cause = "… " + cause[-_MAX_REASON_CHARS:].split(" ", 1)[-1]

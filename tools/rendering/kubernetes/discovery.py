@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from posixpath import basename, dirname, join
 
 from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
-from interlock.core.formats.file_tree import Files, is_in_folder, list_folder_files, skim_file
+from interlock.core.formats.file_tree import Files, is_in_folder, iter_parent_folders, list_folder_files, skim_file
 from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
     SHARED_NAMES,
@@ -134,7 +134,8 @@ def _iter_chart_releases(
     related_paths = all_paths & list_folder_files(files, folder)
     data_paths = _select_template_data(files, folder, related_paths)
     if folder:
-        related_paths |= values_paths.get(basename(folder), set())
+        named_paths = values_paths.get(basename(folder), set())
+        related_paths.update(path for path in named_paths if not _is_in_any_chart(files, path))
     if is_only_chart:
         related_paths.update(path for path in all_paths if "values" in path)
     folder_environment, unit = split_environment(folder)
@@ -161,6 +162,10 @@ def _iter_chart_releases(
                 inputs=(*shared_layers, *own_layers),
                 options=(INCLUDE_CRDS,),
             )
+
+
+def _is_in_any_chart(files: Files, path: str) -> bool:
+    return any(join(folder, CHART_FILE_NAME) in files for folder in iter_parent_folders(path) if folder)
 
 
 def _select_template_data(files: Files, folder: str, paths: set[str]) -> set[str]:

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from interlock.tools.rendering.kubernetes.kustomize_plugins import OmittedPlugins, omit_generator_plugins
+from interlock.tools.rendering.basis.model import Unsupported
+
 import json
 import re
 from collections.abc import Mapping, Sequence
@@ -63,8 +66,8 @@ class Overlay(Target):
 
     @property
     def deployed_sources(self) -> tuple[str | None, ...]:
-        """For a folder without a kustomization, Flux deploys those of the subfolders."""
-        return (self.source, *(self.resources if self.deployer == "flux" else ()))
+        """For a folder without a kustomization, they deploy its files, and Flux also the kustomizations below it."""
+        return (self.source, *(path for path in self.resources if self.deployer == "flux" or path in self.paths))
 
     def add_charts(self, files: Files) -> Overlay:
         """Return the overlay with the files of the charts in this repository that its HelmReleases name."""
@@ -87,13 +90,16 @@ class Overlay(Target):
             own_files = hide_secret_sources(own_files)
         edited_files = {} if self._is_plain else self._edit_kustomization(own_files)
         copies = LocalCopies(files, {**own_files, **edited_files}, keeps_definitions=self.keeps_definitions)
-        inputs = copies.files
+        plugins = OmittedPlugins(copies.files, ()) if self.keeps_secrets else omit_generator_plugins(copies.files)
+        inputs = plugins.files
         try:
             manifests = self._render_objects(inputs)
-        except ProgramFailed:
-            if not copies.failures:
-                raise
-            return _add_failures(Evaluation(), copies.failures)  # a patch may need what is left out
+        except ProgramFailed as error:
+            if copies.failures:
+                return _add_failures(Evaluation(), copies.failures)  # a patch may need what is left out
+            if "external plugins disabled" in error.stderr:
+                raise Unsupported("it uses a Kustomize plugin, and plugins do not run here") from None
+            raise
         varied_inputs = {path: vary_placeholders(content) for path, content in inputs.items()}
         # The name of a generated object ends in a hash of its content.
         if varied_inputs != inputs and any(
@@ -107,8 +113,10 @@ class Overlay(Target):
         top_fields = {**self.overrides, **self._generate_kustomization()}
         trace = KustomizeTrace(own_files, self.folder or "", top_fields, self.override_lines)
         settings = list_object_settings(manifests, trace.find_assignments)
-        gaps = tuple(copies.gaps)
-        return _add_failures(Evaluation(tuple(settings), manifests, notes=gaps, gaps=gaps), copies.failures)
+        settings += plugins.iter_settings()
+        gaps = (*copies.gaps, *plugins.gaps)
+        evaluation = Evaluation(tuple(settings), manifests, notes=(*gaps, *plugins.notes), gaps=gaps)
+        return _add_failures(evaluation, copies.failures)
 
     def list_named_namespaces(self, files: Files) -> set[str]:
         """Return the namespaces that its kustomizations set, which hold for objects that cannot be rendered too."""

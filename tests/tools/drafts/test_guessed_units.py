@@ -1,0 +1,76 @@
+"""Units that are only guessed appear once or not at all, and a Kustomize plugin hides only its own objects."""
+
+import pytest
+
+from tests.support.code_reviews import compare_texts, replace_text
+from tests.support.draft_previews import CHART, CONFIG_MAP
+from tests.tools.values.conftest import programs  # noqa: F401
+
+pytestmark = pytest.mark.system
+FLUX_PARENT = """apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: sites}
+spec: {path: ./sites, sourceRef: {kind: GitRepository, name: flux-system}}
+"""
+PLUGIN_OVERLAY = {
+    "web/kustomization.yaml": "resources: [map.yaml]\ngenerators: [secrets.yaml]\n",
+    "web/map.yaml": CONFIG_MAP % 1,
+    "web/secrets.yaml": "apiVersion: viaduct.ai/v1\nkind: ksops\nmetadata: {name: keys}\nfiles: [a.enc.yaml]\n",
+}
+
+
+def preview_edit(files, old, new, *, is_review=True):
+    return compare_texts(files, replace_text(files, old, new)).build_preview(accepts_inert_edits=is_review)
+
+
+def list_units(preview):
+    return [(effect.environment, effect.unit) for effect in preview.effects]
+
+
+def test_a_subfolder_that_flux_deploys_is_not_listed_again():
+    files = {"clusters/north/sites.yaml": FLUX_PARENT, "sites/web/prod/map.yaml": CONFIG_MAP % 1}
+    assert list_units(preview_edit(files, "'1'", "'2'")) == [("north", "sites")]
+
+
+def test_a_chart_does_not_take_the_values_of_a_namesake():
+    files = {}
+    for folder in ("apps/web", "fixtures/web"):
+        files |= {f"{folder}/Chart.yaml": CHART, f"{folder}/templates/map.yaml": CONFIG_MAP % "{{ .Values.size }}"}
+    files["apps/web/values-prod.yaml"] = "size: 7\n"
+    assert list_units(preview_edit(files, "size: 7", "size: 8")) == [("prod", "apps/web")]
+
+
+def test_a_subchart_that_needs_values_is_not_rendered_alone():
+    dependency = 'dependencies: [{name: part, version: 1.0.0, repository: "file://../part"}]\n'
+    files = {
+        "part/Chart.yaml": "apiVersion: v2\nname: part\nversion: 1.0.0\n",
+        "part/templates/map.yaml": CONFIG_MAP % '{{ required "size" .Values.size }}Mi',
+        "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n" + dependency,
+        "shop/values-prod.yaml": "part: {size: 1}\n",
+    }
+    preview = preview_edit(files, "Mi", "Gi")
+    assert (list_units(preview), preview.gaps) == ([("prod", "shop")], ())
+
+
+def test_a_plugin_for_secrets_is_no_gap_of_a_review_that_does_not_touch_it():
+    preview = preview_edit(PLUGIN_OVERLAY, "'1'", "'2'")
+    assert (list_units(preview), preview.gaps, preview.is_valid) == ([("default", "web")], (), True)
+    assert preview_edit(PLUGIN_OVERLAY, "'1'", "'2'", is_review=False).gaps
+
+
+@pytest.mark.parametrize("edit", [("a.enc", "b.enc"), ("generators: [secrets.yaml]", "namePrefix: a-")])
+def test_a_changed_plugin_is_a_gap(edit):
+    preview = preview_edit(PLUGIN_OVERLAY, *edit)
+    assert preview.is_valid
+    assert "Kustomize plugin ksops keys" in " ".join(preview.gaps)
+
+
+def test_any_other_plugin_is_always_a_gap():
+    preview = preview_edit(replace_text(PLUGIN_OVERLAY, "ksops", "Inflator"), "'1'", "'2'")
+    assert "plugin Inflator generates" in " ".join(preview.gaps)
+
+
+def test_a_new_transformer_plugin_is_a_gap_and_no_fault():
+    preview = preview_edit(PLUGIN_OVERLAY, "generators", "transformers")
+    assert preview.is_valid
+    assert "plugins do not run here" in " ".join(preview.gaps)
