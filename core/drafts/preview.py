@@ -68,6 +68,11 @@ class Difference(StrictModel):
         """Whether it changes a label that a chart's upgrade changes on all of its objects."""
         return bool(self.before and self.after and _VERSION_LABEL_PATTERN.search(self.key))
 
+    @property
+    def is_side_effect(self) -> bool:
+        """Whether it only follows from another difference, as a checksum or a version label does."""
+        return self.is_version_label or "metadata.annotations.checksum/" in self.key
+
     def format_line(self) -> str:
         if not self.key:
             return f"{self.subject}: {'added' if self.before is None else 'removed'}"

@@ -74,3 +74,20 @@ def test_a_new_transformer_plugin_is_a_gap_and_no_fault():
     preview = preview_edit(PLUGIN_OVERLAY, "generators", "transformers")
     assert preview.is_valid
     assert "plugins do not run here" in " ".join(preview.gaps)
+
+
+def test_a_default_that_every_environment_overrides_is_a_warning_and_no_gap():
+    files = {
+        "web/Chart.yaml": CHART,
+        "web/templates/map.yaml": CONFIG_MAP % "{{ .Values.size }}",
+        "web/values.yaml": "size: 7\n",
+        "web/values-prod.yaml": "size: 9\n",
+    }
+    preview = preview_edit(files, "size: 7", "size: 8")
+    assert ([warning.kind for warning in preview.warnings], preview.gaps) == (["no-effect"], ())
+    assert preview_edit(files, "size: 7", "size: 8", is_review=False).gaps
+
+
+def test_an_encrypted_file_is_named_as_such():
+    preview = preview_edit({"db/main.tf": "", "db/terraform.tfvars": "\0GITCRYPT\0old"}, "old", "new")
+    assert preview.gaps == ("db/terraform.tfvars: it is encrypted with git-crypt",)

@@ -80,6 +80,15 @@ def test_the_first_sentence_says_what_changes_where(effects, gaps, sentence):
     assert summarize_change(ChangePreview(files=FILES, effects=tuple(effects), gaps=gaps)) == sentence
 
 
+def test_the_first_sentence_of_a_large_change_counts_and_skips_checksums():
+    names = [f"Deployment {letter * 90}" for letter in "abcd"]
+    differences = [build_difference(subject=name) for name in names]
+    differences += [build_difference("spec.paused", subject=name) for name in names]
+    differences.insert(0, build_difference("spec.template.metadata.annotations.checksum/map", subject="Job x"))
+    sentence = summarize_change(ChangePreview(effects=(build_effect(*differences),)))
+    assert sentence == f"In prod, this changes {names[0]} and 3 more."
+
+
 def test_the_version_labels_of_many_objects_are_one_line_even_if_most_are_omitted():
     labels = [
         build_difference("metadata.labels.helm.sh/chart", "1", "2", f"Role r{number}") for number in range(50)

@@ -249,7 +249,7 @@ class TreeComparison:
         if check and check.verdict and unit.gap_with_plan is not None:
             unit.gap = unit.gap_with_plan
         differences = list(map(find_secret_fields(unit).hide_values, unit.differences))
-        differences.sort(key=lambda difference: difference.is_version_label)
+        differences.sort(key=lambda difference: difference.is_side_effect)
         return UnitEffect(
             environment=pair.target.environment,
             unit=pair.target.unit,

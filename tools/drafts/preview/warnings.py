@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from posixpath import dirname, join
+from interlock.core.formats.deployment_files import CHART_FILE_NAME
+from interlock.tools.drafts.preview.differences import is_input
+
 from interlock.tools.rendering.kubernetes.kustomize_plugins import SECRET_PLUGIN_NOTE
 
 import re
@@ -41,6 +45,7 @@ from interlock.tools.rendering.terraform.roots import TerraformRoot
 
 INERT_FILE_NAMES = (".gitignore", "LICENSE", "LICENSE.txt", "NOTICE", "COPYING")
 _UNREAD_GAP = "no chart, overlay or Terraform root was found that reads it"
+_GIT_CRYPT_HEADER = b"\0GITCRYPT\0"
 _MAX_NAMED_ENVIRONMENTS = 20
 _WORD_PATTERN = re.compile(r"[a-z0-9]{3,}")
 
@@ -117,7 +122,7 @@ def iter_no_effect_warnings(
             )
     # Without their numbers, different addresses render alike.
     if unused_keys and not any(file.find_address_change() for file in files):
-        text = f"no effect was found for {format_name_list(sorted(unused_keys))}: check the spelling and the nesting"
+        text = f"no effect was found for {format_name_list(sorted(unused_keys))}: check the spelling and the nesting, and that its feature is on"
         yield PreviewWarning(kind="no-effect", text=text)
 
 
@@ -177,6 +182,8 @@ def describe_file_gap(file: ChangedFile, units: Sequence[UnitComparison], *, is_
     """
     if file.path.endswith(DOCUMENT_SUFFIXES):
         return ""
+    if any(content.startswith(_GIT_CRYPT_HEADER) for content in filter(None, (file.before, file.after))):
+        return "it is encrypted with git-crypt"
     readers = list_readers(file, units)
     generated_units = [unit for unit in units if file.path in unit.pair.target.generator_paths]
     if generated_units and not readers:
@@ -194,8 +201,23 @@ def describe_file_gap(file: ChangedFile, units: Sequence[UnitComparison], *, is_
     if not any(unit.differences or unit.key_uses or unit.error or unit.gap for unit in readers):
         if _changes_provider_variable(file, readers):
             return "it changes the configuration of a provider, whose effect only a plan shows"
-        return "an effect on values that are unknown before deployment"
+        if not (is_review and all(_is_overridden(file, unit) for unit in readers)):
+            return "an effect on values that are unknown before deployment"
     return ""
+
+
+def _is_overridden(file: ChangedFile, unit: UnitComparison) -> bool:
+    """Return whether a file holds values, and Helm computes the same values for the release as before."""
+    target = unit.pair.target
+    if not isinstance(target, HelmRelease) or not (unit.pair.before and unit.pair.after):
+        return False
+    chart_file = join(dirname(file.path), CHART_FILE_NAME)
+    holds_defaults = basename(file.path) == "values.yaml" and chart_file in target.paths
+    old_values, new_values = (
+        {setting.key: repr(setting.value) for setting in evaluation.settings if is_input(setting.subject)}
+        for evaluation in (unit.before, unit.after)
+    )
+    return (holds_defaults or file.path in target.inputs) and old_values == new_values
 
 
 def _shows_new_parameters(units: Sequence[UnitComparison]) -> bool:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from interlock.core.text.wording import join_first_names
+
 import re
 from collections.abc import Iterable, Sequence
 
@@ -13,6 +15,7 @@ from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT
 _VERSION_KEY_PATTERN = re.compile(r"(?:^|\.)(?:version|tag|targetRevision|image|source)$")
 _CONTAINER_PREFIX_PATTERN = re.compile(r"^spec\.[\w.]{1,60}\.containers\[[^\]]{1,63}\]\.")
 _INPUT_NAMES = {"local": "the locals", "var": "the variables"}
+_MAX_ACTION_CHARS = 300
 _MAX_VALUE_CHARS = 80
 
 
@@ -23,7 +26,7 @@ def summarize_change(preview: ChangePreview) -> str:
     differences = [
         difference.drop_line_number()
         for effect in effects
-        for difference in [entry for entry in effect.differences if not entry.is_version_label]
+        for difference in [entry for entry in effect.differences if not entry.is_side_effect]
         or effect.differences
     ]
     differences = [entry for entry in differences if not is_input(entry.subject)] or differences
@@ -32,6 +35,8 @@ def summarize_change(preview: ChangePreview) -> str:
         effect.unit if effect.environment == DEFAULT_ENVIRONMENT else effect.environment for effect in effects
     )
     actions = _describe_actions(differences, is_cut=is_cut)
+    if len(actions) > _MAX_ACTION_CHARS:
+        actions = _count_actions(differences, is_cut=is_cut)
     location = "" if places == ["."] else f"In {format_name_list(places, 5)}, "
     remainder = ""
     if not preview.is_valid:
@@ -64,6 +69,18 @@ def _describe_actions(differences: Sequence[Difference], *, is_cut: bool) -> str
         edits and _describe_edits(edits, is_cut=is_cut),
     ]
     return ", and ".join(action for action in actions if isinstance(action, str))
+
+
+def _count_actions(differences: Sequence[Difference], *, is_cut: bool) -> str:
+    """Name one subject for each kind of action, and count the others."""
+    subjects_by_verb: dict[str, list[str]] = {
+        "removes": _list_distinct(entry.subject for entry in differences if not entry.key and entry.before),
+        "adds": _list_distinct(entry.subject for entry in differences if not entry.key and entry.after),
+    }
+    edited_subjects = _list_distinct(entry.subject for entry in differences if entry.key)
+    subjects_by_verb["changes"] = [name for name in edited_subjects if name not in subjects_by_verb["adds"]]
+    actions = [f"{verb} {join_first_names(names, 1)}" for verb, names in subjects_by_verb.items() if names]
+    return ", and ".join(actions) + (", at least" if is_cut else "")
 
 
 def _describe_edits(edits: Sequence[Difference], *, is_cut: bool) -> str:
