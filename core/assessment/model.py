@@ -13,7 +13,7 @@ ChangeRule = Literal[
     "invalid", "no-effect", "replacement", "missing-reference", "selects-nothing", "wrong-port", "broken-call",
     "blocked-call", "route-conflict", "limit-below-use", "quota", "limit-range", "unschedulable", "capacity",
     "drain-blocked", "immutable", "data-lost", "public", "privileged", "removed", "new-access", "new-image",
-    "weakened", "redirected", "volume-grown", "unread-value", "missing-image",
+    "weakened", "redirected", "volume-grown", "unread-value", "missing-image", "duplicate", "major-version",
 ]  # fmt: skip
 FINAL_SENTENCE = "This cannot be undone."
 _LEVELS_WORST_FIRST = ("stop", "review", "note")

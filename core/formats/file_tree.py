@@ -45,6 +45,10 @@ class FileTree(Mapping[str, bytes]):
     def __len__(self) -> int:
         return len(self._contents)
 
+    @property
+    def unprepared_contents(self) -> Files:
+        return self._contents
+
     @cached_property
     def sorted_paths(self) -> list[str]:
         return sorted(self._contents)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from posixpath import basename, dirname, join
 
@@ -28,10 +28,15 @@ _ALTERNATIVES_PATTERN = re.compile(r"\{[^{}]*+\}")
 
 @dataclass(frozen=True)
 class MissingPath:
-    """A file or folder without its content. `kind` says what it is, as a noun phrase."""
+    """A file or folder without its content. `kind` says what it is, as a noun phrase.
+
+    A submodule has its pinned `commit`, and the `url` from which it can be fetched.
+    """
 
     path: str
     kind: str
+    url: str = field(default="", repr=False)
+    commit: str = ""
 
     def __str__(self) -> str:
         return f"{self.path} is {self.kind}"

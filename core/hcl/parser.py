@@ -56,6 +56,18 @@ def read_node_text(node: Node) -> str:
     return (node.text or b"").decode("utf-8", "replace")
 
 
+def read_code_lines(node: Node) -> list[str]:
+    """Return the lines of a node without comments, and with single spaces between words."""
+    source = node.text or b""
+    if b"#" in source or b"//" in source or b"/*" in source:
+        comments = (child for child in iter_descendants(node) if child.type == "comment")
+        for comment in sorted(comments, key=lambda child: -child.start_byte):
+            start = comment.start_byte - node.start_byte
+            end = comment.end_byte - node.start_byte
+            source = source[:start] + b"\n" * source.count(b"\n", start, end) + source[end:]
+    return [" ".join(line.split()) for line in source.decode("utf-8", "replace").split("\n")]
+
+
 def iter_descendants(node: Node) -> Iterator[Node]:
     """Yield a node and all named nodes inside it."""
     pending_nodes = [node]

@@ -17,6 +17,7 @@ from interlock.core.formats.missing_paths import (
     move_missing_paths,
 )
 from interlock.index.git.repository import Repository, repository_of, resolve_git_directories
+from interlock.index.git.submodules import list_submodules
 from interlock.index.git.tree_entries import TreeEntry, has_blob_id, list_tree_entries
 
 _LINK_MODE, _SUBMODULE_MODE = "120000", "160000"
@@ -33,12 +34,14 @@ def find_missing_paths(folder: Path) -> tuple[MissingPath, ...]:
     try:
         repository = _open_repository(folder, root)
         entries = _list_links_and_submodules(repository) if repository else {}
+        submodules = _map_submodules(repository) if repository else {}
     except Unreachable:  # a busy machine must not hide a gap
         raise
     except InterlockError:
         repository = None
     if repository is None:
         entries = _list_declared_submodules(root)
+        submodules = {}
     else:
         root = repository.root
     missing_paths = []
@@ -47,7 +50,7 @@ def find_missing_paths(folder: Path) -> tuple[MissingPath, ...]:
         file = root / path
         if entry.mode == _SUBMODULE_MODE:
             if not _has_files(file):
-                missing_paths.append(MissingPath(path, UNFETCHED_SUBMODULE))
+                missing_paths.append(submodules.get(path) or MissingPath(path, UNFETCHED_SUBMODULE))
         elif file.is_symlink():
             links[path] = _to_repository_path(root, os.path.realpath(file))
         elif _is_link_missing(file, entry):
@@ -73,6 +76,14 @@ def _open_unchanged_repository(folder: Path, _change_stamp: int) -> Repository |
 def _list_links_and_submodules(repository: Repository) -> Mapping[str, TreeEntry]:
     entries = list_tree_entries(repository, repository.commit)
     return {path: entry for path, entry in entries.items() if entry.mode in (_LINK_MODE, _SUBMODULE_MODE)}
+
+
+@lru_cache(maxsize=256)
+def _map_submodules(repository: Repository) -> Mapping[str, MissingPath]:
+    if all(entry.mode != _SUBMODULE_MODE for entry in _list_links_and_submodules(repository).values()):
+        return {}
+    submodules = list_submodules(repository, list_tree_entries(repository, repository.commit))
+    return {submodule.path: submodule for submodule in submodules}
 
 
 def _list_declared_submodules(root: Path) -> dict[str, TreeEntry]:

@@ -7,8 +7,6 @@ files hold, so the files must be redacted if people will see them.
 
 from __future__ import annotations
 
-from interlock.tools.rendering.kubernetes.helm import HelmRelease
-
 import copy
 import math
 import time
@@ -75,6 +73,9 @@ class Evaluator:
         self.files = FileTree(files, prepare_file, is_left_out)
         self.missing_paths = missing_paths
         self.setup = setup
+        self.is_excluded = is_hidden
+        self._redact = redact
+        self._submodule_folders: Sequence[str] = ()
         self._cache = cache
         self._discoveries: _Results[_Finder, Sequence[Target]] = {}
         self._renderings: _Results[str, Evaluation] = {}
@@ -94,6 +95,41 @@ class Evaluator:
         other._renderings = keep_valid_results(self._renderings)
         evaluations = keep_valid_results(self._evaluations)
         other._evaluations = {key: evaluations[key] for key in evaluations.keys() & other._renderings.keys()}
+        return other
+
+    def add_submodules(
+        self,
+        texts: Files,
+        *,
+        folders: Sequence[str],
+        missing_paths: Sequence[MissingPath],
+        redact: Callable[[str, bytes], bytes],
+    ) -> Evaluator:
+        """Return the evaluator of the tree with the unredacted `texts` of the submodules in `folders`.
+
+        A submodule is a library, so its own charts and roots are no targets.
+        """
+        if not folders:
+            other = copy.copy(self)
+            other.missing_paths = missing_paths
+            other._evaluations = {}
+            return other
+
+        def is_in_submodule(path: str) -> bool:
+            return any(is_in_folder(path, folder) for folder in folders)
+
+        def redact_submodule_file(path: str, content: bytes) -> bytes:
+            return redact(path, content) if is_in_submodule(path) else content
+
+        other = Evaluator(
+            dict(sorted({**texts, **self.files.unprepared_contents}.items())),
+            redact=self._redact or redact_submodule_file,
+            cache=self._cache,
+            is_hidden=lambda path: self.is_excluded(path) or is_in_submodule(path),
+            missing_paths=missing_paths,
+            setup=self.setup,
+        )
+        other._submodule_folders = folders
         return other
 
     @property
@@ -133,7 +169,9 @@ class Evaluator:
         def is_deployed(target: Target) -> bool:
             if is_source_deployed(target, target.source):
                 return True
-            return target.deployer == "manifests" and all(is_source_deployed(target, path) for path in target.paths)
+            return target.deployer == "manifests" and all(
+                is_source_deployed(target, path) for path in target.paths
+            )
 
         for top_target in self.top_targets if top_targets is None else top_targets:
             if not is_deployed(top_target):
@@ -175,6 +213,11 @@ class Evaluator:
     def is_evaluated(self, target: Target) -> bool:
         return target.fingerprint in self._evaluations
 
+    def get_rendering(self, target: Target) -> Evaluation | None:
+        """Return the result of an evaluated target without regard to the missing paths."""
+        entry = self._renderings.get(target.fingerprint)
+        return entry[0] if entry else None
+
     def evaluate_target(self, target: Target) -> Evaluation:
         """Return the settings and objects of a target. A failure is a note of an incomplete result."""
         if target.fingerprint in self._evaluations:
@@ -215,8 +258,15 @@ class Evaluator:
         if find_targets not in self._discoveries:
             view = self.files.open_view()
             with use_result_cache(self._cache), use_setup(self.setup):
-                self._discoveries[find_targets] = (find_targets(view), view.results)
+                targets = [target for target in find_targets(view) if not self._is_in_submodule(target)]
+                self._discoveries[find_targets] = (targets, view.results)
         return self._discoveries[find_targets][0]
+
+    def _is_in_submodule(self, target: Target) -> bool:
+        return any(
+            target.paths and all(is_in_folder(path, folder) for path in target.paths)
+            for folder in self._submodule_folders
+        )
 
     def _iter_family(
         self, target: Target, environments: Sequence[str], deadline: float, ancestors: tuple[object, ...]

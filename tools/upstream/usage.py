@@ -13,6 +13,7 @@ from posixpath import basename
 from interlock.core.errors import BadInput
 from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.git_submodules import SUBMODULES_FILE_NAME, map_submodule_urls
 from interlock.tools.upstream.addresses import Address
 from interlock.tools.upstream.module_addresses import parse_module_address
 from interlock.tools.upstream.routes import find_prefix
@@ -27,6 +28,9 @@ _LIST_ENTRY_PATTERN = re.compile(r"(?m)^ *- +[\"']?((?:https://|ssh://|git@|git:
 _FLUX_SOURCE_PATTERN = re.compile(r"(?m)^ *kind: +[\"']?(?:Helm|OCI|Git)Repository\b")
 _TOP_LEVEL_KEY_PATTERN = re.compile(r"(?m)^(?=[A-Za-z])")
 _MODULE_SOURCE_PATTERN = re.compile(r'(?m)^[ \t]*\w*source\w*[ \t]*=[ \t]*"([^"\n]+)"')
+_CHART_ADDRESS_PATTERN = re.compile(
+    r'(?m)^[ \t]*(?:repository|chart)[ \t]*=[ \t]*"((?:https|oci)://[^"\n]+)"'
+)
 _INTERPOLATION_PATTERN = re.compile(r"\$\{[^{}]*\}")
 _LOCAL_HOST_PATTERN = re.compile(r"[0-9.]+|[^.]+|.*\.(?:svc|local|localhost)")
 """Only a person may list an address inside a machine or a cluster."""
@@ -34,7 +38,7 @@ _LOCAL_HOST_PATTERN = re.compile(r"[0-9.]+|[^.]+|.*\.(?:svc|local|localhost)")
 
 def can_name_packages(path: str) -> bool:
     return (
-        path.endswith((*_HCL_SUFFIXES, *_YAML_SUFFIXES))
+        path.endswith((*_HCL_SUFFIXES, *_YAML_SUFFIXES, SUBMODULES_FILE_NAME))
         and ".terraform/" not in path
         and not path.endswith(".tflint.hcl")
     )
@@ -59,10 +63,9 @@ def list_missing_prefixes(
 def _iter_urls(path: str, text: str) -> Iterator[str]:
     name = basename(path)
     if path.endswith(_HCL_SUFFIXES):
-        for source in _MODULE_SOURCE_PATTERN.findall(text):
-            module = parse_module_address(_INTERPOLATION_PATTERN.sub("x", source))
-            if module and not source.startswith("$"):
-                yield f"https://{module.host}/{module.path}"
+        yield from _iter_terraform_urls(text)
+    elif path == SUBMODULES_FILE_NAME:
+        yield from map_submodule_urls(text).values()
     elif name in (CHART_FILE_NAME, "requirements.yaml"):
         yield from (url for url in _list_values(text, "repository") if "://" in url)
     elif name in KUSTOMIZATION_FILE_NAMES:
@@ -79,6 +82,16 @@ def _iter_urls(path: str, text: str) -> Iterator[str]:
             and "chartRef:" not in document
         ):
             yield from _list_values(document, "url")
+
+
+def _iter_terraform_urls(text: str) -> Iterator[str]:
+    for source in _MODULE_SOURCE_PATTERN.findall(text):
+        module = parse_module_address(_INTERPOLATION_PATTERN.sub("x", source))
+        if module and not source.startswith("$"):
+            yield f"https://{module.host}/{module.path}"
+    for block in _TOP_LEVEL_KEY_PATTERN.split(text) if "helm_release" in text else ():
+        if block.startswith('resource "helm_release"'):
+            yield from _CHART_ADDRESS_PATTERN.findall(block)
 
 
 def _list_values(text: str, key: str) -> list[str]:

@@ -28,8 +28,10 @@ from interlock.tools.drafts.preview.differences import compare_expressions
 from interlock.tools.drafts.preview.inert_files import iter_provider_effects
 from interlock.tools.drafts.preview.loose_manifests import list_loose_units
 from interlock.tools.drafts.preview.secret_fields import find_secret_fields
+from interlock.tools.drafts.preview.submodules import FetchedSubmodules
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
 from interlock.tools.drafts.preview.terraform import TerraformChecker
+from interlock.tools.drafts.preview.terraform_releases import list_release_pairs
 from interlock.tools.drafts.preview.units import UnitComparison, compare_unit
 from interlock.tools.drafts.preview.warnings import (
     is_inert_edit,
@@ -67,13 +69,21 @@ class TreeComparison:
         redact: RedactText,
         seconds: float = MAX_SECONDS,
         new_texts: Mapping[str, bytes | None] | None = None,
+        old_submodules: Sequence[MissingPath] | None = None,
     ) -> None:
-        """`new_texts` are the changed files for an evaluator that redacts them itself."""
-        self.changes = changes
+        """`new_texts` are the changed files for an evaluator that redacts them itself.
+
+        `old_submodules` have the pins before the change, if it can move them.
+        """
+        self._submodules = FetchedSubmodules(base, old_submodules, redact)
+        base = self._submodules.base
         self._redact = redact
         self._deadline = time.monotonic() + seconds
         texts = new_texts or {file.path: file.redacted_after for file in changes}
-        self._tree = ChangedTree(base, texts, self._deadline)
+        self._tree = ChangedTree(base, {**self._submodules.new_texts, **texts}, self._deadline)
+        read_paths = {path for pair in self._tree.pairs for path in pair.changed_paths} - texts.keys()
+        changes = [*changes, *self._submodules.list_changes(read_paths)]
+        self.changes: Sequence[ChangedFile] = changes
         self.is_listing_complete = self._has_time()
         code_differences = {
             file.path: compare_expressions(file.path, base.files, self._tree.head.files)
@@ -98,7 +108,9 @@ class TreeComparison:
             code = [difference for path in sorted(own_paths) for difference in code_differences.get(path, ())]
             deployed = finder.follow_pair(pair)
             pairs += deployed.pairs
-            self._target_units.append(compare_unit(self._tree, pair, code, deployed.subjects))
+            unit = compare_unit(self._tree, pair, code, deployed.subjects)
+            self._target_units.append(unit)
+            pairs += list_release_pairs(self._tree, unit)
         with use_setup(base.setup):
             loose_units = list_loose_units(self._tree, changes, self._target_units)
         self.units = [*self._target_units, *loose_units]
@@ -123,6 +135,7 @@ class TreeComparison:
         is_hidden: Callable[[str], bool] = lambda _path: False,
         missing_paths: Sequence[MissingPath] = (),
         setup: EvaluationSetup = DEFAULT_SETUP,
+        old_submodules: Sequence[MissingPath] | None = None,
     ) -> TreeComparison:
         """Compare two trees of unredacted files. Only the files that an affected target reads are redacted.
 
@@ -157,6 +170,7 @@ class TreeComparison:
             changes,
             redact,
             new_texts=new_texts,
+            old_submodules=old_submodules,
         )
 
     def build_preview(
@@ -166,13 +180,15 @@ class TreeComparison:
         permit: Permit = lambda _name: None,
         *,
         accepts_inert_edits: bool = False,
+        is_code_only: bool = False,
     ) -> ChangePreview:
         """Check Terraform's roots and return the preview.
 
         `environments` are those that the person named; with None, no environment causes a warning. `permit`
         is asked before the state of a workspace is read. With `accepts_inert_edits`, an edit that deploys
         nothing is no gap, and new code that cannot be evaluated here is a gap instead of an error. Drafts keep
-        both, because the first raises their number of approvers and the second refuses them.
+        both, because the first raises their number of approvers and the second refuses them. With `is_code_only`,
+        code that needs providers or modules is not validated.
         """
         for unit in self._target_units if accepts_inert_edits else ():
             if unit.error and unit.after.is_unsupported:
@@ -184,6 +200,7 @@ class TreeComparison:
             workspaces or Workspaces(TerraformSettings.model_validate({})),
             permit,
             self._redact,
+            is_code_only=is_code_only,
         )
         effects = [
             self._build_effect(unit, checker) for unit in self._target_units if unit.differences or unit.gap
@@ -207,13 +224,15 @@ class TreeComparison:
         gaps += [f"{file.path}: {_SECRET_FILE_NOTE}" for file in self.changes if file.path in secret_paths]
         read_paths = collect_template_reads(self.new_files, self._tree.changed_paths)
         gaps += [f"{path}: a Helmfile template reads it with readFile" for path in sorted(read_paths)]
+        gaps += self._submodules.iter_gaps(self._tree.head)
+        diffs = [
+            FileDiff(path=file.path, operation=file.operation, diff="")
+            if file.path in secret_paths
+            else file.build_diff()
+            for file in self.changes
+        ]
         return ChangePreview(
-            files=tuple(
-                FileDiff(path=file.path, operation=file.operation, diff="")
-                if file.path in secret_paths
-                else file.build_diff()
-                for file in self.changes
-            ),
+            files=(*self._submodules.iter_pin_diffs(), *diffs),
             effects=tuple(effect for effect in effects if effect.differences or effect.terraform),
             warnings=tuple(
                 warning.model_copy(update={"text": self._redact(warning.text)})
@@ -229,6 +248,9 @@ class TreeComparison:
             for unit in self._target_units
             for package in (*unit.before.packages, *unit.after.packages)
         }
+        packages.update(
+            (package.address, package.version, package.digest) for package in self._submodules.packages
+        )
         return tuple(
             UsedPackage(address=self._redact(address), version=self._redact(version), digest=digest)
             for address, version, digest in sorted(packages)
@@ -243,7 +265,7 @@ class TreeComparison:
         if pair.target.deployer in TERRAFORM_DEPLOYERS:
             check = TerraformCheck()
             if pair.after and self._has_time():
-                check = checker.check_root(pair.before, pair.after)
+                check = checker.check_root(pair.before, pair.after, unit.after)
                 check = check.model_copy(update={"notes": tuple(map(self._redact, check.notes))})
         unit.terraform = check
         if check and check.verdict and unit.gap_with_plan is not None:

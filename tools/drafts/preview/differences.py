@@ -11,13 +11,14 @@ from pydantic import JsonValue
 from interlock.core.drafts.preview import Difference
 from interlock.core.formats.file_tree import Files
 from interlock.core.hcl.blocks import Block, parse_hcl_file
-from interlock.core.hcl.parser import read_node_text
+from interlock.core.hcl.parser import read_code_lines
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.drafts.editing.lines import count_common_start, list_line_changes
 from interlock.tools.drafts.preview.list_shifts import drop_shifted_entries
 from interlock.tools.rendering.basis.model import Evaluation, Setting
 from interlock.tools.rendering.basis.unknowns import format_placeholders
 
+NO_LINES = "(no lines)"
 _MAX_VALUE_CHARS = 240
 _LEAD_CHARS = 40
 _INDEX_PATTERN = re.compile(r"\[[^\[\]]*\]")
@@ -60,9 +61,51 @@ def compare_expressions(path: str, before: Files, after: Files) -> list[Differen
     return [
         difference
         for field in {**old_code, **new_code}
-        if old_code.get(field) != new_code.get(field)
-        for difference in _iter_text_differences(*field, old_code.get(field), new_code.get(field))
+        for difference in compare_code(*field, old_code.get(field), new_code.get(field))
     ]
+
+
+def compare_code(subject: str, key: str, before: str | None, after: str | None) -> Iterator[Difference]:
+    """Yield a short expression as a whole, and of a long one each changed place."""
+    old_text = before and format_placeholders(" ".join(before.split()))
+    new_text = after and format_placeholders(" ".join(after.split()))
+    if old_text == new_text:
+        return
+    if (
+        after is None
+        or "\n" not in after
+        or max(len(old_text or ""), len(new_text or "")) <= _MAX_VALUE_CHARS
+    ):
+        yield _build_difference(subject, key, old_text, new_text)
+    else:
+        yield from compare_lines(subject, key, format_placeholders(before or ""), format_placeholders(after))
+
+
+def compare_lines(subject: str, key: str, before: str, after: str, path: str = "") -> Iterator[Difference]:
+    """Yield the changed places of a text, or of the file at `path`. Many new lines take several differences."""
+    old_lines = before.split("\n") if before else []
+    new_lines = after.split("\n")
+    no_text = NO_LINES if before else None
+    for change in list_line_changes(old_lines, new_lines):
+        old_text = "\n".join(old_lines[change.start : change.end]).strip() or no_text
+        for start, end in _split_line_range(new_lines, change.new_start, change.new_end):
+            new_text = "\n".join(new_lines[start:end]).strip() or no_text
+            place = f"line {start + 1} of {path}" if path else f"line {start + 1}"
+            if old_text != new_text:
+                yield _build_difference(subject, f"{key} ({place})", old_text, new_text)
+            old_text = no_text
+
+
+def _split_line_range(lines: Sequence[str], start: int, end: int) -> Iterator[tuple[int, int]]:
+    length = 0
+    for index in range(start, end):
+        line_length = len(lines[index].strip()) + 1
+        if length and length + line_length > _MAX_VALUE_CHARS:
+            yield start, index
+            start = index
+            length = 0
+        length += line_length
+    yield start, end
 
 
 def select_unevaluated_code(
@@ -75,7 +118,7 @@ def select_unevaluated_code(
 
     def is_evaluated(difference: Difference) -> bool:
         block_settings = settings_by_block.get(difference.subject, [])
-        prefix = _INDEX_PATTERN.sub("", difference.key) + "."
+        prefix = _INDEX_PATTERN.sub("", difference.key.partition(" ")[0]) + "."
         # A block without instances has no other settings.
         if any(setting.key not in ("count", "for_each") for setting in block_settings):
             block_settings = [
@@ -155,7 +198,7 @@ def map_expressions(path: str, files: Files) -> dict[tuple[str, str], str]:
 
 def _iter_block_code(block: Block, prefix: str) -> Iterator[tuple[str, str]]:
     for name, attribute in block.attributes.items():
-        yield prefix + name, format_placeholders(" ".join(read_node_text(attribute.expression).split()))
+        yield prefix + name, format_placeholders("\n".join(read_code_lines(attribute.expression)))
     for child in block.blocks:
         step = "" if block.kind == "dynamic" else f"{child.name or child.kind}."
         yield from _iter_block_code(child, prefix + step)

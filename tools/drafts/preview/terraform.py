@@ -26,9 +26,11 @@ from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.editing.files import ChangedFile, redact_file
 from interlock.tools.drafts.editing.lines import transfer_change
+from interlock.tools.drafts.preview.differences import get_block_address
 from interlock.tools.drafts.preview.targets import ChangedTree
-from interlock.tools.rendering.basis.model import Target
+from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders, prepare_redacted_file
+from interlock.tools.rendering.terraform.module import ModuleEvaluation
 from interlock.tools.rendering.terraform.roots import TerraformRoot
 from interlock.tools.rendering.terraform.terragrunt import TerragruntUnit
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER
@@ -62,10 +64,13 @@ class TerraformChecker:
     workspaces: Workspaces
     permit: Permit
     redact: RedactText
+    is_code_only: bool = False
     warnings: list[PreviewWarning] = field(default_factory=list)
     _errors_by_folder: dict[str, list[str]] = field(default_factory=dict)
 
-    def check_root(self, before: Target | None, after: Target) -> TerraformCheck:
+    def check_root(self, before: Target | None, after: Target, evaluation: Evaluation) -> TerraformCheck:
+        if self.is_code_only and _needs_downloads(evaluation):
+            return TerraformCheck(notes=("not validated: it needs providers or modules",))
         folder = _get_run_folder(after)
         notes = []
         workspace = None
@@ -221,6 +226,15 @@ class TerraformChecker:
             notes=tuple(f"finding: {rule}" for rule in rules),
             findings=list_plan_harms(review, target.environment),
         )
+
+
+def _needs_downloads(evaluation: Evaluation) -> bool:
+    """Return whether the code has a remote module, or a resource that is not built into Terraform."""
+    if isinstance(evaluation, ModuleEvaluation) and evaluation.remote_calls:
+        return True
+    addresses = map(get_block_address, {setting.subject for setting in evaluation.settings})
+    kinds = {address.removeprefix("data.").partition(".")[0] for address in addresses}
+    return not kinds <= {"var", "local", "module", "output", "terraform_data", "terraform_remote_state"}
 
 
 def _get_run_folder(target: Target) -> str:

@@ -1,4 +1,4 @@
-"""Adds the resources of fetched modules to a Terraform unit, for the calls whose source or arguments change."""
+"""Adds the resources of fetched modules to a Terraform unit, for the calls that a change reaches."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from interlock.core.drafts.preview import Difference
+from interlock.core.formats.missing_paths import select_reachable_paths
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.preview.differences import get_block_address, is_input
 from interlock.tools.drafts.preview.targets import ChangedTree
@@ -64,7 +65,10 @@ class ModuleComparison:
         old_call = _get_calls(self.before).get(prefix)
         new_call = _get_calls(self.after).get(prefix)
         reason = f"a unit renders at most {_MAX_CALLS} changed module calls"
-        if not is_over_limit:
+        folders = [call.missing_folder for call in (old_call, new_call) if call and call.missing_folder]
+        if missing_paths := select_reachable_paths(tree.head.missing_paths, folders):
+            reason = str(missing_paths[0])
+        elif not is_over_limit:
             new_module = _evaluate_call(tree.head, new_call)
             old_module = _evaluate_call(tree.base, old_call) if new_module.is_complete else new_module
             if old_module.is_complete:
@@ -184,4 +188,7 @@ def _join_module(evaluation: Evaluation, module: Evaluation) -> Evaluation:
         fetched_modules={**evaluation.fetched_modules, **module.fetched_modules},
         faults=(*evaluation.faults, *(replace(fault, folder="", path="", line=0) for fault in module.faults)),
         moves=(*evaluation.moves, *module.moves),
+        origins={**evaluation.origins, **module.origins},
+        chart_calls={**evaluation.chart_calls, **module.chart_calls},
+        provider_scopes={**evaluation.provider_scopes, **module.provider_scopes},
     )

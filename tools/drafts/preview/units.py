@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from interlock.tools.rendering.kubernetes.kustomize_plugins import PLUGIN_SUBJECT_PREFIX
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -25,6 +23,7 @@ from interlock.tools.drafts.preview.terraform_providers import (
     describe_major_upgrades,
     describe_unplanned_providers,
 )
+from interlock.tools.drafts.preview.terraform_unknowns import UnknownChanges, drop_repeated_inputs
 from interlock.tools.drafts.preview.unread_values import ProbedRelease, UnreadValue, iter_unread_values
 from interlock.tools.drafts.preview.unrendered_branches import ReleaseInputs, describe_changed_branches
 from interlock.tools.drafts.preview.unrendered_charts import (
@@ -40,13 +39,19 @@ from interlock.tools.drafts.preview.unrendered_sources import (
 )
 from interlock.tools.rendering.basis.environments import find_environment_word, matches_environment
 from interlock.tools.rendering.basis.model import Evaluation, Target
+from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.kubernetes.helm import REMOTE_CHART_NOTE, HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.rendering.kubernetes.kustomize import Overlay
+from interlock.tools.rendering.kubernetes.kustomize_plugins import PLUGIN_SUBJECT_PREFIX
 from interlock.tools.rendering.kubernetes.remote_folders import RemoteFolder
+from interlock.tools.rendering.missing_inputs import select_missing_inputs
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
 from interlock.tools.rendering.terraform.module_code import iter_moves
 from interlock.tools.rendering.terraform.named_files import list_named_documents
+from interlock.tools.rendering.terraform.roots import TerraformRoot
+
+_HIDDEN_FILE_GAP = "a changed file may be read into a value that is unknown before a plan"
 
 
 @dataclass
@@ -86,8 +91,8 @@ def compare_unit(
     followed_subjects: Collection[str] = (),
 ) -> UnitComparison:
     """`followed_subjects` are the objects of the unit for which other units show what they deploy."""
-    before = tree.base.evaluate_target(pair.before) if pair.before else Evaluation()
-    after = tree.head.evaluate_target(pair.after) if pair.after else Evaluation()
+    before = _evaluate_side(tree.base, pair.before)
+    after = _evaluate_side(tree.head, pair.after)
     if before.manifests and _lacks_chart(pair.after, after):
         after = _mark_missing_chart(after)
     if after.manifests and _lacks_chart(pair.before, before):
@@ -136,6 +141,19 @@ def iter_value_findings(units: Sequence[UnitComparison]) -> Iterator[ChangeFindi
             )
             if is_unread_by_all or not value.is_new:
                 yield value.finding
+
+
+def _evaluate_side(evaluator: Evaluator, target: Target | None) -> Evaluation:
+    """What a Terraform root reads from a missing submodule is unknown, and the rest of it can be compared."""
+    if target is None:
+        return Evaluation()
+    evaluation = evaluator.evaluate_target(target)
+    if evaluation.is_complete or not isinstance(target, TerraformRoot):
+        return evaluation
+    missing_paths = select_missing_inputs(evaluator.files, target, evaluator.missing_paths)
+    if missing_paths and all(missing.commit for missing in missing_paths):
+        return evaluator.get_rendering(target) or evaluation
+    return evaluation
 
 
 def _report_incomplete_sides(unit: UnitComparison) -> None:
@@ -254,14 +272,41 @@ def _compare_terraform(
     _select_terraform_differences(unit, code_differences)
     subjects = modules.drop_known_calls(iter_changed_modules(unit.differences, unit.pair.target))
     unit.gap = unit.gap or format_unrendered_note(subjects) or _describe_loaded_files(tree.head.files, unit)
+    unknown_changes = UnknownChanges(unit.before, unit.after)
     module_gap = modules.describe_gap()
+    submodule_gap = "" if module_gap else _describe_reached_submodules(tree, unit, unknown_changes)
     planned_gaps = (
         unit.gap,
+        submodule_gap,
         module_gap if modules.has_new_code else "",
         describe_unplanned_providers(unit.differences),
     )
     unit.gap_with_plan = "; ".join(filter(None, planned_gaps))
-    unit.gap = "; ".join(filter(None, (unit.gap, module_gap, describe_major_upgrades(unit.differences))))
+    _add_unknown_changes(unit, unknown_changes)
+    gaps = (unit.gap, submodule_gap, module_gap, describe_major_upgrades(unit.differences))
+    unit.gap = "; ".join(filter(None, gaps))
+
+
+def _add_unknown_changes(unit: UnitComparison, changes: UnknownChanges) -> None:
+    """Add the edits that no value shows. With a plan, the gap of a file that only they show stays."""
+    arguments = [difference for difference in unit.differences if not is_input(difference.subject)]
+    inputs = [difference for difference in unit.differences if is_input(difference.subject)]
+    edits = [*changes.list_file_differences(unit.differences), *changes.list_upgrade_differences()]
+    if edits and not unit.differences:
+        unit.gap_with_plan = unit.gap_with_plan or _HIDDEN_FILE_GAP
+        unit.gap = "" if unit.gap == _HIDDEN_FILE_GAP else unit.gap
+    if edits or unit.differences:
+        readers = changes.list_input_differences([*arguments, *edits])
+        unit.differences = [*arguments, *edits, *drop_repeated_inputs(inputs, arguments), *readers]
+
+
+def _describe_reached_submodules(tree: ChangedTree, unit: UnitComparison, changes: UnknownChanges) -> str:
+    submodules = [missing for missing in tree.head.missing_paths if missing.commit]
+    if not submodules or unit.gap:
+        return ""
+    read_submodules = select_missing_inputs(tree.head.files, unit.pair.target, submodules)
+    reached_submodules = changes.select_reached_paths(read_submodules, unit.differences)
+    return "; ".join(f"not read: {missing}" for missing in reached_submodules)
 
 
 def _describe_unrendered_inputs(
@@ -272,7 +317,11 @@ def _describe_unrendered_inputs(
     subjects = [
         *iter_changed_dependencies(tree.base.files, tree.head.files, paths),
         *iter_changed_deployers(unit.differences, unit.before, unit.after, followed_subjects),
-        *{entry.subject: None for entry in unit.differences if entry.subject.startswith(PLUGIN_SUBJECT_PREFIX)},
+        *{
+            entry.subject: None
+            for entry in unit.differences
+            if entry.subject.startswith(PLUGIN_SUBJECT_PREFIX)
+        },
         *(name for name in iter_users_of_changed_charts(unit.after, paths) if name not in followed_subjects),
     ]
     if not subjects:
@@ -289,7 +338,7 @@ def _describe_loaded_files(files: Files, unit: UnitComparison) -> str:
     if paths:
         return f"the effect of {format_name_list(paths)}, which the code refers to"
     if not unit.differences and _can_hide_loaded_file(unit):
-        return "a changed file may be read into a value that is unknown before a plan"
+        return _HIDDEN_FILE_GAP
     return ""
 
 
@@ -314,7 +363,7 @@ def _select_terraform_differences(unit: UnitComparison, code_differences: Sequen
         difference.subject for difference in unit.differences if not difference.key and difference.before
     }
     code = [difference for difference in code if difference.subject not in removed_subjects]
-    code_fields = {(difference.subject, difference.key) for difference in code}
+    code_fields = {(difference.subject, difference.key.partition(" ")[0]) for difference in code}
     values = [
         difference
         for difference in unit.differences
@@ -322,6 +371,9 @@ def _select_terraform_differences(unit: UnitComparison, code_differences: Sequen
     ]
     arguments = [difference for difference in values if not is_input(difference.subject)]
     shared_names = _list_input_names(unit.before) & _list_input_names(unit.after)
+    # A new local shows nowhere else if an unknown expression uses it, unless its own code is shown.
+    used_names = {name for entry in code for name in re.findall(r"\blocal\.([\w-]+)", entry.after or "")}
+    shared_names |= used_names - {key for subject, key in code_fields if subject == "local"}
     inputs = [
         difference
         for difference in values

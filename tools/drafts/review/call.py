@@ -59,12 +59,14 @@ def review_change(args: IacReviewArgs, context: Context) -> TypedResult[ChangeRe
         cache,
         repository.is_hidden,
         missing_paths=trees.missing_paths,
+        old_submodules=trees.old_submodules,
         setup=library.open_evaluation_setup(),
     )
     preview = comparison.build_preview(
         workspaces=None if args.code_only else context.get_backend(Workspaces),
         permit=build_workspace_permission_check(TerraformPlan.name, context),
         accepts_inert_edits=True,
+        is_code_only=args.code_only,
     )
     preview = preview.model_copy(update={"gaps": (*trees.gaps, *preview.gaps)})
     if address_names := context.get_backend(AddressNames):

@@ -66,7 +66,7 @@ def _format_list(title: str, texts: Sequence[str]) -> str:
 
 
 def _iter_effect_sections(review: ChangeReview) -> Iterator[str]:
-    groups = review.preview.group_effects()
+    groups = review.shown_preview.group_effects()
     is_short = sum(len(lines) for _, lines in groups) <= _MAX_OPEN_LINES
     for heading, lines in groups:
         yield _format_section(heading, lines, is_open=is_short)

@@ -79,6 +79,20 @@ class ChangeReview(ToolData):
         scope = " on the code alone" if self.coverage.is_code_only else ""
         return f"Review of {self.title} in {self.repository} ({file_count}){scope}: {self.verdict}"
 
+    @property
+    def shown_preview(self) -> ChangePreview:
+        """On the code alone, the coverage says for all roots that none was planned."""
+        if not self.coverage.is_code_only:
+            return self.preview
+        effects = [
+            effect.model_copy(update={"terraform": None})
+            if effect.terraform and effect.terraform.is_valid is None
+            else effect
+            for effect in self.preview.effects
+        ]
+        shown_effects = tuple(effect for effect in effects if effect.differences or effect.terraform)
+        return self.preview.model_copy(update={"effects": shown_effects})
+
     def iter_lines(self) -> Iterator[str]:
         yield self.summary
         yield self.heading
@@ -86,4 +100,4 @@ class ChangeReview(ToolData):
         if self.edited_settings:
             yield f"note: {describe_settings_edits(self.edited_settings)}"
         yield from self.checks.iter_lines()
-        yield from self.preview.iter_effect_lines()
+        yield from self.shown_preview.iter_effect_lines()

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -26,6 +27,8 @@ from interlock.core.formats.placeholders import is_known
 from interlock.tools.drafts.preview.differences import get_block_address
 from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS
 from interlock.tools.drafts.preview.units import UnitComparison
+from interlock.tools.drafts.review.terraform_identities import iter_identity_findings
+from interlock.tools.drafts.review.terraform_upgrades import iter_upgrade_findings
 from interlock.tools.rendering.basis.model import Evaluation
 from interlock.tools.rendering.basis.unknowns import restore_personal_markers
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
@@ -47,7 +50,7 @@ def list_terraform_findings(unit: UnitComparison) -> list[ChangeFinding]:
     """Return the findings of the arguments, and those of the plan that say something else or worse."""
     if unit.pair.target.deployer not in TERRAFORM_DEPLOYERS or unit.error:
         return []
-    findings = list(_iter_argument_findings(unit))
+    findings = [*_iter_argument_findings(unit), *iter_identity_findings(unit), *iter_upgrade_findings(unit)]
     if not unit.terraform or not unit.terraform.verdict:
         return findings
     # The plan knows whether a data store is replaced, which the arguments only suggest.
@@ -167,6 +170,8 @@ def _apply_rules(
             is_repetition = rule.id in ("weakened", "retention") and remark.path in reported_paths
             if remark.level == "note" or remark in old_remarks or is_repetition:
                 continue
+            if _is_narrowed_remark(remark, old_remarks, before, after):
+                continue
             reported_paths.add(remark.path)
             yield build_resource_finding(
                 rule=rule.id,
@@ -177,6 +182,20 @@ def _apply_rules(
                 detail=remark.text,
                 ports=remark.ports,
             )
+
+
+def _is_narrowed_remark(
+    remark: Remark, old_remarks: Sequence[Remark], before: Arguments, after: Arguments
+) -> bool:
+    """Return whether only a count in an old remark differs, because the texts of the resource lost lines."""
+    wording = re.sub(r"\d+", "", remark.text)
+    if all(re.sub(r"\d+", "", old_remark.text) != wording for old_remark in old_remarks):
+        return False
+    changed_keys = (key for key in {*before, *after} if before.get(key) != after.get(key))
+    return all(
+        Counter(str(after.get(key)).split("\n")) < Counter(str(before.get(key)).split("\n"))
+        for key in changed_keys
+    )
 
 
 def _map_resources(evaluation: Evaluation) -> dict[str, dict[str, JsonValue]]:

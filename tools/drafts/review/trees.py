@@ -10,7 +10,6 @@ from posixpath import dirname, join, normpath
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, is_in_folder, join_repository_path
 from interlock.core.formats.missing_paths import (
-    UNFETCHED_SUBMODULE,
     UNRESTORED_LINK,
     MissingPath,
     add_linked_paths,
@@ -22,13 +21,13 @@ from interlock.index.formats import find_file_refusal_reason
 from interlock.index.git import Repository
 from interlock.index.git.clone import MAX_FILE_BYTES, MAX_FILES
 from interlock.index.git.revisions import read_blobs
+from interlock.index.git.submodules import SUBMODULE_MODE, list_submodules
 from interlock.index.git.tree_entries import TreeEntry, list_tree_entries
 from interlock.tools.drafts.editing.repository import DraftRepository
 from interlock.tools.drafts.review.ranges import CommitRange
 
 MAX_CHANGED_FILES = 1_000
 _MAX_TREE_BYTES = 200_000_000
-_SUBMODULE_MODE = "160000"
 _LINK_MODE = "120000"
 
 
@@ -40,6 +39,7 @@ class ChangedTrees:
     after: Files
     gaps: tuple[str, ...]
     missing_paths: tuple[MissingPath, ...] = ()
+    old_submodules: tuple[MissingPath, ...] = ()
 
 
 @dataclass(repr=False)
@@ -47,6 +47,7 @@ class _Tree:
     files: dict[str, bytes]
     links: dict[str, str]
     unread: dict[str, TreeEntry | None]
+    submodules: tuple[MissingPath, ...]
 
 
 def read_changed_trees(repository: DraftRepository, git: Repository, commits: CommitRange) -> ChangedTrees:
@@ -62,6 +63,8 @@ def read_changed_trees(repository: DraftRepository, git: Repository, commits: Co
             hint="review a shorter range",
         )
     unread_paths = {path for path, _ in before.unread.items() ^ after.unread.items()}
+    pinned_paths = {submodule.path for submodule in (*before.submodules, *after.submodules)}
+    unread_paths -= {path for path in pinned_paths if _is_only_submodule(path, before, after)}
     after.files |= {path: before.files[path] for path in after.unread if path in before.files}
     gaps = []
     if unread_paths:
@@ -69,16 +72,23 @@ def read_changed_trees(repository: DraftRepository, git: Repository, commits: Co
             f"{format_count(len(unread_paths), 'changed path')}: not shared, too large or a submodule"
         )
     missing_paths = _list_missing_paths(repository, after)
-    return ChangedTrees(_follow_links(before), _follow_links(after), tuple(gaps), missing_paths)
+    return ChangedTrees(
+        _follow_links(before),
+        _follow_links(after),
+        tuple(gaps),
+        missing_paths,
+        old_submodules=before.submodules,
+    )
+
+
+def _is_only_submodule(path: str, *trees: _Tree) -> bool:
+    entries = (tree.unread[path] for tree in trees if path in tree.unread)
+    return all(entry and entry.mode == SUBMODULE_MODE for entry in entries)
 
 
 def _list_missing_paths(repository: DraftRepository, tree: _Tree) -> tuple[MissingPath, ...]:
     """Return the submodules, the excluded variable files, and the links that leave the repository."""
-    missing_paths = [
-        MissingPath(path, UNFETCHED_SUBMODULE)
-        for path, entry in tree.unread.items()
-        if entry and entry.mode == _SUBMODULE_MODE and not repository.is_hidden(path)
-    ]
+    missing_paths = list(tree.submodules)
     missing_paths += list_excluded_variable_files(filter(repository.is_hidden, tree.unread))
     inner_links = {}
     for path, target in tree.links.items():
@@ -107,7 +117,10 @@ def _read_commit(
     _require_small_tree(len(shared_entries), sum(entry.size or 0 for entry in shared_entries.values()))
     new_blobs = {entry.blob for entry in shared_entries.values()} - contents.keys()
     contents |= read_blobs(git, sorted(new_blobs), MAX_FILE_BYTES)
-    tree = _Tree({}, {}, {})
+    submodules = tuple(
+        entry for entry in list_submodules(git, entries) if not repository.is_hidden(entry.path)
+    )
+    tree = _Tree({}, {}, {}, submodules)
     for path, entry in entries.items():
         if path not in shared_entries or entry.blob not in contents:
             tree.unread[path] = entry
@@ -121,7 +134,7 @@ def _read_commit(
 def _read_work_tree(repository: DraftRepository, git: Repository, committed: _Tree) -> _Tree:
     paths = {join(repository.prefix, path) for path in repository.list_working_paths()}
     paths.update(list(_iter_hidden_files(repository, git, committed, paths)))
-    tree = _Tree({}, {}, committed.unread)
+    tree = _Tree({}, {}, committed.unread, committed.submodules)
     for path in paths.union(committed.files, committed.links) - committed.unread.keys():
         file = git.root / path
         try:

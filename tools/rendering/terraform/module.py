@@ -17,9 +17,12 @@ from interlock.core.hcl.parser import read_node_text
 from interlock.tools.rendering.basis.layers import iter_leaves
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, Setting
 from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder
+from interlock.tools.rendering.terraform.chart_calls import RELEASE_PREFIX, ChartCall, build_chart_call
 from interlock.tools.rendering.terraform.console import ConsoleResult, run_console
 from interlock.tools.rendering.terraform.faults import CodeFault
 from interlock.tools.rendering.terraform.module_code import Argument, ModuleCode, read_module_code
+from interlock.tools.rendering.terraform.origin_tracer import OriginTracer
+from interlock.tools.rendering.terraform.origins import Origin
 from interlock.tools.rendering.terraform.syntax import (
     find_nearest_expression,
     map_nested_expressions,
@@ -27,6 +30,7 @@ from interlock.tools.rendering.terraform.syntax import (
 )
 from interlock.tools.rendering.terraform.translation import (
     REPETITION_KEYS,
+    TEXT_INPUTS_KEY,
     Translation,
     depends_on_instance,
     is_sensitive,
@@ -37,16 +41,25 @@ from interlock.tools.upstream.packages import ModuleRequest, Package
 
 _MAX_MODULE_INSTANCES = 40
 _REFERENCE_PATTERN = re.compile(r"\b(?:var|local)(?:\.[\w-]+)+")
+_NAMESPACE_REFERENCE_PATTERN = re.compile(
+    r"(kubernetes_namespace\w{0,3}\.[\w-]+)\.(?:id|metadata\S{1,4}name)"
+)
 
 
 @dataclass(frozen=True)
 class RemoteCall:
-    """An instance of a module outside the repository. `prefix` starts its addresses, and is '' for Terragrunt's source."""
+    """An instance of a module outside the repository. `prefix` starts its addresses, and is '' for Terragrunt's source.
+
+    `missing_folder` is set for a local module whose code cannot be read. `repetition` is the origin of an unknown
+    `count` or `for_each`.
+    """
 
     request: ModuleRequest
     prefix: str
     inputs: tuple[VariableInput, ...]
     added_code: tuple[tuple[str, bytes], ...] = ()
+    missing_folder: str | None = None
+    repetition: Origin | None = None
 
     @classmethod
     def from_inputs(cls, request: ModuleRequest, prefix: str, inputs: Sequence[VariableInput]) -> RemoteCall:
@@ -58,13 +71,17 @@ class RemoteCall:
 class ModuleEvaluation(Evaluation):
     """`faults` are those of the variables' values. `remote_calls` are by prefix, and are evaluated on request.
 
-    `fetched_modules` and their `moves` are set for those that were.
+    `fetched_modules` and their `moves` are set for those that were. `origins` has each argument with an unknown
+    part, by subject and key. Resources with the same entry in `provider_scopes` use the same provider.
     """
 
     faults: tuple[CodeFault, ...] = ()
     remote_calls: Mapping[str, RemoteCall] = field(default_factory=dict)
     fetched_modules: Mapping[ModuleRequest, Package] = field(default_factory=dict)
     moves: tuple[tuple[str, str], ...] = ()
+    origins: Mapping[tuple[str, str], Origin] = field(default_factory=dict)
+    chart_calls: Mapping[str, ChartCall] = field(default_factory=dict)
+    provider_scopes: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass
@@ -73,6 +90,11 @@ class _Run:
 
     files: Files
     has_text_inputs: bool
+    root_folder: str
+    runs_in_folder: bool
+    origins: dict[str, dict[str, Origin]] = field(default_factory=dict)
+    chart_calls: dict[str, ChartCall] = field(default_factory=dict)
+    provider_scopes: dict[str, str] = field(default_factory=dict)
     faults: list[CodeFault] = field(default_factory=list)
     remote_calls: dict[str, RemoteCall] = field(default_factory=dict)
     notes: list[str] = field(default_factory=list)
@@ -88,14 +110,16 @@ def evaluate_root_module(
     *,
     prefix: str = "",
     has_text_inputs: bool = False,
+    runs_in_folder: bool = False,
 ) -> ModuleEvaluation:
     """Evaluate a module with `inputs`, of which a later one overrides an earlier one.
 
     `prefix` starts all addresses. `has_text_inputs` says that the inputs may travel as `TF_VAR_` text.
+    `runs_in_folder` says that relative paths start at `folder`.
     """
-    run = _Run(files, has_text_inputs)
+    run = _Run(files, has_text_inputs, root_folder=folder, runs_in_folder=runs_in_folder)
     code = read_module_code(folder, {**_select_code_files(files, folder), **generated_files})
-    settings = _ModuleInstance(run, code, inputs, prefix).compute_settings()
+    settings = _ModuleInstance(run, code, inputs, prefix, provider_scope=prefix).compute_settings()
     # An early pass knows fewer outputs, and can name instances that the last one does not have.
     prefixes = {f"{setting.subject}." for setting in settings}
     return ModuleEvaluation(
@@ -104,23 +128,39 @@ def evaluate_root_module(
         is_complete=run.is_complete,
         faults=tuple(run.faults),
         remote_calls={name: call for name, call in run.remote_calls.items() if name in prefixes},
+        origins={
+            (subject, key): origin
+            for subject, origins in run.origins.items()
+            if f"{subject}." in prefixes
+            for key, origin in origins.items()
+        },
+        chart_calls={name: call for name, call in run.chart_calls.items() if f"{name}." in prefixes},
+        provider_scopes=run.provider_scopes,
     )
 
 
 class _ModuleInstance:
-    def __init__(self, run: _Run, code: ModuleCode, inputs: Sequence[VariableInput], prefix: str) -> None:
+    def __init__(
+        self, run: _Run, code: ModuleCode, inputs: Sequence[VariableInput], prefix: str, provider_scope: str
+    ) -> None:
+        self._provider_scope = prefix if code.has_provider_blocks else provider_scope
         self._run = run
         self._code = code
         self._prefix = prefix
         self._inputs = {name: _list_variable_inputs(code, name, inputs) for name in code.variables}
         self._traces: dict[str, tuple[Assignment, ...]] = {}
+        self._tracer = self._build_tracer({})
 
     def compute_settings(self) -> list[Setting]:
         """Evaluate the module, and again while its local modules give it new scalar outputs."""
         outputs: dict[str, JsonValue] = {}
         while True:
-            translation = Translation(self._run.files, self._code, self._inputs, outputs)
+            root_folder = self._run.root_folder if self._run.runs_in_folder else None
+            translation = Translation(self._run.files, self._code, self._inputs, outputs, root_folder)
             result = run_console(translation.console_input)
+            variables = translation.variable_references
+            variable_values = {f"var.{name}": result.values[variables[name]] for name in variables}
+            self._tracer = self._build_tracer(result.values | variable_values)
             settings = list(self._iter_settings(translation, result.values))
             known_outputs = {
                 setting.subject.removeprefix(self._prefix).replace(".output.", "."): setting.value
@@ -131,6 +171,16 @@ class _ModuleInstance:
                 self._run.faults += self._iter_value_faults(translation, result)
                 return settings
             outputs |= known_outputs
+
+    def _build_tracer(self, values: Mapping[str, JsonValue]) -> OriginTracer:
+        run = self._run
+        return OriginTracer(run.files, self._code, self._prefix, run.root_folder, self._trace_input, values)
+
+    def _trace_input(self, name: str) -> Origin:
+        inputs = self._inputs.get(name)
+        if not inputs:
+            return Origin.from_parts(f"{self._prefix}var.{name}")
+        return Origin.from_parts(" ".join(inputs[-1].expression.split()), [inputs[-1].origin])
 
     def _iter_value_faults(self, translation: Translation, result: ConsoleResult) -> Iterator[CodeFault]:
         for name, conditions in translation.conditions.items():
@@ -158,21 +208,94 @@ class _ModuleInstance:
     def _iter_settings(self, translation: Translation, values: dict[str, JsonValue]) -> Iterator[Setting]:
         for name, reference in translation.variable_references.items():
             yield from self._iter_variable_settings(name, values[reference])
+        local_values = {name: values[f"local.{name}"] for name in self._code.locals}
+        self._run.origins[f"{self._prefix}local"] = self._map_origins(
+            self._code.locals, local_values, Origin()
+        )
         for name, local in self._code.locals.items():
             for setting in self._iter_argument_settings("local", name, local, values[f"local.{name}"]):
                 self._traces[f"local.{setting.key}"] = setting.assignments
                 yield setting
-        for address, arguments in self._code.blocks.items():
-            block_values = {key: values[translation.references[address, key]] for key in arguments}
-            if address not in translation.instance_references:
-                yield from self._iter_block_settings(address, arguments, block_values)
-                continue
+        for address in self._code.blocks:
+            yield from self._iter_instance_settings(address, translation, values)
+
+    def _iter_instance_settings(
+        self, address: str, translation: Translation, values: dict[str, JsonValue]
+    ) -> Iterator[Setting]:
+        arguments = self._code.blocks[address]
+        if (address, TEXT_INPUTS_KEY) in translation.references:
+            arguments = {**arguments, TEXT_INPUTS_KEY: arguments["values"]}
+        block_values = {key: values[translation.references[address, key]] for key in arguments}
+        instances = {address: (block_values, Origin())}
+        if address in translation.instance_references:
             instance_keys = values[translation.instance_references[address]]
             repetition = arguments.get("count") or arguments["for_each"]
             extent = block_values.get("count", instance_keys)
             yield from self._iter_argument_settings(address, repetition.key, repetition, extent)
-            for label, instance_values in _iter_instances(arguments, block_values, instance_keys):
-                yield from self._iter_block_settings(f"{address}[{label}]", arguments, instance_values)
+            instances = {
+                f"{address}[{label}]": (own_values, self._trace_instance(repetition, block_values, label))
+                for label, own_values in _iter_instances(arguments, block_values, instance_keys)
+            }
+        for instance, (own_values, instance_origin) in instances.items():
+            subject = self._prefix + instance
+            text_inputs = own_values.pop(TEXT_INPUTS_KEY, None)
+            origins = self._map_origins(arguments, own_values, instance_origin)
+            if instance.endswith("[*]"):
+                origins["count" if "count" in arguments else "for_each"] = instance_origin
+            self._run.origins[subject] = origins
+            self._run.provider_scopes[subject] = self._provider_scope + self._code.providers.get(address, "")
+            if address.startswith(RELEASE_PREFIX):
+                release_values = own_values | self._resolve_namespace(arguments, translation, values)
+                self._add_chart_call(subject, arguments, release_values, text_inputs, translation)
+            yield from self._iter_block_settings(instance, arguments, own_values, instance_origin)
+
+    def _trace_instance(self, repetition: Argument, values: Mapping[str, JsonValue], label: str) -> Origin:
+        """Return the origin of `each` or `count`."""
+        collection = values[repetition.key]
+        if label == "*":
+            return self._tracer.trace_argument(repetition)
+        entry = collection.get(json.loads(label)) if isinstance(collection, dict) else None
+        parts = [] if is_known(entry) else [self._tracer.trace_argument(repetition)]
+        return Origin.from_parts(f"{label} {entry!r}", parts)
+
+    def _map_origins(
+        self, arguments: Mapping[str, Argument], values: Mapping[str, JsonValue], instance_origin: Origin
+    ) -> dict[str, Origin]:
+        origins = {}
+        for key in (key for key in values if not is_known(values[key])):
+            origin = self._tracer.trace_argument(arguments[key])
+            if depends_on_instance(arguments[key]):
+                origin = replace(Origin.from_parts("", [origin, instance_origin]), code=origin.code)
+            origins[key] = origin
+        return origins
+
+    def _resolve_namespace(
+        self, arguments: Mapping[str, Argument], translation: Translation, values: Mapping[str, JsonValue]
+    ) -> dict[str, JsonValue]:
+        """A release often takes its namespace from the resource that creates it."""
+        code = read_node_text(arguments["namespace"].node) if "namespace" in arguments else ""
+        match = _NAMESPACE_REFERENCE_PATTERN.fullmatch(code)
+        reference = translation.references.get((match[1], "metadata.name")) if match else None
+        return {"namespace": values[reference]} if reference else {}
+
+    def _add_chart_call(
+        self,
+        subject: str,
+        arguments: Mapping[str, Argument],
+        values: Mapping[str, JsonValue],
+        text_inputs: JsonValue,
+        translation: Translation,
+    ) -> None:
+        folder = translation.resolve_path(arguments["chart"].node) if "chart" in arguments else None
+        is_local = folder is not None and join_repository_path(folder, "Chart.yaml") in self._run.files
+        origins = self._run.origins[subject]
+        self._run.chart_calls[subject] = build_chart_call(
+            dict(entry for key in values for entry in _expand_dynamic_blocks(key, values[key])),
+            text_inputs,
+            templates=translation.console_input.templates,
+            folder=folder if is_local and not values.get("repository") else None,
+            origin=Origin.from_parts("", (origins[key] for key in sorted(origins))),
+        )
 
     def _iter_variable_settings(self, name: str, value: JsonValue) -> Iterator[Setting]:
         subject = f"{self._prefix}var"
@@ -193,7 +316,11 @@ class _ModuleInstance:
             yield Setting(subject, key, leaf, tuple(assignments))
 
     def _iter_block_settings(
-        self, address: str, arguments: dict[str, Argument], values: dict[str, JsonValue]
+        self,
+        address: str,
+        arguments: dict[str, Argument],
+        values: dict[str, JsonValue],
+        instance_origin: Origin,
     ) -> Iterator[Setting]:
         if address.startswith("output.") and values.get("sensitive"):
             return
@@ -204,22 +331,19 @@ class _ModuleInstance:
                 for key, element in _expand_dynamic_blocks(name, value)
                 for setting in self._iter_argument_settings(address, key, arguments[name], element)
             ]
-            inputs.append(
-                VariableInput.from_value(
-                    name,
-                    value,
-                    tuple(replace(setting.assignments[-1], key=setting.key) for setting in settings),
-                )
-            )
+            assignments = tuple(replace(setting.assignments[-1], key=setting.key) for setting in settings)
+            variable_input = VariableInput.from_value(name, value, assignments)
+            if origin := self._run.origins[self._prefix + address].get(name):
+                variable_input = replace(variable_input, origin=origin)
+            inputs.append(variable_input)
             yield from settings
         if address.startswith("module.") and "source" in arguments:
             source = str(read_literal(arguments["source"].node))
             version = str(read_literal(arguments["version"].node)) if "version" in arguments else ""
-            if not source.startswith((".", "/")) and is_known([source, version]):
-                prefix = f"{self._prefix}{address}."
-                request = ModuleRequest(source, version)
-                self._run.remote_calls[prefix] = RemoteCall.from_inputs(request, prefix, inputs)
-            yield from self._evaluate_module_call(address, source, inputs)
+            call = RemoteCall.from_inputs(ModuleRequest(source, version), f"{self._prefix}{address}.", inputs)
+            if address.endswith("[*]"):
+                call = replace(call, repetition=instance_origin)
+            yield from self._evaluate_module_call(call, inputs)
 
     def _iter_argument_settings(
         self, address: str, name: str, argument: Argument, value: JsonValue
@@ -236,22 +360,28 @@ class _ModuleInstance:
                 assignments = (Assignment(argument.path, node.start_point[0] + 1, key, leaf, inputs),)
             yield Setting(self._prefix + address, key, leaf, assignments)
 
-    def _evaluate_module_call(self, address: str, source: str, inputs: list[VariableInput]) -> list[Setting]:
+    def _evaluate_module_call(self, remote_call: RemoteCall, inputs: list[VariableInput]) -> list[Setting]:
         run = self._run
+        source = remote_call.request.source
+        prefix = remote_call.prefix
         folder = join_repository_path(self._code.folder, source)
         code_files = _select_code_files(run.files, folder) if source.startswith(".") else {}
         if not code_files:
             run.notes.append("modules outside the repository were not read: only their arguments are known")
+            run.remote_calls[prefix] = replace(
+                remote_call, missing_folder=folder if source.startswith(".") else None
+            )
             return []
-        prefix = f"{self._prefix}{address}."
         call = (prefix, *inputs)
         if call not in run.results:
             run.results[call] = []
             try:
                 if len(run.results) > _MAX_MODULE_INSTANCES:
                     raise BadInput(f"the root has more than {_MAX_MODULE_INSTANCES} module instances")
+                code = read_module_code(folder, code_files)
+                provider_scope = run.provider_scopes[prefix.removesuffix(".")]
                 run.results[call] = _ModuleInstance(
-                    run, read_module_code(folder, code_files), inputs, prefix
+                    run, code, inputs, prefix, provider_scope
                 ).compute_settings()
             except BadInput as error:
                 run.notes.append(f"module {folder} was not evaluated: {error.message}")

@@ -35,12 +35,17 @@ class Argument:
 
 @dataclass
 class ModuleCode:
-    """`blocks` has the arguments of resources, data sources, module calls and outputs, by address and key."""
+    """`blocks` has the arguments of resources, data sources, module calls and outputs, by address and key.
+
+    `providers` has the code with which a block chooses its providers.
+    """
 
     folder: str
     variables: dict[str, tuple[str, Block]] = field(default_factory=dict)
     locals: dict[str, Argument] = field(default_factory=dict)
     blocks: dict[str, dict[str, Argument]] = field(default_factory=dict)
+    providers: dict[str, str] = field(default_factory=dict)
+    has_provider_blocks: bool = False
 
 
 def read_module_code(folder: str, code_files: Files) -> ModuleCode:
@@ -64,6 +69,10 @@ def read_module_code(folder: str, code_files: Files) -> ModuleCode:
                 code.blocks[address] = {
                     argument.key: argument for argument in _iter_arguments(path, block, "", ())
                 }
+                if choice := block.attributes.get("provider") or block.attributes.get("providers"):
+                    code.providers[address] = read_node_text(choice.expression)
+            elif block.kind == "provider":
+                code.has_provider_blocks = True
     return code
 
 

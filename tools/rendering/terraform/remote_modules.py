@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from interlock.core.formats.file_tree import Files, FileTree
+from interlock.core.formats.placeholders import is_known
 from interlock.core.hcl.module_files import list_module_code_files
 from interlock.tools.rendering.basis.model import Evaluation, Target
 from interlock.tools.rendering.basis.setup import fetch_package
@@ -25,6 +26,10 @@ class RemoteModule(Target):
         return cls(deployer="terraform", environment="", unit="", folder=None, paths=frozenset(), call=call)
 
     def evaluate(self, files: Files) -> Evaluation:
+        if self.call.missing_folder is not None:
+            raise PackageUnavailable(f"{self.call.missing_folder} has no code that can be read here")
+        if not is_known(repr(self.call.request)):
+            raise PackageUnavailable("its source or version is unknown before deployment")
         package = fetch_package(self.call.request)
         package_files = FileTree(package.files, prepare_redacted_file)
         if not list_module_code_files(package_files, package.folder):

@@ -81,7 +81,7 @@ class TerraformRoot(Target):
             if path not in files:
                 raise BadInput(f"{path}, which rendering.roots names, is not among the readable files")
         inputs = [value for path in self.variable_files for value in parse_variable_file(path, files[path])]
-        return evaluate_root_module(files, self.folder or "", inputs, {})
+        return evaluate_root_module(files, self.folder or "", inputs, {}, runs_in_folder=True)
 
 
 def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | None]) -> list[TerraformRoot]:

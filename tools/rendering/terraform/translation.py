@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Mapping, Sequence
+from functools import partial
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
@@ -16,6 +17,7 @@ from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.hcl.blocks import Block
 from interlock.core.hcl.expressions import ConstantScope, Value, evaluate_expression, list_argument_nodes
 from interlock.core.hcl.parser import read_node_text
+from interlock.tools.rendering.terraform.chart_calls import RELEASE_PREFIX, ValuesTranslator
 from interlock.tools.rendering.terraform.console import UNKNOWN_REFERENCE, ConsoleInput, format_hcl_value
 from interlock.tools.rendering.terraform.module_code import Argument, ModuleCode
 from interlock.tools.rendering.terraform.syntax import (
@@ -29,6 +31,8 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 REPETITION_KEYS = ("count", "for_each")
+TEXT_INPUTS_KEY = "values (inputs)"
+"""The key in `references` of the inputs of a release's values."""
 _INPUT_PATTERN = re.compile(r"\b(?:var|local|module)\.[\w-]+")
 
 
@@ -37,7 +41,8 @@ class Translation:
 
     `references` names the local of each argument by address and key. `instance_references` names the local
     with the instance keys of each repeated block. `variable_references` names the value of each used variable.
-    `conditions` has the validations of each variable by their local.
+    `conditions` has the validations of each variable by their local. `root_folder` is where Terraform runs, if
+    that is among the files.
     """
 
     def __init__(
@@ -46,7 +51,9 @@ class Translation:
         code: ModuleCode,
         inputs: Mapping[str, Sequence[VariableInput]],
         module_outputs: Mapping[str, JsonValue],
+        root_folder: str | None = None,
     ) -> None:
+        self._root_folder = root_folder
         self._files = files
         self._code = code
         self._inputs = inputs
@@ -102,6 +109,13 @@ class Translation:
             if instances and depends_on_instance(argument):
                 expression = f"[for {iterator} in {instances} : {expression}]"
             self.references[address, key] = self._define_local(expression)
+        if address.startswith(RELEASE_PREFIX) and "values" in arguments:
+            rewrite = partial(self._rewrite, bound_names=[iterator])
+            translator = ValuesTranslator(self._code, rewrite, self._add_template)
+            expression = translator.translate_list(arguments["values"].node)
+            if instances and depends_on_instance(arguments["values"]):
+                expression = f"[for {iterator} in {instances} : {expression}]"
+            self.references[address, TEXT_INPUTS_KEY] = self._define_local(expression)
 
     def _define_local(self, expression: str) -> str:
         name = self._local_names.setdefault(expression, f"interlock_{len(self._local_names)}")
@@ -161,35 +175,41 @@ class Translation:
         if not IMPURE_FUNCTION_PATTERN.fullmatch(name):
             return None
         arguments = list_argument_nodes(call)
-        if (
-            name not in ("file", "templatefile")
-            or not arguments
-            or not (path := self._resolve_file(arguments[0]))
-        ):
+        if name not in ("file", "templatefile") or not arguments:
             return UNKNOWN_REFERENCE
-        content = self._files[path]
-        if name == "templatefile" and re.search(
-            rf"\b(?:{IMPURE_FUNCTION_PATTERN.pattern})\(".encode(), content
-        ):
+        path = self._add_template(arguments[0], is_plain_text=name == "file")
+        if not path:
             return UNKNOWN_REFERENCE
-        self.console_input.templates[f"files/{path}"] = content
-        texts = [
-            format_hcl_value(f"files/{path}"),
-            *(self._rewrite(node, bound_names) for node in arguments[1:]),
-        ]
+        texts = [format_hcl_value(path), *(self._rewrite(node, bound_names) for node in arguments[1:])]
         return f"{name}({', '.join(texts)})"
 
-    def _resolve_file(self, node: Node) -> str:
-        """Return the file of the repository that a path from `path.module` names, or ''."""
+    def _add_template(self, node: Node, *, is_plain_text: bool = False) -> str:
+        """Give the console the file that a path names. Return its path there, or ''."""
+        path = self.resolve_path(node)
+        if path is None or path not in self._files:
+            return ""
+        content = self._files[path]
+        if not is_plain_text and re.search(rf"\b(?:{IMPURE_FUNCTION_PATTERN.pattern})\(".encode(), content):
+            return ""
+        self.console_input.templates[f"files/{path}"] = content
+        return f"files/{path}"
+
+    def resolve_path(self, node: Node) -> str | None:
+        """Return the place in the repository that a path names, if the code says where it starts."""
         constants: dict[str, Value] = {"path.module": f"/{self._code.folder}"}
+        if self._root_folder is not None:
+            constants["path.root"] = "."
         for name, inputs in self._inputs.items():
             if inputs and re.fullmatch(r'"[\w./-]*"', inputs[-1].expression):
                 constants[f"var.{name}"] = inputs[-1].expression.strip('"')
         value = evaluate_expression(node, ConstantScope(constants))
-        if not isinstance(value, str) or "path.module" not in read_node_text(node):
-            return ""
-        path = join_repository_path("", value.lstrip("/"))
-        return path if path in self._files else ""
+        if not isinstance(value, str):
+            return None
+        if "path.module" in read_node_text(node):
+            return join_repository_path("", value.lstrip("/"))
+        if self._root_folder is None or value.startswith(("/", "~")):
+            return None
+        return join_repository_path(self._root_folder, value)
 
 
 def is_sensitive(code: ModuleCode, variable: str) -> bool:

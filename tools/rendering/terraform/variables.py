@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
@@ -15,6 +15,7 @@ from interlock.tools.rendering.basis.layers import build_layer
 from interlock.tools.rendering.basis.model import Assignment
 from interlock.tools.rendering.basis.unknowns import COMPUTED
 from interlock.tools.rendering.terraform.console import format_hcl_value
+from interlock.tools.rendering.terraform.origins import Origin
 from interlock.tools.rendering.terraform.syntax import (
     find_nearest_expression,
     map_nested_expressions,
@@ -32,13 +33,15 @@ ANY_VARIABLE = "*"
 class VariableInput:
     """One value for a variable. `expression` is its HCL text, or '' if it is unknown.
 
-    In a mapping that is known in part, the entries at `unknown_paths` are written as null.
+    In a mapping that is known in part, the entries at `unknown_paths` are written as null. A calling module
+    gives the `origin` of what is unknown.
     """
 
     name: str
     expression: str = ""
     assignments: tuple[Assignment, ...] = ()
     unknown_paths: tuple[tuple[str, ...], ...] = ()
+    origin: Origin = field(default_factory=Origin)
 
     @classmethod
     def from_literal(cls, name: str, path: str, node: Node) -> VariableInput:

@@ -91,6 +91,7 @@ def _check_flag_for_public_access(type_name: str, leaf: Leaf, *, denies_by_defau
     if (
         name_words.isdisjoint({"public", "publicly", "anonymous", "unauthenticated"})
         or name_words & _NON_ACCESS_WORDS
+        or name_words >= {"network", "acl"}  # here "public" names the subnets that the ACL filters
     ):
         return (
             Remark("review", "it asks for no login: invoker_iam_disabled", leaf.path)
