@@ -26,7 +26,7 @@ from interlock.agent.composition.services import Services
 from interlock.agent.health import Health
 from interlock.agent.question.model import Question
 from interlock.agent.source_contract.interface import SourceInterface
-from interlock.agent.source_contract.registry import list_source_types
+from interlock.agent.source_contract.registry import list_source_modules
 from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.audit.factory import open_audit_log
 from interlock.core.clock import SystemClock
@@ -62,7 +62,9 @@ class Runtime(Services):
     The data snapshot of a question lasts only as long as that question.
     """
 
-    source_types: tuple[Callable[[Services], SourceInterface], ...] = field(default_factory=list_source_types)
+    source_types: tuple[Callable[[Services], SourceInterface], ...] = field(
+        default_factory=list_source_modules
+    )
 
     def ask(self, question: Question | str, *, continued: bool = False) -> Iterator[Event]:
         """Answer a question. The last event is the `AnswerEvent`.

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from typing import Literal
 
-from pydantic import BaseModel, ConfigDict, Field, SecretStr, model_validator
+from pydantic import ConfigDict, Field, SecretStr, model_validator
+
+from interlock.core.strict_model import LazyModel
 
 BUILT_IN_MODEL = "built-in"
 DEFAULT_READ_SECONDS = 120.0
 
 
-class Price(BaseModel):
+class Price(LazyModel):
     """The price of a million tokens in US dollars, for a chat or embedding model identified by
     `provider:name`.
 
@@ -29,7 +31,7 @@ class Price(BaseModel):
     )
 
 
-class ModelSettings(BaseModel):
+class ModelSettings(LazyModel):
     """The connection settings of one model, identified by `provider:name`.
 
     A model with a `url` receives only the key that is named here.
@@ -76,7 +78,7 @@ class ModelSettings(BaseModel):
         return self
 
 
-class AgentSettings(BaseModel):
+class AgentSettings(LazyModel):
     """The models that answer questions, and the limits of one question.
 
     `model` and `fallbacks` have the form `provider:name`. An empty `model` selects the built-in model.

@@ -1,14 +1,17 @@
-"""Provides the base class for models that people or programs fill in.
-
-Unknown fields are rejected and values are immutable.
-"""
+"""Provides the base classes of our Pydantic models."""
 
 from __future__ import annotations
 
 from pydantic import BaseModel, ConfigDict
 
 
-class StrictModel(BaseModel):
+class LazyModel(BaseModel):
+    """A model whose validator is built on first use, because a command uses few of the models that it imports."""
+
+    model_config = ConfigDict(defer_build=True)
+
+
+class StrictModel(LazyModel):
     """An immutable model that rejects unknown fields."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import ClassVar, Generic, Literal, Protocol, Self, TypeVar, runtime_checkable
 
-from pydantic import BaseModel, ConfigDict, JsonValue
+from pydantic import ConfigDict, JsonValue
 
 from interlock.core.clock import Clock
 from interlock.core.clusters.reader import ClusterReads
@@ -22,6 +22,7 @@ from interlock.core.evidence.model import Evidence, EvidenceKind, FileLocator, O
 from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy
+from interlock.core.strict_model import LazyModel
 
 Cost = Literal["cheap", "moderate", "expensive"]
 ArgumentUse = Literal[
@@ -40,7 +41,7 @@ ArgumentUse = Literal[
 BackendT = TypeVar("BackendT")
 
 
-class Args(BaseModel):
+class Args(LazyModel):
     """The base class of all tool argument models. It rejects unknown arguments."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)

@@ -16,6 +16,7 @@ from interlock.core.clock import format_time
 from interlock.core.errors import NotServed
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.model import EvidenceKind, Locator
+from interlock.core.strict_model import LazyModel
 from interlock.tools.tool import ArgsT, Context, Result, Tool
 
 OMIT_NONE = Field(exclude_if=lambda value: value is None)
@@ -26,14 +27,14 @@ WholeSecondTime = Annotated[datetime, PlainSerializer(format_time)]
 DataT = TypeVar("DataT", bound=BaseModel)
 
 
-class ToolData(BaseModel):
+class ToolData(LazyModel):
     """The data of a result, or a part of it.
 
     Give each top-level field a default: a failed call has no data, and an earlier release stored fewer fields.
     Put no pattern or length on a text, because redaction changes both.
     """
 
-    model_config = ConfigDict(frozen=True, defer_build=True)
+    model_config = ConfigDict(frozen=True)
 
 
 @dataclass(frozen=True)

@@ -17,8 +17,6 @@ from interlock.tools.knowledge import factory
 from interlock.tools.knowledge.evaluation_setups import EvaluationSetups
 from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
 from interlock.tools.knowledge.settings import KnowledgeSettings
-from interlock.tools.mcp.servers import McpServers
-from interlock.tools.mcp.settings import McpServersSettings
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
 
@@ -51,12 +49,6 @@ def open_store_or_placeholder(settings: Settings, state_dir: Path) -> tuple[Stor
         return open_configured_store(settings, state_dir), ""
     except StoreFailed as error:
         return UnavailableStore(error), error.message
-
-
-def open_mcp_servers(settings: Settings, store: Store, redactor: Redactor) -> McpServers | None:
-    """Return the configured external MCP servers, or None if there are none. No request is sent yet."""
-    mcp_settings = settings.get_section(McpServersSettings)
-    return McpServers(mcp_settings, store, redactor) if mcp_settings.servers else None
 
 
 def open_terraform_workspaces(settings: Settings, environment: Mapping[str, str], store: Store) -> Workspaces:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
+from typing import TYPE_CHECKING
 
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.connect import build_cluster_transport, resolve_cluster_endpoint
 from interlock.core.clusters.history_records import POD_LOGS, HistoryArchive, build_record_id
-from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.read_rights import ReadRights
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
@@ -24,6 +24,9 @@ from interlock.core.settings import Settings
 from interlock.core.store import Store
 from interlock.replay.files.paths import read_regular_file
 from interlock.replay.manifest import Replay
+
+if TYPE_CHECKING:
+    from interlock.core.clusters.http import HttpTransport
 
 
 @dataclass

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 from interlock.agent.llm.access import collect_model_secrets
 from interlock.agent.settings import AgentSettings
-from interlock.agent.source_contract.registry import list_source_types
+from interlock.agent.source_contract.registry import list_source_modules
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.settings import Settings
 
@@ -16,6 +16,9 @@ from interlock.core.settings import Settings
 def collect_own_secrets(settings: Settings, environment: Mapping[str, str]) -> list[str]:
     """Return all of Interlock's own credentials, for use by a redactor."""
     api_keys = [value for name, value in environment.items() if name.endswith("_API_KEY") and len(value) > 7]
+    source_types = [
+        module.load_source_type() for module in list_source_modules() if module.is_configured(settings)
+    ]
     return [
         *api_keys,
         *(
@@ -23,5 +26,5 @@ def collect_own_secrets(settings: Settings, environment: Mapping[str, str]) -> l
             for service_token in settings.get_section(IdentitySettings).tokens.values()
         ),
         *collect_model_secrets(settings.get_section(AgentSettings), environment),
-        *(secret for source in list_source_types() for secret in source.list_secrets(settings, environment)),
+        *(secret for source in source_types for secret in source.list_secrets(settings, environment)),
     ]

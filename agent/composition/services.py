@@ -18,6 +18,7 @@ from interlock.agent.clusters.connections import REPLAY_CLUSTER, Clusters
 from interlock.agent.composition.withheld_calls import check_withheld_settings
 from interlock.agent.settings import AgentSettings
 from interlock.agent.source_contract.interface import QuestionScope, SourceInterface
+from interlock.agent.source_contract.registry import SourceModule
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit import AuditLog
 from interlock.core.clock import Clock, SystemClock
@@ -39,8 +40,6 @@ from interlock.tools.fleet.survey import Fleet
 from interlock.tools.hidden_values import HiddenValues
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.settings import KnowledgeSettings
-from interlock.tools.logs.sources import LogSources
-from interlock.tools.platforms.sources import Platforms
 from interlock.tools.registry import ToolDependencies, ToolRunner
 from interlock.tools.tool import Tool
 
@@ -53,6 +52,8 @@ if TYPE_CHECKING:
     from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
     from interlock.index.code.snapshots import CodeSnapshot
     from interlock.replay.demo.cluster import DemoCluster
+    from interlock.tools.logs.sources import LogSources
+    from interlock.tools.platforms.sources import Platforms
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -107,14 +108,32 @@ class Services:
         approvals = self.__dict__.get("approvals")
         if approvals is not None:
             approvals.close()
-        for source in self.__dict__.get("sources", ()):
+        for source in list(self._sources_by_type.values()):
             source.close()
         self.knowledge.release_cache()
 
     @cached_property
     def sources(self) -> tuple[SourceInterface, ...]:
         """All data sources, including those for which nothing is configured."""
-        return tuple(source_type(self) for source_type in self.source_types)
+        return tuple(map(self._open_source, self.source_types))
+
+    @cached_property
+    def _configured_sources(self) -> tuple[SourceInterface, ...]:
+        """The sources that may have backends or tools. A tool call does not import the others."""
+        return tuple(
+            self._open_source(source_type)
+            for source_type in self.source_types
+            if self.replay
+            or not isinstance(source_type, SourceModule)
+            or source_type.is_configured(self.settings)
+        )
+
+    @cached_property
+    def _sources_by_type(self) -> dict[Callable[[Services], SourceInterface], SourceInterface]:
+        return {}
+
+    def _open_source(self, source_type: Callable[[Services], SourceInterface]) -> SourceInterface:
+        return self._sources_by_type.setdefault(source_type, source_type(self))
 
     @cached_property
     def people(self) -> IdentityMap:
@@ -167,7 +186,9 @@ class Services:
         question_scope = QuestionScope(origins, tell, sources)
         snapshots = self.clusters.create_snapshots(principal)
         source_backends = (
-            backend for source in self.sources for backend in source.bind_backends_to_question(question_scope)
+            backend
+            for source in self._configured_sources
+            for backend in source.bind_backends_to_question(question_scope)
         )
         typed_values = TypedValueStore(self.store, SystemClock(), principal.id)
         wiring = ToolDependencies(
@@ -199,17 +220,21 @@ class Services:
     @cached_property
     def remote(self) -> Mapping[str, Tool[Any]]:
         """The tools that the settings define: those of other MCP servers and those of connectors."""
-        return {name: tool for source in self.sources for name, tool in source.tools.items()}
+        return {name: tool for source in self._configured_sources for name, tool in source.tools.items()}
 
     @cached_property
     def platforms(self) -> Platforms | None:
         """The connected platforms or the platforms of the replay. None if there are none."""
+        from interlock.tools.platforms.sources import Platforms
+
         platforms = next(filter(None, (source.find_backend(Platforms) for source in self.sources)), None)
         return platforms.open_for_operator() if platforms else None
 
     @cached_property
     def log_sources(self) -> LogSources | None:
         """The configured log stores. None on a replay or if there are none. Released as a member of `Runtime`."""
+        from interlock.tools.logs.sources import LogSources
+
         stores = next(filter(None, (source.find_backend(LogSources) for source in self.sources)), None)
         return stores.open_for_operator() if stores else None
 

@@ -4,23 +4,62 @@ from __future__ import annotations
 
 import pkgutil
 from collections.abc import Iterable
+from dataclasses import dataclass
 from functools import cache
 from importlib import import_module
 
 from interlock.agent.source_contract.interface import SourceInterface
-from interlock.agent.source_contract.source import Source
+from interlock.agent.source_contract.source import Source, SourceServices
 from interlock.core.policy.egress import Origins
+from interlock.core.settings import Settings
 
 _SOURCES_PACKAGE = "interlock.agent.sources"
+_OPTIONAL_SOURCES = frozenset(
+    {
+        "cloud",
+        "connectors",
+        "databases",
+        "grafana",
+        "logs",
+        "mcp_servers",
+        "metrics",
+        "platforms",
+        "queues",
+        "registries",
+        "traces",
+    }
+)
+"""These have secrets, backends and tools only through a replay or the settings section of their name."""
+
+
+@dataclass(frozen=True)
+class SourceModule:
+    """A module in `agent/sources`, which is imported on first use. Calling it creates its source."""
+
+    name: str
+
+    def __call__(self, runtime: SourceServices) -> Source:
+        return self.load_source_type()(runtime)
+
+    def load_source_type(self) -> type[Source]:
+        source_type: type[Source] = import_module(f"{_SOURCES_PACKAGE}.{self.name}").SOURCE
+        return source_type
+
+    def is_configured(self, settings: Settings) -> bool:
+        """Return whether the settings may give its source a secret, a backend or a tool."""
+        return self.name not in _OPTIONAL_SOURCES or bool(settings.get_raw_value(self.name))
 
 
 @cache
+def list_source_modules() -> tuple[SourceModule, ...]:
+    """Return the modules of the sources, sorted by name, without importing them."""
+    modules = pkgutil.iter_modules(import_module(_SOURCES_PACKAGE).__path__)
+    return tuple(map(SourceModule, sorted(module.name for module in modules)))
+
+
 def list_source_types() -> tuple[type[Source], ...]:
     """Return the source classes, sorted by module name."""
-    module_names = sorted(
-        module.name for module in pkgutil.iter_modules(import_module(_SOURCES_PACKAGE).__path__)
-    )
-    return tuple(import_module(f"{_SOURCES_PACKAGE}.{module_name}").SOURCE for module_name in module_names)
+    return tuple(module.load_source_type() for module in list_source_modules())
 
 
 def find_sources_owning_tool(sources: Iterable[SourceInterface], tool: str) -> list[SourceInterface]:

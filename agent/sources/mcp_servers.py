@@ -42,13 +42,10 @@ class McpSource(Source):
 
     def open_backends(self) -> Iterable[object]:
         """Return one backend that holds all servers, or none if there are no servers or this is a replay."""
-        from interlock.agent.backends.wiring import open_mcp_servers
-
-        runtime = self.runtime
-        servers = (
-            None if runtime.replay else open_mcp_servers(runtime.settings, runtime.store, runtime.redactor)
-        )
-        return [servers] if servers else []
+        if self.runtime.replay:
+            return []
+        section = self.runtime.settings.get_section(McpServersSettings)
+        return [McpServers(section, self.runtime.store, self.runtime.redactor)] if section.servers else []
 
     def bind_backends_to_question(self, question_scope: QuestionScope) -> Iterable[object]:
         """Return the servers bound to the question's origins, because tool arguments are sent to the servers."""

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import Literal
 
-from pydantic import BaseModel, ConfigDict, Field, SecretStr, model_validator
+from pydantic import ConfigDict, Field, SecretStr, model_validator
 
 from interlock.core.http.route_settings import RouteSettings
+from interlock.core.strict_model import LazyModel
 
 
-class PushSettings(BaseModel):
+class PushSettings(LazyModel):
     """The settings of a SIEM that receives every audit record."""
 
     model_config = ConfigDict(extra="forbid")

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from interlock.core.clock import Clock, SystemClock
 from interlock.core.clusters.auth.contexts import build_context_endpoint
 from interlock.core.clusters.auth.credentials import build_in_cluster_endpoint, read_own_pod_namespace
 from interlock.core.clusters.auth.impersonate import resolve_impersonated_user
 from interlock.core.clusters.auth.kubeconfig import locate_kubeconfig
-from interlock.core.clusters.http import HttpTransport
 from interlock.core.clusters.namespace_fallback import PermittedTransport
 from interlock.core.clusters.policy_transport import TransportWrapper, leave_transport_unwrapped
 from interlock.core.clusters.reader import ClusterReader
@@ -22,6 +22,9 @@ from interlock.core.clusters.time_limits import TimeLimitedTransport
 from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
+
+if TYPE_CHECKING:
+    from interlock.core.clusters.http import HttpTransport
 
 CURRENT_CLUSTER_NAME = "current"
 """The name of the only cluster if none is configured. It stands for the current context of the kubeconfig."""
@@ -98,7 +101,7 @@ def build_cluster_transport(
     )
     if impersonation:
         endpoint = replace(endpoint, impersonate=impersonation, impersonate_more=())
-    return HttpTransport(endpoint, seconds=settings.timeout_seconds), default_namespace
+    return _open_http_transport(endpoint, settings.timeout_seconds), default_namespace
 
 
 def build_cluster_reader_from_url(
@@ -109,7 +112,7 @@ def build_cluster_reader_from_url(
     wrap_transport: TransportWrapper = leave_transport_unwrapped,
 ) -> ClusterReader:
     """Build a reader without credentials for the Kubernetes API at `url`, such as a replay or a local proxy."""
-    transport = HttpTransport(_build_anonymous_endpoint(url), seconds=timeout_seconds)
+    transport = _open_http_transport(_build_anonymous_endpoint(url), timeout_seconds)
     return ClusterReader(name, TimeLimitedTransport(PermittedTransport(wrap_transport(transport)), name))
 
 
@@ -154,3 +157,9 @@ def _build_anonymous_endpoint(url: str) -> Endpoint:
     if not url.startswith(("http://", "https://")):
         raise BadInput(f"{url!r} is not a cluster URL", hint="it starts with http:// or https://")
     return Endpoint(url)
+
+
+def _open_http_transport(endpoint: Endpoint, timeout_seconds: float) -> HttpTransport:
+    from interlock.core.clusters.http import HttpTransport  # a command that reads no cluster needs no httpx
+
+    return HttpTransport(endpoint, seconds=timeout_seconds)

@@ -11,12 +11,15 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.http import HttpTransport
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
+
+if TYPE_CHECKING:
+    from interlock.core.clusters.http import HttpTransport
 
 REVIEW_CACHE_SECONDS = 10.0
 _REVIEW_PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"

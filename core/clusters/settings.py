@@ -5,10 +5,12 @@ from __future__ import annotations
 from base64 import b64decode
 from typing import Self
 
-from pydantic import BaseModel, ConfigDict, Field, model_validator
+from pydantic import ConfigDict, Field, model_validator
+
+from interlock.core.strict_model import LazyModel
 
 
-class EksLogin(BaseModel):
+class EksLogin(LazyModel):
     """The login to an EKS cluster by AWS identity. `name` is the cluster's name in AWS.
 
     With `role_arn`, the ServiceAccount token in `token_file` is exchanged for that role. Without it, the
@@ -24,7 +26,7 @@ class EksLogin(BaseModel):
     sts_url: str = ""
 
 
-class AksLogin(BaseModel):
+class AksLogin(LazyModel):
     """The login to an AKS cluster by Microsoft Entra workload identity.
 
     Each empty value is taken from the variables that Azure's webhook sets, such as `AZURE_CLIENT_ID`.
@@ -38,7 +40,7 @@ class AksLogin(BaseModel):
     authority: str = ""
 
 
-class ClusterSettings(BaseModel):
+class ClusterSettings(LazyModel):
     """Settings of one cluster, which is a kubeconfig context, a plain URL (a replay or a proxy), or
     `in_cluster`.
 
@@ -92,7 +94,7 @@ class ClusterSettings(BaseModel):
         return self
 
 
-class ClustersSettings(BaseModel):
+class ClustersSettings(LazyModel):
     """Settings of all clusters.
 
     `named` holds them by the name that people use, and `default` is used when no cluster is specified.

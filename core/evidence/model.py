@@ -22,13 +22,14 @@ from interlock.core.evidence.provenance import (
     reduce_locators_to_access_fields,
     select_text_arguments,
 )
+from interlock.core.strict_model import LazyModel
 
 _DataT = TypeVar("_DataT", bound=BaseModel)
 EvidenceId = NewType("EvidenceId", str)
 EvidenceKind = Literal["object", "table", "log", "event", "document", "report"]
 
 
-class _Locator(BaseModel):
+class _Locator(LazyModel):
     model_config = ConfigDict(frozen=True, extra="forbid")
 
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import ConfigDict, Field
 
 from interlock.core.clusters.history_records import EVENTS, POD_LOGS, VERSIONED_RESOURCES
+from interlock.core.strict_model import LazyModel
 
 
-class HistorySettings(BaseModel):
+class HistorySettings(LazyModel):
     """What `interlock serve` records of its clusters, and how much of it is stored.
 
     `clusters` and `namespaces` limit what is watched; empty means all. `max_megabytes` applies to each

@@ -8,7 +8,6 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from sqlalchemy import ColumnElement, Connection, Row, delete, func, or_, select, update
-from sqlalchemy.dialects import postgresql, sqlite
 
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.clusters.history_records import (
@@ -271,6 +270,8 @@ class HistoryStore:
         }
 
     def _upsert_rows(self, connection: Connection, rows: list[dict[str, Any]]) -> None:
+        from sqlalchemy.dialects import postgresql, sqlite  # the first is slow to import
+
         self._bytes_since_enforcement += sum(row["size"] for row in rows)
         statement = (
             postgresql.insert(history_record) if self._store.is_shared else sqlite.insert(history_record)

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from pydantic import BaseModel, Field
+from pydantic import Field
+
+from interlock.core.strict_model import LazyModel
 
 
-class RouteSettings(BaseModel):
+class RouteSettings(LazyModel):
     """The settings shared by every section whose service is called through `OutboundClient`."""
 
     ca_file: Path | None = Field(

@@ -7,10 +7,12 @@ from __future__ import annotations
 
 from typing import Annotated, Literal
 
-from pydantic import BaseModel, ConfigDict, Field, JsonValue
+from pydantic import ConfigDict, Field, JsonValue
+
+from interlock.core.strict_model import LazyModel
 
 
-class _Event(BaseModel):
+class _Event(LazyModel):
     model_config = ConfigDict(frozen=True, extra="forbid")
 
 

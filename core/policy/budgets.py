@@ -15,16 +15,18 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from sqlalchemy import Connection, text, update
 
 from interlock.core.clock import Clock
 from interlock.core.errors import PolicyDenied, StoreFailed
 from interlock.core.identity import Principal
-from interlock.core.policy.bundle import Budget
 from interlock.core.store import Store
 from interlock.core.store.tables import spending
+
+if TYPE_CHECKING:
+    from interlock.core.policy.bundle import Budget
 
 ReportTokenUsage = Callable[[int], None]
 

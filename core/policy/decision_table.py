@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from pydantic import BaseModel, ConfigDict, ValidationError
+from pydantic import ConfigDict, ValidationError
 
 from interlock.core.authorization import Act, AuthzDecision, AuthzRequest, Policy, ResourceKind
 from interlock.core.errors import BadInput
@@ -14,9 +14,10 @@ from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.identity import Principal, PrincipalKind
 from interlock.core.policy.bundle import MAX_BYTES, TESTS_FILE
+from interlock.core.strict_model import LazyModel
 
 
-class PolicyTestCase(BaseModel):
+class PolicyTestCase(LazyModel):
     """One row of the table: a principal, a request and the expected decision."""
 
     model_config = ConfigDict(extra="forbid")

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from pydantic import BaseModel, ConfigDict, Field, SecretStr
+from pydantic import ConfigDict, Field, SecretStr
+
+from interlock.core.strict_model import LazyModel
 
 
-class StoreSettings(BaseModel):
+class StoreSettings(LazyModel):
     """The settings of Interlock's own database.
 
     `url` is an SQLAlchemy URL; empty means SQLite in the state directory. With `?login=aws` or

@@ -18,8 +18,6 @@ from interlock.core.progress import listen_to_progress
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.activities import describe_tool_activity
-from interlock.surfaces.answers import DRAFT_HEADING
-from interlock.surfaces.markdown import close_unfinished_markdown
 
 _DISABLE_LINE_WRAP, _ENABLE_LINE_WRAP = "\x1b[?7l", "\x1b[?7h"
 """Wide characters must not take more rows than are counted."""
@@ -112,6 +110,8 @@ class LiveStatus:
         size = shutil.get_terminal_size()
         rows = []
         if self._draft:
+            from interlock.surfaces.answers import DRAFT_HEADING
+
             draft_rows, max_rows = self._lay_out_draft(size.columns - 1), max(size.lines - 4, 4)
             if len(draft_rows) > max_rows:  # the first rows hold the conclusion, so they stay
                 draft_rows = [*draft_rows[:2], "…", *draft_rows[3 - max_rows :]]
@@ -131,6 +131,7 @@ class LiveStatus:
 
     def _lay_out_draft(self, width: int) -> list[str]:
         if self._laid_out_draft != (self._draft, width):
+            from interlock.surfaces.markdown import close_unfinished_markdown
             from interlock.surfaces.terminal_markdown import render_terminal_markdown
 
             self._laid_out_draft = (self._draft, width)

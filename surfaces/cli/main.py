@@ -54,6 +54,7 @@ With Python's default of 700, a tenth of the startup time is spent scanning modu
 _GC_THRESHOLDS_BY_COMMAND = {
     "ask": 5_000_000,
     "triage": 5_000_000,
+    "review": 5_000_000,
     "serve": 2_000,
     "slack": 2_000,
     "mcp": 2_000,

@@ -6,11 +6,12 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import TypeVar
 
-from pydantic import BaseModel, ValidationError
+from pydantic import ValidationError
 
 from interlock.core.clock import format_time
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.strict_model import LazyModel
 from interlock.tools.cloud.accounts import CloudAccount
 from interlock.tools.cloud.model import (
     AccountReport,
@@ -29,7 +30,7 @@ RecordT = TypeVar("RecordT", bound=ResourceRecord)
 _PARTIAL_RECORDING_NOTE = "only the resources that the recorded workloads use were recorded"
 
 
-class _RecordingFile(BaseModel):
+class _RecordingFile(LazyModel):
     accounts: list[AccountReport]
 
 

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import UTC, datetime
 
-from pydantic import BaseModel
-
+from interlock.core.strict_model import LazyModel
 from interlock.core.text.wording import format_count
 from interlock.tools.databases.redis_cluster import RedisCluster
 from interlock.tools.databases.sql_snapshot import NEARLY_FULL_SHARE
@@ -25,7 +24,7 @@ _RECENT_SECONDS, _MAX_SLOW_GROUPS, _MAX_COMMANDS = 900, 3, 3
 _SERIOUS_ERRORS = ("OOM", "MISCONF", "READONLY", "BUSY", "NOREPLICAS", "MASTERDOWN", "CLUSTERDOWN")
 
 
-class RedisClient(BaseModel):
+class RedisClient(LazyModel):
     """A connection, with the size of the replies that it has not read."""
 
     client: Client
@@ -33,7 +32,7 @@ class RedisClient(BaseModel):
     output_bytes: int
 
 
-class SlowCommand(BaseModel):
+class SlowCommand(LazyModel):
     """An entry of the slow log, reduced to the name of its command."""
 
     command: str
@@ -42,7 +41,7 @@ class SlowCommand(BaseModel):
     seconds: float
 
 
-class CommandCost(BaseModel):
+class CommandCost(LazyModel):
     """The accumulated cost of one command."""
 
     command: str

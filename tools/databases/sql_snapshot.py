@@ -6,8 +6,9 @@ from collections import Counter
 from collections.abc import Iterator
 from datetime import datetime
 
-from pydantic import BaseModel, Field
+from pydantic import Field
 
+from interlock.core.strict_model import LazyModel
 from interlock.core.text.wording import format_count
 from interlock.tools.databases.sessions import Session, describe_lock_waits, describe_open_work
 from interlock.tools.telemetry.clients import Client, ClientDirectory
@@ -27,7 +28,7 @@ _LARGE_SCAN_ROWS, _MANY_DEAD_ROWS = 10_000, 10_000
 _MAX_CLIENTS, _MAX_STATEMENTS, _MAX_TABLES = 5, 4, 3
 
 
-class StatementCost(BaseModel):
+class StatementCost(LazyModel):
     """The accumulated cost of one statement. `work` is the pages or rows that it read, in `work_unit`."""
 
     statement: str
@@ -40,7 +41,7 @@ class StatementCost(BaseModel):
     work_unit: str
 
 
-class Replica(BaseModel):
+class Replica(LazyModel):
     """One stream of replication. A lag is None if the server does not know it."""
 
     name: str
@@ -50,7 +51,7 @@ class Replica(BaseModel):
     lag_bytes: int | None = None
 
 
-class Slot(BaseModel):
+class Slot(LazyModel):
     """A replication slot, and the write-ahead log that it keeps."""
 
     name: str
@@ -58,7 +59,7 @@ class Slot(BaseModel):
     retained_bytes: int | None
 
 
-class TableUse(BaseModel):
+class TableUse(LazyModel):
     """The statistics of one table."""
 
     name: str

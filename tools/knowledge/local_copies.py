@@ -17,9 +17,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from pydantic import BaseModel, ConfigDict
+from pydantic import ConfigDict
 
 from interlock.core.errors import BadInput, InterlockError, NotServed
+from interlock.core.strict_model import LazyModel
 from interlock.index.code.cache_file import read_cache_json, write_cache_json
 from interlock.index.documents import mirror
 from interlock.index.git import clone
@@ -36,7 +37,7 @@ _GRACE_SECONDS = 900.0
 _MAX_UNSCHEDULED_AGE_SECONDS = 86_400.0
 
 
-class FetchRecord(BaseModel):
+class FetchRecord(LazyModel):
     """The outcome of the last fetch. `fetched_at` is the Unix time of the last success, or 0 if unknown."""
 
     model_config = ConfigDict(frozen=True)

@@ -7,13 +7,15 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Literal
 
-from pydantic import BaseModel, ConfigDict, Field, JsonValue, model_validator
+from pydantic import ConfigDict, Field, JsonValue, model_validator
+
+from interlock.core.strict_model import LazyModel
 
 _SECRET_KEY_PATTERN = re.compile(r"(?:password|secret|token|api_key)$", re.IGNORECASE)
 Provider = Literal["local", "none", "openai", "azure", "ollama", "bedrock", "vertex"]
 
 
-class SourceSettings(BaseModel):
+class SourceSettings(LazyModel):
     """One knowledge source: a folder, a Git repository, or remote pages that a llama-index `reader` loads.
 
     `readers` lists the groups that may see the source; if it is empty, everyone may. A source with a `reader`
@@ -63,7 +65,7 @@ def _is_secret_setting(key: str, value: JsonValue) -> bool:
     return isinstance(value, str) and bool(value and _SECRET_KEY_PATTERN.search(key))
 
 
-class EmbedderSettings(BaseModel):
+class EmbedderSettings(LazyModel):
     """Settings of the embedding model.
 
     A hosted model receives redacted text. `key_variable` is the environment variable that holds its API key.
@@ -85,7 +87,7 @@ class EmbedderSettings(BaseModel):
     )
 
 
-class ChromaSettings(BaseModel):
+class ChromaSettings(LazyModel):
     """The location of Chroma: either a server at `url`, which is queried, or a folder at `path`, which is a
     copy for others to use.
 
@@ -99,7 +101,7 @@ class ChromaSettings(BaseModel):
     token_variable: str = ""
 
 
-class KnowledgeSettings(BaseModel):
+class KnowledgeSettings(LazyModel):
     """Settings of the knowledge base.
 
     `folders` and `sources` hold runbooks and infrastructure code. The shipped runbooks are searched after

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Literal, Self
 
-from pydantic import BaseModel, ConfigDict, Field, JsonValue, model_validator
+from pydantic import ConfigDict, Field, JsonValue, model_validator
 
 from interlock.core.clusters.discovery import ResourceType
 from interlock.core.clusters.namespace_fallback import is_partial_listing
@@ -20,6 +20,7 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap, report_gap
 from interlock.core.formats.image_names import shorten_image_name, split_image_name
+from interlock.core.strict_model import LazyModel
 from interlock.tools.kubernetes.attributes import Attributes, extract_object_attributes
 from interlock.tools.kubernetes.endpoints import count_ready_service_addresses
 from interlock.tools.kubernetes.list import describe_incomplete_listing
@@ -33,7 +34,7 @@ WORKLOAD_KINDS = ("deployments.apps", "statefulsets.apps", "daemonsets.apps")
 Operator = Literal["is", "is not", "has", "lacks", "at least", "at most", "any of", "none of"]
 
 
-class Condition(BaseModel):
+class Condition(LazyModel):
     """A condition on one attribute of an object."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)

@@ -13,11 +13,12 @@ from datetime import datetime, timedelta
 from functools import cached_property
 from pathlib import Path
 
-from pydantic import BaseModel, JsonValue, ValidationError
+from pydantic import JsonValue, ValidationError
 
 from interlock.core.clock import format_time
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.strict_model import LazyModel
 from interlock.tools.metrics.questions.catalogue import QUESTIONS
 from interlock.tools.metrics.questions.measurements import CurrentValue, Measurement, StoreMeasurer
 from interlock.tools.metrics.questions.model import LabelScheme, Measure, MetricQuestion
@@ -33,12 +34,12 @@ series in one answer.
 """
 
 
-class _RecordedSeries(BaseModel):
+class _RecordedSeries(LazyModel):
     labels: dict[str, str]
     points: tuple[tuple[float, float], ...]
 
 
-class _RecordedAnswer(BaseModel):
+class _RecordedAnswer(LazyModel):
     """One recorded answer.
 
     With an empty `name` it is about a whole namespace. If `namespace` is empty too, it is about everything.
@@ -61,7 +62,7 @@ class _RecordedAnswer(BaseModel):
     limits: tuple[str, ...]
 
 
-class _RecordingFile(BaseModel):
+class _RecordingFile(LazyModel):
     measures: tuple[_RecordedAnswer, ...]
 
 

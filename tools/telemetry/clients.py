@@ -7,11 +7,12 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 
-from pydantic import BaseModel, ConfigDict
+from pydantic import ConfigDict
 
 from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput, InterlockError
+from interlock.core.strict_model import LazyModel
 from interlock.core.text.wording import format_name_list
 from interlock.tools.telemetry.digest import group_by
 
@@ -20,7 +21,7 @@ _HIDDEN_CLIENT_LABEL = "a hidden client"
 _ENDED_PHASES = ("Succeeded", "Failed")
 
 
-class Client(BaseModel):
+class Client(LazyModel):
     """A client as the server sees it. `name` is what the client calls itself, and proves nothing."""
 
     model_config = ConfigDict(frozen=True)

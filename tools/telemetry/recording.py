@@ -6,14 +6,15 @@ from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
-from pydantic import BaseModel, JsonValue, ValidationError
+from pydantic import JsonValue, ValidationError
 
 from interlock.core.errors import BadInput, NotServed
 from interlock.core.formats.text_file import read_text_file
+from interlock.core.strict_model import LazyModel
 from interlock.tools.telemetry.servers import Server, ServerSet, Snapshot, read_snapshots
 
 
-class _RecordedServer(BaseModel):
+class _RecordedServer(LazyModel):
     name: str
     kind: str
     services: tuple[str, ...] = ()
@@ -22,7 +23,7 @@ class _RecordedServer(BaseModel):
     error: str = ""
 
 
-class _RecordingFile(BaseModel):
+class _RecordingFile(LazyModel):
     servers: list[_RecordedServer]
 
 

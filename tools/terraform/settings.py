@@ -8,12 +8,13 @@ from pathlib import Path
 from typing import Annotated, Literal, Self
 from urllib.parse import urlsplit
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StringConstraints, model_validator
+from pydantic import AfterValidator, ConfigDict, Field, StringConstraints, model_validator
 
 from interlock.core.process import HOST_PATTERN
 from interlock.core.process.destinations import validate_private_range
 from interlock.core.services.settings import ServiceAccess, collect_service_secrets
 from interlock.core.settings_files import resolve_state_dir
+from interlock.core.strict_model import LazyModel
 
 MAX_PULL_REQUEST_NUMBER = 2**31 - 1
 Name = Annotated[str, StringConstraints(pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$")]
@@ -59,7 +60,7 @@ def _validate_host_pattern(host: str) -> str:
     return host
 
 
-class NetworkSettings(BaseModel):
+class NetworkSettings(LazyModel):
     """The network access that a plan of the workspace gets.
 
     The policy must allow the requester to use it, and the code must be identical to the code at one of
@@ -136,7 +137,7 @@ class BackendSettings(ServiceAccess):
         return self
 
 
-class ModuleSource(BaseModel):
+class ModuleSource(LazyModel):
     """A source from which modules may be fetched: a Git repository, everything below a URL, or a registry.
 
     The token is read again for each plan.
@@ -157,7 +158,7 @@ class ModuleSource(BaseModel):
         return ServiceAccess.model_validate(self.model_dump(exclude={"url"}))
 
 
-class WorkspaceSettings(BaseModel):
+class WorkspaceSettings(LazyModel):
     """One Terraform workspace.
 
     `path` is the folder in which `terraform plan` runs. Alternatively, `plan` is the JSON that a pipeline
@@ -216,7 +217,7 @@ class WorkspaceSettings(BaseModel):
         return bool(self.plan or self.posted_by)
 
 
-class PlannerSettings(BaseModel):
+class PlannerSettings(LazyModel):
     """The planner, a separate process that holds the cloud identity and runs Terraform.
 
     Both sides need the same key of at least 32 random characters, in `secret_variable` or `secret_file`.
@@ -253,7 +254,7 @@ class PlannerSettings(BaseModel):
         return ServiceAccess.model_validate(self.model_dump(include={"secret_variable", "secret_file"}))
 
 
-class TerraformSettings(BaseModel):
+class TerraformSettings(LazyModel):
     """The settings of the Terraform tools.
 
     `binary` is Terraform or OpenTofu. `terragrunt` plans the workspaces that contain a `terragrunt.hcl`.

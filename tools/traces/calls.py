@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from pydantic import BaseModel
-
+from interlock.core.strict_model import LazyModel
 from interlock.tools.traces.span import Span
 from interlock.tools.traces.spans import Trace
 
 
-class ServiceCall(BaseModel):
+class ServiceCall(LazyModel):
     """The calls from one service to another, or to a system that sends no spans.
 
     A workload is `NAMESPACE/NAME`, or '' if neither the spans nor the settings name it.

@@ -1,5 +1,5 @@
--- The schema that the migrations up to r0021 create on SQLite, one statement per line.
--- A new database starts from it, and later migrations run on top. A new migration needs no change here.
+-- The schema that the migrations up to r0022 create on SQLite, one statement per line.
+-- A new database starts from it. Add each new migration here too, or every first start loads Alembic.
 CREATE TABLE alembic_version ( version_num VARCHAR(32) NOT NULL, CONSTRAINT alembic_version_pkc PRIMARY KEY (version_num) );
 CREATE TABLE evidence ( id VARCHAR(32) NOT NULL, principal VARCHAR(256) NOT NULL, tool VARCHAR(128) NOT NULL, taken_at VARCHAR(40) NOT NULL, body JSON NOT NULL, handle VARCHAR(40), full_text TEXT, PRIMARY KEY (id), UNIQUE (handle) );
 CREATE TABLE audit ( seq INTEGER NOT NULL, at VARCHAR(40) NOT NULL, kind VARCHAR(64) NOT NULL, body BLOB NOT NULL, previous VARCHAR(64) NOT NULL, hash VARCHAR(64) NOT NULL, PRIMARY KEY (seq), UNIQUE (hash) );
@@ -45,7 +45,7 @@ CREATE UNIQUE INDEX turn_key ON turn ("key");
 CREATE TABLE feedback ( id VARCHAR(16) NOT NULL, turn INTEGER NOT NULL, principal VARCHAR(256) NOT NULL, at VARCHAR(40) NOT NULL, rating VARCHAR(8) NOT NULL, reason TEXT NOT NULL, surface VARCHAR(16) NOT NULL, PRIMARY KEY (id) );
 CREATE UNIQUE INDEX feedback_turn ON feedback (turn, principal);
 CREATE TABLE checkpoint ( id INTEGER NOT NULL, line TEXT NOT NULL, PRIMARY KEY (id) );
-CREATE TABLE signin ( principal VARCHAR(256) NOT NULL, address VARCHAR(320) NOT NULL, verified BOOLEAN NOT NULL, groups JSON NOT NULL, at VARCHAR(40) NOT NULL, name VARCHAR(128), PRIMARY KEY (principal) );
+CREATE TABLE signin ( principal VARCHAR(256) NOT NULL, address VARCHAR(320) NOT NULL, verified BOOLEAN NOT NULL, groups JSON NOT NULL, at VARCHAR(40) NOT NULL, name VARCHAR(128), grace_until VARCHAR(40), PRIMARY KEY (principal) );
 CREATE INDEX signin_address ON signin (address);
 CREATE TABLE share ( conversation VARCHAR(64) NOT NULL, last_turn INTEGER NOT NULL, PRIMARY KEY (conversation) );
 CREATE TABLE posted_plan ( workspace VARCHAR(64) NOT NULL, pull_request INTEGER NOT NULL, planned_at VARCHAR(40) NOT NULL, at VARCHAR(40) NOT NULL, body JSON NOT NULL, PRIMARY KEY (workspace, pull_request) );
@@ -58,4 +58,6 @@ CREATE TABLE history_period ( id INTEGER NOT NULL, cluster VARCHAR(256) NOT NULL
 CREATE TABLE team_note ( id VARCHAR(32) NOT NULL, principal VARCHAR(256) NOT NULL, at VARCHAR(40) NOT NULL, expires_at VARCHAR(40) NOT NULL, subject TEXT NOT NULL, text TEXT NOT NULL, basis TEXT NOT NULL, PRIMARY KEY (id) );
 CREATE INDEX team_note_at ON team_note (at);
 CREATE TABLE typed_value ( principal VARCHAR(256) NOT NULL, marker VARCHAR(32) NOT NULL, value TEXT NOT NULL, expires_at VARCHAR(40) NOT NULL, PRIMARY KEY (principal, marker) );
-INSERT INTO alembic_version VALUES ('r0021');
+CREATE TABLE signin_name ( principal VARCHAR(256) NOT NULL, name VARCHAR(320) NOT NULL, PRIMARY KEY (principal, name) );
+CREATE INDEX signin_name_name ON signin_name (name);
+INSERT INTO alembic_version VALUES ('r0022');

@@ -136,11 +136,6 @@ def review(
     unrestricted permissions, and what forces each replacement. Secret values are hidden. Nothing is ever
     applied.
     """
-    from interlock.index.git.base_files import ReviewBase
-    from interlock.tools.terraform.report.markdown import render_review_markdown
-    from interlock.tools.terraform.report.text import render_review_text
-    from interlock.tools.terraform.review.conditions import match_fail_conditions, parse_fail_conditions
-
     if source.demo_role:
         from interlock.surfaces.demo.folder import DemoFolder
 
@@ -172,6 +167,11 @@ def review(
             args, source, base_name=base_name, conditions=conditions, markdown=markdown, as_json=as_json
         )
         return
+    from interlock.index.git.base_files import ReviewBase
+    from interlock.tools.terraform.report.markdown import render_review_markdown
+    from interlock.tools.terraform.report.text import render_review_text
+    from interlock.tools.terraform.review.conditions import match_fail_conditions, parse_fail_conditions
+
     if code_only or repository or cluster or source.knowledge or source.replay or source.cluster_url:
         raise click.UsageError("Name the change to review: A..B, --work-tree or --pull-request.")
     fail_conditions = parse_fail_conditions(conditions)

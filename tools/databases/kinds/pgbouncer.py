@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import datetime
 
-from pydantic import BaseModel
-
+from interlock.core.strict_model import LazyModel
 from interlock.core.text.wording import format_count
 from interlock.tools.databases.kinds.libpq import Row, open_connection
 from interlock.tools.databases.settings import DatabaseSettings
@@ -25,7 +24,7 @@ _ADMIN_DATABASE = "pgbouncer"
 _MAX_POOLS = 5
 
 
-class PoolClient(BaseModel):
+class PoolClient(LazyModel):
     """A client of the pooler. `server_session` is the id of the PostgreSQL session that it holds."""
 
     client: Client
@@ -34,7 +33,7 @@ class PoolClient(BaseModel):
     server_session: int | None
 
 
-class Pool(BaseModel):
+class Pool(LazyModel):
     """The server connections for one database and login."""
 
     database: str

@@ -12,8 +12,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Literal
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import ConfigDict, Field
 
+from interlock.core.strict_model import LazyModel
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.diagnose.inputs.names import extract_possible_object_names
 
@@ -91,7 +92,7 @@ _TRAFFIC_PATTERN = compile_linear(
 )
 
 
-class OneAlert(BaseModel):
+class OneAlert(LazyModel):
     """One alert. Its words are a symptom to explain, never a proof."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)
