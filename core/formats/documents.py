@@ -48,14 +48,15 @@ class AliasLimitError(yaml.YAMLError):
 class BoundedLoader(_SafeLoader):
     """A safe YAML loader with limits on depth and on alias expansion.
 
-    The composer calls the resolver methods before and after each node, so they track the depth.
+    The composer calls the resolver methods before and after each node, so they track the depth. PyYAML's own
+    versions serve only path resolvers, which are not supported.
     """
 
     depth = 0
 
     def __init__(self, stream: str | bytes) -> None:
         super().__init__(stream)
-        self._may_have_aliases = b"*" in stream if isinstance(stream, bytes) else "*" in stream
+        self._may_have_aliases = b"&" in stream if isinstance(stream, bytes) else "&" in stream
         self._remaining_size = _EXPANSION_ALLOWANCE + _MAX_EXPANSION_FACTOR * len(stream)
 
     def get_node(self) -> yaml.Node | None:
@@ -78,12 +79,10 @@ class BoundedLoader(_SafeLoader):
         self.depth += 1
         if self.depth > MAX_NESTING_DEPTH:
             raise yaml.YAMLError(TOO_DEEP_MESSAGE)
-        super().descend_resolver(current_node, current_index)
 
     def ascend_resolver(self) -> None:
         """Leave one nesting level."""
         self.depth -= 1
-        super().ascend_resolver()
 
 
 def _measure_expanded_node(

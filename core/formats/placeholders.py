@@ -10,4 +10,5 @@ PLACEHOLDER_PATTERN = re.compile(r"UNKNOWN__(\w{1,200}?)__", re.IGNORECASE)
 
 
 def is_known(value: JsonValue) -> bool:
-    return not PLACEHOLDER_PATTERN.search(str(value))
+    text = str(value)
+    return "__" not in text or not PLACEHOLDER_PATTERN.search(text)

@@ -7,6 +7,7 @@ Mechanism: its files are redacted like those of a repository. What cannot be red
 from __future__ import annotations
 
 import math
+import threading
 from collections.abc import Callable
 from dataclasses import replace
 from posixpath import basename, dirname
@@ -33,11 +34,13 @@ class UpstreamSession:
         self._redact = redact
         self._fresh_since = fetcher.timer() if is_strict else None
         self._answers: dict[PackageRequest, Package | PackageUnavailable] = {}
+        self._request_locks: dict[PackageRequest, threading.Lock] = {}
         self._expires_at = math.inf
 
     def fetch_package(self, request: PackageRequest) -> Package:
-        if request not in self._answers:
-            self._answers.setdefault(request, self._fetch_answer(request))
+        with self._request_locks.setdefault(request, threading.Lock()):
+            if request not in self._answers:
+                self._answers[request] = self._fetch_answer(request)
         answer = self._answers[request]
         if isinstance(answer, PackageUnavailable):
             raise type(answer)(answer.message)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping, Sequence
 
+from interlock.core.cancellation import map_in_threads
 from interlock.core.drafts.preview import (
     ChangePreview,
     FileDiff,
@@ -29,7 +30,7 @@ from interlock.tools.drafts.preview.inert_files import iter_provider_effects
 from interlock.tools.drafts.preview.loose_manifests import list_loose_units
 from interlock.tools.drafts.preview.secret_fields import find_secret_fields
 from interlock.tools.drafts.preview.submodules import FetchedSubmodules
-from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
+from interlock.tools.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree, TargetPair
 from interlock.tools.drafts.preview.terraform import TerraformChecker
 from interlock.tools.drafts.preview.terraform_releases import list_release_pairs
 from interlock.tools.drafts.preview.units import UnitComparison, compare_unit
@@ -43,8 +44,11 @@ from interlock.tools.drafts.preview.warnings import (
 )
 from interlock.tools.rendering.basis.model import Evaluation
 from interlock.tools.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup, use_setup
+from interlock.tools.rendering.basis.text_results import share_text_results
 from interlock.tools.rendering.evaluator import Evaluator
+from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile_templates import collect_template_reads
+from interlock.tools.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.rendering.kubernetes.secret_files import iter_secret_source_paths
 from interlock.tools.terraform.loaded_workspace import Permit
 from interlock.tools.terraform.settings import TerraformSettings
@@ -52,6 +56,9 @@ from interlock.tools.terraform.workspaces import Workspaces
 
 MAX_SECONDS = 120
 _MAX_UNIT_DIFFERENCES = 40
+_BATCH_PAIRS = 12
+_RENDERING_THREADS = 3
+"""Two programs run at a time, while the third thread prepares or reads."""
 _LATE_NOTE = "the time limit was reached"
 _SECRET_FILE_NOTE = "its lines are left out, because a Secret is made from it"  # noqa: S105 - a message
 
@@ -62,6 +69,7 @@ class TreeComparison:
     `units` has the evaluations of the targets that it can affect, and the changed manifests that none renders.
     """
 
+    @share_text_results()
     def __init__(
         self,
         base: Evaluator,
@@ -93,8 +101,13 @@ class TreeComparison:
         self._target_units: list[UnitComparison] = []
         pairs = list(self._tree.pairs)
         finder = DeployedPairFinder(self._tree, self._deadline)
+        batch_end = 1  # the first pair redacts and fetches what the others share
         for number, pair in enumerate(pairs, 1):
             report_progress(f"comparing unit {number} of {len(pairs)}")
+            if number > batch_end:
+                batch = pairs[batch_end : batch_end + _BATCH_PAIRS]
+                batch_end += len(batch)
+                self._render_pairs(batch)
             is_evaluated = (
                 pair.before
                 and pair.after
@@ -255,6 +268,21 @@ class TreeComparison:
             UsedPackage(address=self._redact(address), version=self._redact(version), digest=digest)
             for address, version, digest in sorted(packages)
         )
+
+    def _render_pairs(self, pairs: Sequence[TargetPair]) -> None:
+        """Evaluate charts and overlays side by side, because most of their time passes in other programs."""
+
+        def render_pair(pair: TargetPair) -> None:
+            if not self._has_time():
+                return
+            if pair.before:
+                self._tree.base.evaluate_target(pair.before)
+            if pair.after:
+                self._tree.head.evaluate_target(pair.after)
+
+        kubernetes_pairs = [pair for pair in pairs if isinstance(pair.target, HelmRelease | Overlay)]
+        if len(kubernetes_pairs) > 1:
+            map_in_threads(render_pair, kubernetes_pairs, _RENDERING_THREADS)
 
     def _has_time(self) -> bool:
         return time.monotonic() < self._deadline

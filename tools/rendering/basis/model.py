@@ -87,12 +87,14 @@ class Evaluation:
     fetch_failure: str = ""
     fault: Literal["", "missing_package", "schema"] = ""
     local_sources: Mapping[str, frozenset[tuple[str, str]]] = field(default_factory=dict)
-    _unknown_keys: dict[str, list[str]] = field(init=False, repr=False, default_factory=dict)
 
-    def __post_init__(self) -> None:
+    @cached_property
+    def _unknown_keys(self) -> dict[str, list[str]]:
+        keys_by_subject: dict[str, list[str]] = {}
         for setting in self.settings:
             if not setting.is_known:
-                self._unknown_keys.setdefault(setting.subject, []).append(setting.key)
+                keys_by_subject.setdefault(setting.subject, []).append(setting.key)
+        return keys_by_subject
 
     def can_hide_setting(self, subject: str, key: str) -> bool:
         """Return whether a setting that is not listed may lie inside something unknown."""

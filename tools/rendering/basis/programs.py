@@ -20,7 +20,7 @@ from pathlib import Path
 
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import BadInput, NotServed
-from interlock.core.formats.file_tree import Files
+from interlock.core.formats.file_tree import Files, iter_parent_folders
 from interlock.core.process import Finished, Sandbox, run
 from interlock.core.process.launch import MemoryExceeded
 from interlock.core.process.sandbox import resolve_program_path
@@ -134,11 +134,14 @@ def copy_to_temp_directory(files: Files) -> Iterator[Path]:
     """
     with tempfile.TemporaryDirectory(prefix="interlock-edit-") as private_folder:
         root = Path(private_folder, "repository")
+        folders = {folder for path in files for folder in iter_parent_folders(path)}
+        for folder in sorted({"", *folders}):
+            (root / folder).mkdir(exist_ok=True)
+            (root / folder).chmod(0o755)
         for path, content in files.items():
-            (root / path).parent.mkdir(parents=True, exist_ok=True)
-            (root / path).write_bytes(content)
-        for copied_path in (root, *root.rglob("*")):
-            copied_path.chmod(0o755 if copied_path.is_dir() else 0o644)
+            with open(f"{root}/{path}", "wb") as stream:  # noqa: PTH123 - a `Path` costs as much as the write
+                os.fchmod(stream.fileno(), 0o644)
+                stream.write(content)
         yield root
 
 

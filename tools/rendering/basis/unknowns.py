@@ -14,6 +14,7 @@ from pydantic import JsonValue
 from interlock.core.formats.placeholders import PLACEHOLDER_PATTERN, is_known
 from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.redaction.markers import MARKER_PATTERN
+from interlock.tools.rendering.basis.text_results import reuse_result
 
 NAME_HASH_PATTERN = re.compile(r"-[245-9bcdfghkmt]{10}$")
 """What a Kustomize generator adds to a name."""
@@ -37,6 +38,7 @@ def has_placeholder(content: bytes) -> bool:
     return b"UNKNOWN__" in content
 
 
+@reuse_result
 def replace_hidden_text(content: bytes) -> bytes:
     """Replace redaction markers and values that SOPS encrypted by placeholders."""
 
@@ -71,11 +73,14 @@ def vary_placeholders(content: bytes) -> bytes:
     return content.replace(b"UNKNOWN__", b"a-b.c/UNKNOWN__other_")
 
 
+@reuse_result
 def replace_placeholders_by_digits(content: bytes) -> bytes:
     """Return the input of a run that finds the numbers which are computed from an unknown value.
 
     The digits stay text: Helm takes an argument with a leading zero as it is.
     """
+    if not has_placeholder(content):
+        return content
     return _WHOLE_PLACEHOLDER_PATTERN.sub(lambda match: b"07" if match[0] == content else b'"7"', content)
 
 

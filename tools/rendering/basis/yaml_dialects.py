@@ -6,27 +6,40 @@ Guarantee: a document is plain data of bounded size.
 
 from __future__ import annotations
 
+import marshal
 import math
 import re
 from collections.abc import Iterator
 from datetime import datetime
+from itertools import islice
 from typing import Literal
 
 import yaml
 from pydantic import JsonValue
 
 from interlock.core.formats.plain_yaml import PlainLoader
+from interlock.tools.rendering.basis.text_results import reuse_result
 
 Dialect = Literal["kubernetes", "helmfile", "ansible", "text"]
 """`kubernetes` is go-yaml 2, as in Helm, kubectl, Argo CD and Flux. `helmfile` is go-yaml 3, as in Kustomize's
 resources too. `ansible` is PyYAML. With `text`, every scalar stays as it was typed."""
 FieldPath = tuple[str | int, ...]
 """The path to a field, as map keys and list indexes."""
+_Document = tuple[JsonValue, dict[FieldPath, int], int]
 MAX_YAML_NODES = 200_000
+_MAX_PART_CHARS = 1_000_000
+_DOCUMENT_START = "\n---\n"
+_OTHER_LINE_BREAKS = "\r\x85\u2028\u2029"
+_POSSIBLE_ANCHOR_PATTERN = re.compile(r"&(?<![\w>&]&)[\w-]")
 _TOO_LARGE_MESSAGE = f"more than {MAX_YAML_NODES} fields in one document"
 _UNQUOTED_TAG = "unquoted"
 _MERGE_TAG = "tag:yaml.org,2002:merge"
 _TEXT_TAGS = ("tag:yaml.org,2002:str", "tag:yaml.org,2002:value")
+_DEFAULT_TAGS: dict[type[yaml.Node], str] = {
+    yaml.ScalarNode: PlainLoader.DEFAULT_SCALAR_TAG,
+    yaml.SequenceNode: PlainLoader.DEFAULT_SEQUENCE_TAG,
+    yaml.MappingNode: PlainLoader.DEFAULT_MAPPING_TAG,
+}
 _WORDS: dict[str, JsonValue] = {"": None, "~": None, "null": None, "true": True, "false": False}
 _OLD_WORDS: dict[str, JsonValue] = {"y": True, "yes": True, "on": True, "n": False, "no": False, "off": False}
 _INTEGER_PATTERN = re.compile(
@@ -58,11 +71,50 @@ class _GoLoader(_CountingLoader):
     def resolve(self, kind: type[yaml.Node], value: str, implicit: tuple[bool, bool]) -> str:
         if kind is yaml.ScalarNode and implicit[0]:
             return _MERGE_TAG if value == "<<" else _UNQUOTED_TAG
-        return str(super().resolve(kind, value, implicit))  # type: ignore[no-untyped-call]
+        return _DEFAULT_TAGS[kind]
 
 
-def iter_yaml_documents(text: str, dialect: Dialect) -> Iterator[tuple[JsonValue, dict[FieldPath, int], int]]:
+def iter_yaml_documents(text: str, dialect: Dialect) -> Iterator[_Document]:
     """Yield each document with the lines of its fields and its last line. Raises yaml.YAMLError."""
+    document_count = 0
+    try:
+        for document in _iter_part_documents(text, dialect):
+            document_count += 1
+            yield document
+    except yaml.YAMLError:  # the whole text gives the line of an error, and the scope of a directive
+        yield from islice(_iter_stream_documents(text, dialect), document_count, None)
+
+
+def _iter_part_documents(text: str, dialect: Dialect) -> Iterator[_Document]:
+    """Parse the documents one by one, because most of them recur in other environments."""
+    line_offset = 0
+    for part in _split_documents(text):
+        if len(part) > _MAX_PART_CHARS:
+            raise yaml.YAMLError("its documents must not all be held at once")
+        documents: list[_Document] = marshal.loads(_parse_part(part, dialect))  # noqa: S302 - our own bytes
+        for document, part_lines, end_line in documents:
+            field_lines = {path: line + line_offset for path, line in part_lines.items()}
+            yield document, field_lines, end_line + line_offset
+        line_offset += part.count("\n")
+
+
+def _split_documents(text: str) -> Iterator[str]:
+    """A text with anchors stays whole, because the limit on their expansion is one for all its documents."""
+    start = 0
+    if not any(map(text.__contains__, _OTHER_LINE_BREAKS)) and not _POSSIBLE_ANCHOR_PATTERN.search(text):
+        while end := text.find(_DOCUMENT_START, start) + 1:
+            yield text[start:end]
+            start = end
+    yield text[start:]
+
+
+@reuse_result
+def _parse_part(text: str, dialect: Dialect) -> bytes:
+    """Return the documents as bytes, from which each caller gets its own copy."""
+    return marshal.dumps(list(_iter_stream_documents(text, dialect)))
+
+
+def _iter_stream_documents(text: str, dialect: Dialect) -> Iterator[_Document]:
     loader_class = _CountingLoader if dialect == "ansible" else _GoLoader
     loader = loader_class(_number_repeated_anchors(text))
     try:
@@ -172,7 +224,7 @@ def _format_go_time(text: str) -> str:
 
 def _number_repeated_anchors(text: str) -> str:
     """Give each anchor its own name. YAML and Helm let a name be defined again, and PyYAML does not."""
-    names = re.findall(r"(?<=\s)&[\w-]+", text)
+    names = re.findall(r"&(?<=\s&)[\w-]+", text)
     if len(set(names)) == len(names):
         return text
     definition_lines: dict[str, int] = {}

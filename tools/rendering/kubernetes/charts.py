@@ -33,10 +33,14 @@ _TOP_FILE_READ_PATTERN = re.compile(rb'\.Files(?!\.\w{1,8} "[\w-]{1,100}/)')
 
 @dataclass(frozen=True)
 class Chart:
-    """The files that Helm gets, below `CHART_FOLDER`. If it `is_fetched`, some come from outside the repository."""
+    """The files that Helm gets, below `CHART_FOLDER`. `fetched_paths` come from outside the repository."""
 
     files: dict[str, bytes]
-    is_fetched: bool = False
+    fetched_paths: frozenset[str] = frozenset()
+
+    @property
+    def is_fetched(self) -> bool:
+        return bool(self.fetched_paths)
 
 
 def find_chart_folder(files: Files, folder: str | None) -> str | None:
@@ -87,7 +91,7 @@ def collect_chart(files: Files, folder: str, destination: str = CHART_FOLDER, de
         raise BadInput(f"{join(folder, CHART_FILE_NAME)} is not among the readable files")
     own_files = _read_own_files(files, folder)
     chart_files = {join(destination, path): content for path, content in own_files.items()}
-    is_fetched = False
+    fetched_paths: set[str] = set()
     for name, repository, version in dict.fromkeys(_iter_missing_dependencies(files, folder, own_files)):
         is_local = repository.startswith("file://")
         if "://" not in repository or depth >= _MAX_DEPENDENCY_DEPTH:
@@ -102,8 +106,8 @@ def collect_chart(files: Files, folder: str, destination: str = CHART_FOLDER, de
             package_files = RemotePath(build_chart_request(repository, name, version)).fetch_files()
             subchart = collect_chart(package_files, "", subfolder, depth + 1)
         chart_files |= subchart.files
-        is_fetched |= subchart.is_fetched or not is_local
-    return Chart(chart_files, is_fetched)
+        fetched_paths.update(subchart.fetched_paths if is_local else subchart.files)
+    return Chart(chart_files, frozenset(fetched_paths))
 
 
 def _read_own_files(files: Files, folder: str) -> dict[str, bytes]:

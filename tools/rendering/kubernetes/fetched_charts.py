@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from posixpath import basename
 
 from pydantic import JsonValue
@@ -15,6 +15,7 @@ from pydantic import JsonValue
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.formats.file_tree import Files, skim_file
 from interlock.core.formats.json_view import iter_json_strings
+from interlock.tools.rendering.basis.text_results import reuse_result
 
 SCHEMA_FILE_NAME = "values.schema.json"
 _VERSION = rb"[a-z0-9.-]{1,100}/v\d{1,2}(?:(?:alpha|beta)\d{1,2})?"
@@ -32,18 +33,16 @@ _VERSIONS_BY_FEATURE = {
 }
 """Values that mention a feature are meant for a cluster that has its custom resources."""
 _KUBE_VERSION_PATTERN = re.compile(rb"(?m)^kubeVersion:.*(?:\n[ \t]+\S.*)*")
+_DEFINITION_LINE = b"\nkind: CustomResourceDefinition\n"
+_NAMED_TEMPLATE_PATTERN = re.compile(rb"\{\{-?\s{0,80}(?:define|block)\b")
+_ENDING_PATTERN = re.compile(rb"(?:\s|\{\{-? ?end ?-?\}\})*+")
 _EXACT_KEYWORDS = ("oneOf", "not", "if", "unevaluatedProperties", "unevaluatedItems")
 """With these, a part of a schema that accepts everything can make the whole reject a value."""
 
 
 def list_likely_api_versions(files: Files, chart_files: Files, values_text: str) -> list[str]:
     """Return the API versions that the chart asks for, and that Kubernetes, the repository or the values use."""
-    contents = (content for content in chart_files.values() if b"apiversions" in content.lower())
-    questions = {
-        (version.decode(), kind.decode())
-        for content in contents
-        for version, kind in _ASKED_VERSION_PATTERN.findall(content)
-    }
+    questions = {question for content in chart_files.values() for question in _list_asked_versions(content)}
     if not questions:
         return []
     paths = (path for path in files if path.endswith((".yaml", ".yml")) and "/charts/" not in path)
@@ -72,12 +71,50 @@ def relax_chart(chart_files: Files, options: Sequence[str]) -> dict[str, bytes]:
     return relaxed_files
 
 
+def blank_definition_templates(chart_files: Files, fetched_paths: Iterable[str]) -> dict[str, bytes]:
+    """Return the fetched templates of CustomResourceDefinitions without their specs, which cost most of Helm's time.
+
+    A template stays whole if another one may include it, for example to compute a checksum.
+    """
+    templates = {path: content for path, content in chart_files.items() if "/templates/" in path}
+    blanked_files = {}
+    for path in templates.keys() & fetched_paths:
+        content = _blank_literal_specs(templates[path])
+        name = basename(path).encode()
+        if content != templates[path] and not any(name in template for template in templates.values()):
+            blanked_files[path] = content
+    return blanked_files
+
+
+@reuse_result
+def _blank_literal_specs(template: bytes) -> bytes:
+    """Blank each spec that holds no action. The lines keep their numbers."""
+    if _DEFINITION_LINE not in template or _NAMED_TEMPLATE_PATTERN.search(template):
+        return template
+    documents = template.split(b"\n---")
+    for index, document in enumerate(documents):
+        head, _, body = document.partition(b"\nspec:\n")
+        spec = body.partition(b"{{")[0].rstrip()
+        ending = body[len(spec) :]
+        is_definition = _DEFINITION_LINE in head + b"\n" and document.count(b"\nkind:") == 1
+        if is_definition and spec and b"}}" not in spec and _ENDING_PATTERN.fullmatch(ending):
+            documents[index] = head + b"\nspec: {}\n" + b"\n" * spec.count(b"\n") + b"#" + ending
+    return b"\n---".join(documents)
+
+
+@reuse_result
+def _list_asked_versions(content: bytes) -> frozenset[tuple[str, str]]:
+    matches = _ASKED_VERSION_PATTERN.findall(content) if b"apiversions" in content.lower() else []
+    return frozenset((version.decode(), kind.decode()) for version, kind in matches)
+
+
 def _list_used_versions(_path: str, content: bytes) -> frozenset[str]:
     if b".Capabilities" in content:
         return frozenset()
     return frozenset(version.decode() for version in _USED_VERSION_PATTERN.findall(content))
 
 
+@reuse_result
 def _remove_remote_references(content: bytes) -> bytes:
     try:
         schema = json.loads(content)

@@ -21,6 +21,7 @@ from interlock.tools.rendering.basis.layers import Layer, get_leaf_name, is_same
 from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Assignment, Evaluation, Setting, Target
 from interlock.tools.rendering.basis.programs import ProgramFailed
+from interlock.tools.rendering.basis.text_results import reuse_result
 from interlock.tools.rendering.basis.unknowns import (
     COMPUTED,
     build_placeholder,
@@ -38,6 +39,7 @@ from interlock.tools.rendering.kubernetes.charts import (
 )
 from interlock.tools.rendering.kubernetes.fetched_charts import (
     SCHEMA_FILE_NAME,
+    blank_definition_templates,
     list_likely_api_versions,
     relax_chart,
 )
@@ -154,7 +156,7 @@ class HelmRelease(Target):
         notes = [*rendering.notes, *gaps]
         if self.chart:
             notes.append(f"values without a line may be defaults of the chart {self.chart.address}")
-        if any(_CLUSTER_FUNCTION_PATTERN.search(content) for content in chart_files.values()):
+        if any(_has_match(content, _CLUSTER_FUNCTION_PATTERN) for content in chart_files.values()):
             notes.append("the chart asks the cluster; it was rendered as for an empty one")
         if any(b".Files.Glob" in content for content in chart_files.values()):
             notes.append("the chart lists its files; unreadable ones, such as keys and images, were left out")
@@ -177,7 +179,8 @@ class HelmRelease(Target):
     def _collect_chart(self, files: Files) -> Chart:
         if self.chart is None:
             return collect_chart(files, self.folder or "")
-        return Chart(collect_chart(self.chart.fetch_files(), self.chart.path).files, is_fetched=True)
+        chart_files = collect_chart(self.chart.fetch_files(), self.chart.path).files
+        return Chart(chart_files, fetched_paths=frozenset(chart_files))
 
     def _render_chart(self, files: Files, chart: Chart, inputs: Sequence[HelmInput]) -> _Rendering:
         chart_files = chart.files | _fill_unread_files(chart.files)
@@ -196,6 +199,8 @@ class HelmRelease(Target):
             values_text = " ".join(f"{helm_input.name} {helm_input.text}" for helm_input in inputs)
             versions = list_likely_api_versions(files, chart_files, values_text)
             release = replace(self, options=(*self.options, *(f"--api-versions={name}" for name in versions)))
+        if not self.keeps_definitions and not self.post_renderers:
+            chart_files |= blank_definition_templates(chart_files, chart.fetched_paths)
         rendering = release._render_usable_files(chart_files, inputs)
         if not chart.is_fetched and not any(isinstance(entry, RemotePath) for entry in self.inputs):
             return rendering
@@ -282,14 +287,20 @@ class HelmRelease(Target):
         varied_inputs = list(map(_vary_input, inputs))
         contents = [*chart_files.values(), *(helm_input.text.encode() for helm_input in inputs)]
         is_varied = varied_files != chart_files or varied_inputs != list(inputs)
-        can_differ = is_varied or any(map(_UNSTABLE_FUNCTION_PATTERN.search, contents))
+        can_differ = is_varied or any(_has_match(content, _UNSTABLE_FUNCTION_PATTERN) for content in contents)
         has_templates = any("/templates/" in path for path in chart_files)
         if not can_differ or not (has_templates or any(entry.varied_text is not None for entry in inputs)):
             return first
         second = self._run_helm(_omit_schemas(varied_files), varied_inputs, run_number=2)
         values = merge_runs(first.values, second.values)
         manifests = merge_object_runs(first.manifests, second.manifests)
-        if is_varied and any(map(_NUMBER_FUNCTION_PATTERN.search, contents)):  # every word counts as 0
+        has_whole_placeholder = is_varied and any(
+            replace_placeholders_by_digits(content) != content for content in contents
+        )
+        # For these functions, every word counts as 0.
+        if has_whole_placeholder and any(
+            _has_match(content, _NUMBER_FUNCTION_PATTERN) for content in contents
+        ):
             files = {path: replace_placeholders_by_digits(content) for path, content in chart_files.items()}
             inputs = [
                 replace(entry, text=replace_placeholders_by_digits(entry.text.encode()).decode())
@@ -327,6 +338,11 @@ def _read_input(files: Files, entry: str | RemotePath | HelmInput) -> HelmInput:
     return HelmInput.from_file(files, entry) if isinstance(entry, str) else entry
 
 
+@reuse_result
+def _has_match(content: bytes, pattern: re.Pattern[bytes]) -> bool:
+    return bool(pattern.search(content))
+
+
 def _has_failed_on_cluster(chart_files: Files, stderr: str) -> bool:
     """Return whether the failure is close below a line that asks the cluster, which is empty here."""
     for name, line in _FAILED_LINE_PATTERN.findall(stderr):
@@ -338,6 +354,7 @@ def _has_failed_on_cluster(chart_files: Files, stderr: str) -> bool:
     return False
 
 
+@reuse_result
 def _vary_revision(content: bytes) -> bytes:
     """Raise the release's revision where it is printed, such as in the name of a Job. Conditions keep it."""
     if b".Release.Revision" not in content:
@@ -375,6 +392,7 @@ def _vary_input(helm_input: HelmInput) -> HelmInput:
     return replace(helm_input, text=_vary_content(helm_input.text.encode()).decode())
 
 
+@reuse_result
 def _vary_content(content: bytes) -> bytes:
     if b"now" in content:
         content = _NOW_PATTERN.sub(rb'\1(now | dateModify "9999h1m1s")', content)

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-from interlock.tools.rendering.kubernetes.kustomize_plugins import OmittedPlugins, omit_generator_plugins
-from interlock.tools.rendering.basis.model import Unsupported
-
 import json
 import re
 from collections.abc import Mapping, Sequence
@@ -18,7 +15,7 @@ from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files, join_repository_path, skim_file
 from interlock.tools.rendering.basis.layers import decode_file, read_yaml_layer
 from interlock.tools.rendering.basis.manifests import Manifest
-from interlock.tools.rendering.basis.model import Assignment, Evaluation, Target
+from interlock.tools.rendering.basis.model import Assignment, Evaluation, Target, Unsupported
 from interlock.tools.rendering.basis.programs import ProgramFailed
 from interlock.tools.rendering.basis.unknowns import vary_placeholders
 from interlock.tools.rendering.kubernetes.charts import find_chart_folder, list_chart_paths
@@ -27,6 +24,7 @@ from interlock.tools.rendering.kubernetes.kustomizations import (
     find_kustomization_file,
     run_kustomize,
 )
+from interlock.tools.rendering.kubernetes.kustomize_plugins import OmittedPlugins, omit_generator_plugins
 from interlock.tools.rendering.kubernetes.kustomize_trace import KustomizeTrace
 from interlock.tools.rendering.kubernetes.objects import (
     blank_definitions,
@@ -67,7 +65,10 @@ class Overlay(Target):
     @property
     def deployed_sources(self) -> tuple[str | None, ...]:
         """For a folder without a kustomization, they deploy its files, and Flux also the kustomizations below it."""
-        return (self.source, *(path for path in self.resources if self.deployer == "flux" or path in self.paths))
+        return (
+            self.source,
+            *(path for path in self.resources if self.deployer == "flux" or path in self.paths),
+        )
 
     def add_charts(self, files: Files) -> Overlay:
         """Return the overlay with the files of the charts in this repository that its HelmReleases name."""
@@ -90,7 +91,9 @@ class Overlay(Target):
             own_files = hide_secret_sources(own_files)
         edited_files = {} if self._is_plain else self._edit_kustomization(own_files)
         copies = LocalCopies(files, {**own_files, **edited_files}, keeps_definitions=self.keeps_definitions)
-        plugins = OmittedPlugins(copies.files, ()) if self.keeps_secrets else omit_generator_plugins(copies.files)
+        plugins = (
+            OmittedPlugins(copies.files, ()) if self.keeps_secrets else omit_generator_plugins(copies.files)
+        )
         inputs = plugins.files
         try:
             manifests = self._render_objects(inputs)
@@ -170,7 +173,8 @@ def _mentions_helm_release(_path: str, content: bytes) -> bool:
 
 
 def _list_chart_locations(_path: str, content: bytes) -> frozenset[str]:
-    return frozenset(join_repository_path("", name.decode()) for name in _CHART_PATTERN.findall(content))
+    names = _CHART_PATTERN.findall(content) if b"chart" in content else []
+    return frozenset(join_repository_path("", name.decode()) for name in names)
 
 
 def _list_values_files(_path: str, content: bytes) -> frozenset[str]:

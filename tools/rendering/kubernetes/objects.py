@@ -17,6 +17,7 @@ from interlock.core.formats.placeholders import is_known
 from interlock.tools.rendering.basis.layers import iter_leaves
 from interlock.tools.rendering.basis.manifests import Manifest, parse_manifests
 from interlock.tools.rendering.basis.model import Assignment, Setting
+from interlock.tools.rendering.basis.text_results import reuse_result
 from interlock.tools.rendering.basis.unknowns import (
     COMPUTED,
     NAME_HASH_PATTERN,
@@ -145,6 +146,7 @@ def _has_object(path: str, content: bytes) -> bool:
     return is_json_or_list and bool(parse_manifests(path, text.decode(errors="replace"))[0])
 
 
+@reuse_result
 def blank_definitions(content: bytes) -> bytes:
     """Blank the specs of large CustomResourceDefinitions. They hold no settings and cost most of the time."""
     if len(content) < _MIN_SHORTENED_BYTES:

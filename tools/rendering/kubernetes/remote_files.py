@@ -24,6 +24,7 @@ from interlock.tools.rendering.basis.manifests import Manifest
 from interlock.tools.rendering.basis.model import Evaluation
 from interlock.tools.rendering.basis.programs import get_result_cache
 from interlock.tools.rendering.basis.setup import fetch_package
+from interlock.tools.rendering.basis.text_results import reuse_result
 from interlock.tools.rendering.basis.unknowns import build_placeholder, replace_hidden_text
 from interlock.tools.upstream.packages import (
     ArtifactRequest,
@@ -115,8 +116,7 @@ def redact_mapping(mapping: dict[str, JsonValue]) -> dict[str, JsonValue]:
     """Replace each secret by a placeholder. It has no number, which would differ between two renderings."""
 
     def compute_text() -> bytes:
-        redactor = _build_redactor()
-        entries = [(redactor.clean_text(key), redactor.clean_value(mapping[key])[0]) for key in mapping]
+        entries = [json.loads(_redact_entry(json.dumps(entry))) for entry in mapping.items()]
         text = json.dumps(dict(entries), ensure_ascii=False)
         return MARKER_TEXT_PATTERN.sub(build_placeholder("redacted"), text).encode()
 
@@ -125,6 +125,13 @@ def redact_mapping(mapping: dict[str, JsonValue]) -> dict[str, JsonValue]:
     text = result_cache.read_or_compute(key, compute_text) if result_cache else compute_text()
     redacted_mapping: dict[str, JsonValue] = json.loads(text)
     return redacted_mapping
+
+
+@reuse_result
+def _redact_entry(entry_json: str) -> str:
+    key, value = json.loads(entry_json)
+    redactor = _build_redactor()
+    return json.dumps([redactor.clean_text(key), redactor.clean_value(value)[0]])
 
 
 @cache
