@@ -21,7 +21,7 @@ _VERSION_LABEL_PATTERN = re.compile(
     r"metadata\.labels\.(?:helm\.sh/|app\.kubernetes\.io/)?(?:chart|version)$"
 )
 _MIN_FOLDED_OBJECTS = 3
-_LINE_NUMBER_PATTERN = re.compile(r" \(line \d{1,9}\)$")
+_LINE_NUMBER_PATTERN = re.compile(r" \(line \d{1,9}(?: of (.{1,500}))?\)$")
 WarningKind = Literal[
     "invalid", "unnamed-environment", "unchanged-environment", "no-effect", "replacement", "addresses"
 ]
@@ -55,7 +55,7 @@ class Difference(StrictModel):
 
     def drop_line_number(self) -> Difference:
         """Return the difference without its line in a long text, which moves from one environment to the next."""
-        key = _LINE_NUMBER_PATTERN.sub(" (in part)", self.key)
+        key = _LINE_NUMBER_PATTERN.sub(lambda match: f" (in {match[1] or 'part'})", self.key)
         return self if key == self.key else self.model_copy(update={"key": key})
 
     @property
