@@ -19,7 +19,6 @@ from interlock.agent.composition.withheld_calls import check_withheld_settings
 from interlock.agent.settings import AgentSettings
 from interlock.agent.source_contract.interface import QuestionScope, SourceInterface
 from interlock.agent.source_contract.registry import SourceModule
-from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit import AuditLog
 from interlock.core.clock import Clock, SystemClock
 from interlock.core.evidence.model import Evidence
@@ -244,6 +243,8 @@ def _open_approval_components(services: Services) -> Approvals | None:
 
     If the approvals setting `split` is on, open only the change client, which cannot decide on changes.
     """
+    from interlock.approvals.settings import ApprovalsSettings
+
     approvals_settings = services.settings.get_section(ApprovalsSettings)
     if not approvals_settings.enabled:
         return None

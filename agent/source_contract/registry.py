@@ -14,22 +14,22 @@ from interlock.core.policy.egress import Origins
 from interlock.core.settings import Settings
 
 _SOURCES_PACKAGE = "interlock.agent.sources"
-_OPTIONAL_SOURCES = frozenset(
-    {
-        "cloud",
-        "connectors",
-        "databases",
-        "grafana",
-        "logs",
-        "mcp_servers",
-        "metrics",
-        "platforms",
-        "queues",
-        "registries",
-        "traces",
-    }
-)
-"""These have secrets, backends and tools only through a replay or the settings section of their name."""
+_SECTIONS_BY_OPTIONAL_SOURCE = {
+    "changes": "approvals",
+    "cloud": "cloud",
+    "connectors": "connectors",
+    "databases": "databases",
+    "grafana": "grafana",
+    "incidents": "alerts",
+    "logs": "logs",
+    "mcp_servers": "mcp_servers",
+    "metrics": "metrics",
+    "platforms": "platforms",
+    "queues": "queues",
+    "registries": "registries",
+    "traces": "traces",
+}
+"""These sources have secrets, backends and tools only through a replay or this section of the settings."""
 
 
 @dataclass(frozen=True)
@@ -47,7 +47,8 @@ class SourceModule:
 
     def is_configured(self, settings: Settings) -> bool:
         """Return whether the settings may give its source a secret, a backend or a tool."""
-        return self.name not in _OPTIONAL_SOURCES or bool(settings.get_raw_value(self.name))
+        section = _SECTIONS_BY_OPTIONAL_SOURCE.get(self.name)
+        return section is None or bool(settings.get_raw_value(section))
 
 
 @cache

@@ -56,7 +56,10 @@ class BoundedLoader(_SafeLoader):
 
     def __init__(self, stream: str | bytes) -> None:
         super().__init__(stream)
-        self._may_have_aliases = b"&" in stream if isinstance(stream, bytes) else "&" in stream
+        if isinstance(stream, bytes):
+            self._may_have_aliases = b"*" in stream and b"&" in stream
+        else:
+            self._may_have_aliases = "*" in stream and "&" in stream
         self._remaining_size = _EXPANSION_ALLOWANCE + _MAX_EXPANSION_FACTOR * len(stream)
 
     def get_node(self) -> yaml.Node | None:

@@ -155,6 +155,8 @@ def main(arguments: list[str] | None = None) -> None:
     gc.set_threshold(_GC_THRESHOLDS_BY_COMMAND.get(command, _DEFAULT_GC_THRESHOLD))
     # httpx loads its own command line, with rich and pygments, unless that import fails.
     sys.modules.setdefault("httpx._main", None)  # type: ignore[arg-type]
+    # Pydantic reads the metadata of every installed package to find its plug-ins, and we use none.
+    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     exit_code = run_cli(arguments)
     gc.freeze()  # otherwise Python scans every object of every module several more times at exit
     sys.exit(exit_code)

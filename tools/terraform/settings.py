@@ -172,7 +172,7 @@ class WorkspaceSettings(LazyModel):
     root: str = ""
     state: str = ""
     backend: BackendSettings | None = None
-    workspace: Annotated[str, StringConstraints(pattern=r"^(\w[\w.-]{0,89})?$")] = Field(
+    workspace: Annotated[str, StringConstraints(pattern=r"^(\w[\w.-]*)?$", max_length=90)] = Field(
         "", description="the value of `terraform.workspace`; empty: `default`"
     )
     binary: str = Field("", description="empty: `terraform.binary`")

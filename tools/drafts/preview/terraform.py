@@ -35,9 +35,7 @@ from interlock.tools.rendering.terraform.roots import TerraformRoot
 from interlock.tools.rendering.terraform.terragrunt import TerragruntUnit
 from interlock.tools.terraform.code.tree import FETCHED_FOLDER
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
-from interlock.tools.terraform.plan.document import read_plan
 from interlock.tools.terraform.planner.errors import PlannerUnavailable
-from interlock.tools.terraform.review.assemble import review_plan
 from interlock.tools.terraform.review.effects import list_plan_harms
 from interlock.tools.terraform.run.inputs import Inputs
 from interlock.tools.terraform.run.model import Runner, TerraformRun
@@ -207,6 +205,9 @@ class TerraformChecker:
             job = replace(
                 job, inputs=replace(job.inputs, files={**job.inputs.files, name: overrides.encode()})
             )
+        from interlock.tools.terraform.plan.document import read_plan
+        from interlock.tools.terraform.review.assemble import review_plan
+
         plan = read_plan(io.BytesIO(self._create_runner().make_plan(job).document), "the plan")
         review = review_plan(plan, rules_folder=self.workspaces.rules_folder)
         actions: dict[str, set[str]] = {}

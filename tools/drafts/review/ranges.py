@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput, NotFound, NotServed, Unreachable
 from interlock.core.evidence.model import QueryLocator
@@ -16,10 +17,10 @@ from interlock.index.git.clone import fetch_extra_refs
 from interlock.index.git.revisions import find_merge_base, resolve_revision
 from interlock.tools.drafts.editing.repository import DraftRepository
 from interlock.tools.drafts.editing.revert import find_merge_commit
-from interlock.tools.platforms.forge import Forge
-from interlock.tools.platforms.shapes import PullRequest
-from interlock.tools.platforms.sources import Platforms, build_platform_locators
 from interlock.tools.tool import Context
+
+if TYPE_CHECKING:
+    from interlock.tools.platforms.shapes import PullRequest
 
 
 @dataclass(frozen=True)
@@ -56,6 +57,9 @@ def resolve_range(git: Repository, revisions: str) -> CommitRange:
 def resolve_pull_request(
     repository: DraftRepository, git: Repository, number: int, context: Context
 ) -> CommitRange:
+    from interlock.tools.platforms.forge import Forge
+    from interlock.tools.platforms.sources import Platforms, build_platform_locators
+
     platforms = context.get_backend(Platforms) or Platforms(())
     address = repository.find_address()
     forges = (platform for platform in platforms.readable if isinstance(platform, Forge))

@@ -13,9 +13,6 @@ from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_error_gap
 from interlock.tools.drafts.review.cluster import LiveCluster
-from interlock.tools.metrics.measurers import can_measure_metrics, resolve_measurer
-from interlock.tools.metrics.questions.catalogue import QUESTIONS
-from interlock.tools.metrics.questions.subject import Subject
 
 
 def read_highest_use(live: LiveObjects, workload: ObjectRef, container: str, resource: str) -> Decimal | None:
@@ -47,6 +44,10 @@ def _iter_current_use(
 def iter_stored_use(
     live: LiveCluster, workload: ObjectRef, container: str, resource: str
 ) -> Iterator[Decimal]:
+    from interlock.tools.metrics.measurers import can_measure_metrics, resolve_measurer
+    from interlock.tools.metrics.questions.catalogue import QUESTIONS
+    from interlock.tools.metrics.questions.subject import Subject
+
     if not can_measure_metrics(live.context.get_backend):
         return
     question = QUESTIONS[resource]

@@ -64,9 +64,8 @@ def list_chart_paths(files: Files, folder: str | None) -> frozenset[str]:
                 dependencies = skim_file(files, path, _list_dependency_folders) - visited_folders
                 visited_folders |= dependencies
                 pending_folders += dependencies
-    values_paths = {
-        path for path in paths if dirname(path) == folder and basename(path).startswith("values-")
-    }
+    values_prefix = join(folder or "", "values-")
+    values_paths = {path for path in paths if path.startswith(values_prefix) and dirname(path) == folder}
     if values_paths and any(skim_file(files, path, _can_open_top_files) for path in paths):
         return frozenset(paths)
     return frozenset(paths - values_paths)

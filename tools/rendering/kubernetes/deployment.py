@@ -105,7 +105,7 @@ class DeployingObject:
         own_values = [
             setting
             for setting in self.parent_values
-            if f"[{name}]" in setting.key or f".{name}." in f".{setting.key}"
+            if name in setting.key and (f"[{name}]" in setting.key or f".{name}." in f".{setting.key}")
         ]
         assignments = {
             value_key: _trace_copied_value(assignment, own_values)

@@ -54,6 +54,8 @@ class KustomizeTrace:
     ) -> None:
         self._files = files
         self._candidates: dict[str, list[_Candidate]] = {}
+        self._candidates_by_field: dict[tuple[str, str], list[_Candidate]] = {}
+        self._source_names: dict[tuple[str, str], str] = {}
         self._resource_names: dict[str, set[str]] = {}
         self._visited_folders: set[str] = set()
         places = {
@@ -66,17 +68,11 @@ class KustomizeTrace:
     def find_assignments(self, manifest: Manifest, key: str, value: JsonValue) -> tuple[Assignment, ...]:
         kind = manifest.kind
         name = manifest.name
-        source_names = self._resource_names.get(kind, set())
-        source_name = name
-        if name not in source_names:  # an overlay added a prefix or a suffix
-            source_name = max(
-                sorted(other for other in source_names if _is_part_of(other, name)), key=len, default=name
-            )
+        source_name = self._find_source_name(kind, name)
         candidates = [
             candidate
-            for candidate in self._candidates.get(_get_last_name(key), [])
-            if candidate.kind in ("", kind)
-            and _matches_key(candidate, key, value)
+            for candidate in self._list_candidates(kind, key)
+            if _matches_key(candidate, key, value)
             and (
                 candidate.name in ("", name, source_name)
                 or _matches_name_pattern(candidate.name, source_name)
@@ -87,6 +83,27 @@ class KustomizeTrace:
         if not candidates or not candidates[-1].assignment.path:
             return ()
         return tuple(candidate.assignment for candidate in candidates if candidate.assignment.path)
+
+    def _find_source_name(self, kind: str, name: str) -> str:
+        """Return the name of an object before an overlay added a prefix or a suffix."""
+        source_names = self._resource_names.get(kind, set())
+        if name in source_names:
+            return name
+        if (kind, name) not in self._source_names:
+            parts = sorted(other for other in source_names if _is_part_of(other, name))
+            self._source_names[kind, name] = max(parts, key=len, default=name)
+        return self._source_names[kind, name]
+
+    def _list_candidates(self, kind: str, key: str) -> list[_Candidate]:
+        """Return the assignments to objects of a kind that can match a key."""
+        if (kind, key) not in self._candidates_by_field:
+            self._candidates_by_field[kind, key] = [
+                candidate
+                for candidate in self._candidates.get(_get_last_name(key), [])
+                if candidate.kind in ("", kind)
+                and (candidate.assignment.key == key or candidate.image or "[]" in candidate.assignment.key)
+            ]
+        return self._candidates_by_field[kind, key]
 
     def _add_kustomization(self, folder: str, fields: JsonView, locate: _Locate) -> None:
         for section in ("bases", "resources"):
