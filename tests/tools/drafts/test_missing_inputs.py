@@ -70,12 +70,13 @@ def test_the_target_of_a_link_is_never_stated_as_a_value(repository):
 
 
 def test_a_preview_and_a_review_name_the_submodule(calls, repository):
-    commit_files(repository, {"prod/main.tf": READING_CODE})
+    code = CODE.replace('"small"', 'templatefile("../vendor/mods/db.tpl", { size = "small" })')
+    commit_files(repository, {"prod/main.tf": code})
     commit_unfetched_submodule(repository, "vendor/mods")
     runner = calls(open_library(repository))
     draft = {"title": "Grow", "edits": [build_edit("prod/main.tf", "small", "large")]}
     assert NOTE in " ".join(runner.call_tool("iac_draft", draft).parse_data(DraftReport).preview.gaps)
-    (repository / "prod/main.tf").write_text(READING_CODE.replace("small", "large"))
+    (repository / "prod/main.tf").write_text(code.replace("small", "large"))
     assert NOTE in str(runner.call_tool("iac_review", {}).data)
 
 

@@ -153,8 +153,10 @@ def _collect_fields(settings: Sequence[Setting]) -> frozenset[_Field]:
 
 def _iter_field_names(setting: Setting) -> Iterator[_Field]:
     yield format_placeholders(setting.subject), format_placeholders(setting.key)
-    address = get_block_address(setting.subject)
-    yield from ((address, key) for key in _iter_enclosing_keys(remove_indexes(setting.key)))
+    addresses = (get_block_address(setting.subject), remove_indexes(setting.subject))
+    yield from (
+        (address, key) for address in addresses for key in _iter_enclosing_keys(remove_indexes(setting.key))
+    )
 
 
 def _iter_enclosing_keys(key: str) -> Iterator[str]:

@@ -52,6 +52,10 @@ def list_release_pairs(tree: ChangedTree, unit: UnitComparison) -> list[TargetPa
     for address, old_call, new_call in changed_calls:
         before = old_call and _build_release(tree.base.files, unit, address, old_call, secret_texts)
         after = new_call and _build_release(tree.head.files, unit, address, new_call, secret_texts)
+        if before and after and not (before.namespace and after.namespace):  # nothing shows that it moves
+            namespace = before.namespace or after.namespace
+            before = replace(before, namespace=namespace)
+            after = replace(after, namespace=namespace)
         if target := after or before:
             pairs.append(TargetPair(target, before, after, unit.pair.changed_paths))
     return pairs

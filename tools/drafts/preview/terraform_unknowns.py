@@ -70,7 +70,7 @@ class UnknownChanges:
             difference
             for (subject, key), (old_origin, new_origin) in self._origin_pairs.items()
             if subject.startswith(self._upgraded_prefixes) and self._is_used(subject)
-            for difference in compare_code(_name_block(subject), key, old_origin.code, new_origin.code)
+            for difference in compare_code(*_name_field(subject, key), old_origin.code, new_origin.code)
         )
         return list(dict.fromkeys(differences))
 
@@ -78,9 +78,10 @@ class UnknownChanges:
         """Name the arguments that only their inputs change, and of which nothing is shown."""
         shown_fields = {_identify_argument(entry.subject, entry.key) for entry in shown_differences}
         differences = []
+        fetched_prefixes = tuple(map(remove_indexes, self._fetched_prefixes))
+        upgraded_prefixes = tuple(map(remove_indexes, self._upgraded_prefixes))
         for (subject, key), (old_origin, new_origin) in self._iter_deployed_pairs():
-            is_in_old_module = subject.startswith(self._fetched_prefixes)
-            if is_in_old_module and not subject.startswith(self._upgraded_prefixes):
+            if subject.startswith(fetched_prefixes) and not subject.startswith(upgraded_prefixes):
                 continue  # the argument of its call stands for it
             is_shown = _identify_argument(subject, key) in shown_fields
             if not is_shown and old_origin.code.split() == new_origin.code.split():
@@ -110,7 +111,7 @@ class UnknownChanges:
     def _iter_deployed_pairs(self) -> Iterator[tuple[_Field, tuple[Origin, Origin]]]:
         for (subject, key), origins in self._origin_pairs.items():
             if self._is_deployed(subject):
-                yield (_name_block(subject), key), origins
+                yield _name_field(subject, key), origins
 
     def _is_deployed(self, subject: str) -> bool:
         address = get_block_address(subject)
@@ -153,9 +154,9 @@ def _is_shown(edit: Difference, shown_differences: Sequence[Difference]) -> bool
     )
 
 
-def _name_block(subject: str) -> str:
+def _name_field(subject: str, key: str) -> _Field:
     """The instances of a block share their code."""
-    return format_placeholders(remove_indexes(subject))
+    return remove_indexes(subject), remove_indexes(key)
 
 
 def _decode_content(content: bytes) -> str:

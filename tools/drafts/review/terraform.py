@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import json
 import re
-from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
+import yaml
 from pydantic import JsonValue
 
 from interlock.core.assessment.data_stores import classify_data_stored_by_type
@@ -170,7 +170,7 @@ def _apply_rules(
             is_repetition = rule.id in ("weakened", "retention") and remark.path in reported_paths
             if remark.level == "note" or remark in old_remarks or is_repetition:
                 continue
-            if _is_narrowed_remark(remark, old_remarks, before, after):
+            if rule.id == "wide-access" and _loses_only_entries(before, after):
                 continue
             reported_paths.add(remark.path)
             yield build_resource_finding(
@@ -184,18 +184,22 @@ def _apply_rules(
             )
 
 
-def _is_narrowed_remark(
-    remark: Remark, old_remarks: Sequence[Remark], before: Arguments, after: Arguments
-) -> bool:
-    """Return whether only a count in an old remark differs, because the texts of the resource lost lines."""
-    wording = re.sub(r"\d+", "", remark.text)
-    if all(re.sub(r"\d+", "", old_remark.text) != wording for old_remark in old_remarks):
-        return False
-    changed_keys = (key for key in {*before, *after} if before.get(key) != after.get(key))
-    return all(
-        Counter(str(after.get(key)).split("\n")) < Counter(str(before.get(key)).split("\n"))
-        for key in changed_keys
-    )
+def _loses_only_entries(before: Arguments, after: Arguments) -> bool:
+    """Return whether each changed argument is a YAML list, such as of users, that gains no entry."""
+    for key in (key for key in {*before, *after} if before.get(key) != after.get(key)):
+        texts = (before.get(key), after.get(key))
+        # An alias can expand without limit, and two placeholders need not be the same value.
+        if not all(isinstance(text, str) and is_known(text) and "&" not in text for text in texts):
+            return False
+        try:
+            old_entries, new_entries = (yaml.safe_load(str(text)) for text in texts)
+        except (yaml.YAMLError, ValueError, RecursionError):
+            return False
+        if not (isinstance(old_entries, list) and isinstance(new_entries, list)):
+            return False
+        if any(entry not in old_entries for entry in new_entries):
+            return False
+    return True
 
 
 def _map_resources(evaluation: Evaluation) -> dict[str, dict[str, JsonValue]]:
