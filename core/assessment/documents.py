@@ -15,6 +15,8 @@ _FREE_TEXT_KINDS = ("ConfigMap", "Secret", "ResourceQuota", "CustomResourceDefin
 """Their keys are data, counts or schemas, and ask for nothing."""
 _FREE_TEXT_FIELDS = frozenset({"labels", "annotations", "matchLabels", "selector", "nodeSelector"})
 _CONTAINER_LISTS = ("initContainers", "containers", "ephemeralContainers")
+_CONTAINER_KEYS = frozenset({*_CONTAINER_LISTS, "image", "imageName", "securityContext"})
+"""A mapping without any of these is no container and holds none."""
 _SERVER_FIELDS = ("status", "managedFields", "ownerReferences")
 
 
@@ -46,7 +48,9 @@ def iter_mappings(declaration: KubeObject) -> Iterator[tuple[str, JsonView]]:
             pending += [
                 (f"{place}.{key}".removeprefix("."), child)
                 for key, child in value.items()
-                if key not in _FREE_TEXT_FIELDS and not (key in _SERVER_FIELDS and place in ("", "metadata"))
+                if isinstance(child, dict | list)
+                and key not in _FREE_TEXT_FIELDS
+                and not (key in _SERVER_FIELDS and place in ("", "metadata"))
             ]
 
 
@@ -60,6 +64,8 @@ def list_all_containers(declaration: KubeObject) -> dict[str, Container]:
     """Return the containers of every pod spec, and each other mapping with an image, by place."""
     containers: dict[str, Container] = {}
     for place, mapping in iter_mappings(declaration):
+        if _CONTAINER_KEYS.isdisjoint(mapping.raw):
+            continue
         for field in _CONTAINER_LISTS:
             entries = mapping.get_value(field)
             for entry_place, entry in place_list_entries(

@@ -86,12 +86,14 @@ def replace_placeholders_by_digits(content: bytes) -> bytes:
 
 def merge_runs(first: JsonValue, second: JsonValue) -> JsonValue:
     """Return the first result, with a placeholder wherever the second differs."""
+    if first == second:
+        return first
     if isinstance(first, dict) and isinstance(second, dict):
         keys = [*first, *(key for key in second if key not in first and is_known(key))]
         return {key: merge_runs(first.get(key, COMPUTED), second.get(key, COMPUTED)) for key in keys}
     if isinstance(first, list) and isinstance(second, list) and len(first) == len(second):
         return [merge_runs(*pair) for pair in zip(first, second, strict=True)]
-    if first == second or (isinstance(first, str) and not is_known(first)):
+    if isinstance(first, str) and not is_known(first):
         return first
     if isinstance(first, str) and isinstance(second, str):
         name, hash_count = NAME_HASH_PATTERN.subn(UNKNOWN_HASH_SUFFIX, first)
@@ -107,6 +109,8 @@ def restore_personal_markers(text: str) -> str:
 
 def format_placeholders(text: str) -> str:
     """Show each placeholder as `(unknown NAME)`."""
+    if is_known(text):
+        return text
     return PLACEHOLDER_PATTERN.sub(
         lambda match: f"(unknown {re.sub('^redacted_.*', 'redacted', match[1])})",
         restore_personal_markers(text),
