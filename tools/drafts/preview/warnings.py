@@ -190,8 +190,6 @@ def describe_file_gap(file: ChangedFile, units: Sequence[UnitComparison], *, is_
         if not is_review or not _shows_new_parameters(generated_units):
             return "an ApplicationSet reads it, and the Applications' own fields are not compared"
         readers = generated_units
-    if (file.after or b"").startswith(b"\0GITCRYPT"):
-        return "git-crypt encrypts it, so only a person with the key can review it"
     if not readers:
         return _UNREAD_GAP
     if not is_review and any(UNKNOWN_CLUSTER_NOTE in unit.pair.target.notes for unit in readers):
