@@ -85,6 +85,12 @@ def test_a_local_that_repeats_an_argument_is_not_listed():
     assert list_lines(unit) == ['aws_instance.web instance_type: "small" → "large"']
 
 
+def test_the_entries_of_a_mapping_that_becomes_unknown_are_not_unset():
+    code = POOL.replace("local.pool.size", '{ a = { cpus = 2 } }["a"]')
+    [unit] = compare_edit({"prod/main.tf": code}, '["a"]', "[terraform.workspace]").units
+    assert list_lines(unit)[-1] == "module.pool size.cpus: 2 → (unknown computed)"
+
+
 def test_a_long_expression_shows_each_changed_place():
     entries = "".join(f"    key{number} = aws_eip.web.public_ip\n" for number in range(30))
     code = f'resource "aws_eip" "web" {{}}\nresource "local_file" "a" {{\n  content = jsonencode({{\n{entries}  }})\n}}\n'
@@ -167,3 +173,20 @@ def test_the_lines_of_a_template_that_fills_a_secret_are_hidden():
     }
     [effect] = compare_edit(files, "otter", "badger").build_preview(is_code_only=True).effects
     assert [difference.after for difference in effect.differences] == ["(hidden)"]
+
+
+def test_an_unknown_value_takes_the_shape_of_the_default_of_its_chart():
+    template = CONFIG_MAP % "{{ .Values.size }}" + "# {{ .Values.host.name }}\n"
+    chart = {"Chart.yaml": CHART, "values.yaml": "host: {name: a}\n", "templates/map.yaml": template}
+    files = {"prod/main.tf": RELEASE % YAML_VALUES}
+    _, release = compare_edit(files, "small", "large", dict.fromkeys(CHARTS, chart)).units
+    assert list_lines(release) == ['ConfigMap till data.size: "small" → "large"']
+
+
+def test_the_instances_of_an_inner_module_that_become_unknown_are_not_removed():
+    code = 'variable "size" {}\nmodule "disk" {\n  source = "./disk"\n  count = length(var.size)\n}\n'
+    module = {"main.tf": code, "disk/main.tf": 'resource "aws_ebs_volume" "a" { size = 1 }\n'}
+    files = {"prod/main.tf": POOL.replace("terraform.workspace", '"live"')}
+    packages = {ModuleRequest("acme/pool/aws", "1.0.0"): module}
+    [unit] = compare_edit(files, '"live"', "terraform.workspace", packages).units
+    assert not any(line.endswith(("added", "removed")) for line in list_lines(unit))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
@@ -134,7 +135,7 @@ def _collect_uncertain_instances(subjects: set[str], before: Evaluation, after: 
         return set()
     old_subjects = {setting.subject for setting in before.settings}
     new_subjects = {setting.subject for setting in after.settings}
-    blocks = (subject.removesuffix("[*]") for subject in subjects if subject.endswith("[*]"))
+    blocks = {subject[: match.start()] for subject in subjects for match in re.finditer(r"\[\*\]", subject)}
     prefixes = tuple(f"{block}[" for block in blocks if block in old_subjects and block in new_subjects)
     return {subject for subject in subjects if subject.startswith(prefixes)}
 

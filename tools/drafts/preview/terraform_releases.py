@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
+
+from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, list_folder_files
@@ -13,9 +17,10 @@ from interlock.tools.drafts.preview.secret_fields import find_secret_fields
 from interlock.tools.drafts.preview.targets import ChangedTree, TargetPair
 from interlock.tools.drafts.preview.units import UnitComparison
 from interlock.tools.rendering.basis.model import Evaluation
-from interlock.tools.rendering.basis.unknowns import build_placeholder, format_placeholders
+from interlock.tools.rendering.basis.unknowns import COMPUTED, build_placeholder, format_placeholders
+from interlock.tools.rendering.kubernetes.charts import CHART_FOLDER
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
-from interlock.tools.rendering.kubernetes.helm_values import HelmInput
+from interlock.tools.rendering.kubernetes.helm_values import HelmInput, merge_layers
 from interlock.tools.rendering.kubernetes.remote_files import (
     RemotePath,
     build_chart_request,
@@ -34,9 +39,35 @@ class TerraformRelease(HelmRelease):
     def evaluate(self, files: Files) -> Evaluation:
         evaluation = super().evaluate(files)
         has_placeholders = not is_known([entry.text for entry in self.inputs if isinstance(entry, HelmInput)])
-        if has_placeholders and not evaluation.fault:  # a placeholder may stand for a list or a mapping
-            return replace(evaluation, error="")
-        return evaluation
+        if has_placeholders and evaluation.fault != "missing_package" and not evaluation.is_complete:
+            with suppress(BadInput):
+                evaluation = HelmRelease.evaluate(self._shape_placeholders(files), files)
+        if has_placeholders and not evaluation.fault:  # the real value may have another type
+            evaluation = replace(evaluation, error="")
+        # Without a chart there are only the values, which the root shows.
+        return evaluation if evaluation.chart_files else replace(evaluation, settings=())
+
+    def _shape_placeholders(self, files: Files) -> TerraformRelease:
+        """A placeholder is a text, and fails where the chart expects a mapping or a list."""
+        chart_files = self._collect_chart(files).files
+        defaults = merge_layers(HelmInput.from_file(chart_files, f"{CHART_FOLDER}/values.yaml").layers)
+        inputs = (
+            replace(entry, text=json.dumps(_shape_value(merge_layers(entry.layers), defaults)))
+            if isinstance(entry, HelmInput) and entry.layers
+            else entry
+            for entry in self.inputs
+        )
+        return replace(self, inputs=tuple(inputs))
+
+
+def _shape_value(value: JsonValue, default: JsonValue) -> JsonValue:
+    if value == COMPUTED and isinstance(default, list):
+        return []
+    if value == COMPUTED and isinstance(default, dict):
+        value = dict.fromkeys(default, value)
+    if isinstance(value, dict) and isinstance(default, dict):
+        return {key: _shape_value(child, default.get(key)) for key, child in value.items()}
+    return value
 
 
 def list_release_pairs(tree: ChangedTree, unit: UnitComparison) -> list[TargetPair]:
@@ -52,10 +83,10 @@ def list_release_pairs(tree: ChangedTree, unit: UnitComparison) -> list[TargetPa
     for address, old_call, new_call in changed_calls:
         before = old_call and _build_release(tree.base.files, unit, address, old_call, secret_texts)
         after = new_call and _build_release(tree.head.files, unit, address, new_call, secret_texts)
-        if before and after and not (before.namespace and after.namespace):  # nothing shows that it moves
-            namespace = before.namespace or after.namespace
-            before = replace(before, namespace=namespace)
-            after = replace(after, namespace=namespace)
+        if (
+            before and after and before.options != after.options
+        ):  # one namespace is unknown, so no move is shown
+            before = replace(before, namespace=after.namespace, options=after.options)
         if target := after or before:
             pairs.append(TargetPair(target, before, after, unit.pair.changed_paths))
     return pairs
@@ -111,6 +142,7 @@ def _build_release(
         folder=call.folder,
         paths=list_folder_files(files, call.folder),
         namespace=call.namespace if is_known(call.namespace) else "",
+        options=() if is_known(call.namespace) else (f"--namespace={COMPUTED}",),
         release=call.name if call.name and is_known(call.name) else label,
         chart=None if call.folder is not None else _locate_chart(call),
         inputs=tuple(inputs),

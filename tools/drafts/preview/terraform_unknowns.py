@@ -16,11 +16,12 @@ from interlock.tools.drafts.preview.differences import (
     remove_indexes,
 )
 from interlock.tools.rendering.basis.model import Evaluation
-from interlock.tools.rendering.basis.unknowns import format_placeholders
+from interlock.tools.rendering.basis.unknowns import COMPUTED, format_placeholders
 from interlock.tools.rendering.terraform.module import ModuleEvaluation
 from interlock.tools.rendering.terraform.origins import Origin
 
 _CHANGED_INPUTS = "the same expression, with changed inputs"
+_UNKNOWN_TEXT = format_placeholders(COMPUTED)
 _COMPARED_CHARS = 60
 _Field = tuple[str, str]
 
@@ -89,6 +90,23 @@ class UnknownChanges:
                 differences.append(removal.model_copy(update={"after": _CHANGED_INPUTS}))
         return list(dict.fromkeys(differences))
 
+    def reword_hidden_entries(self, differences: Sequence[Difference]) -> list[Difference]:
+        """The entries of a mapping that is unknown on one side are not unset there. They come last."""
+        old_fields = _collect_computed_fields(self._before)
+        new_fields = _collect_computed_fields(self._after)
+        plain_differences = []
+        hidden_entries = []
+        for difference in differences:
+            key = difference.key
+            parents = {(difference.subject, key[:index]) for index in range(len(key)) if key[index] in ".["}
+            if difference.after is None and parents & new_fields:
+                hidden_entries.append(difference.model_copy(update={"after": _UNKNOWN_TEXT}))
+            elif difference.before is None and parents & old_fields:
+                hidden_entries.append(difference.model_copy(update={"before": _UNKNOWN_TEXT}))
+            else:
+                plain_differences.append(difference)
+        return plain_differences + hidden_entries
+
     def select_reached_paths(
         self, missing_paths: Sequence[MissingPath], differences: Sequence[Difference]
     ) -> list[MissingPath]:
@@ -136,6 +154,10 @@ def drop_repeated_inputs(inputs: Sequence[Difference], arguments: Sequence[Diffe
         if get_block_address(difference.subject) != "local"
         or (difference.before, difference.after) not in shown_changes
     ]
+
+
+def _collect_computed_fields(evaluation: Evaluation) -> set[_Field]:
+    return {(setting.subject, setting.key) for setting in evaluation.settings if setting.value == COMPUTED}
 
 
 def _identify_argument(subject: str, key: str) -> _Field:

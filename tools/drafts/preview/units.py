@@ -297,7 +297,13 @@ def _add_unknown_changes(unit: UnitComparison, changes: UnknownChanges) -> None:
         unit.gap = "" if unit.gap == _HIDDEN_FILE_GAP else unit.gap
     if edits or unit.differences:
         readers = changes.list_input_differences([*arguments, *edits])
-        unit.differences = [*arguments, *edits, *drop_repeated_inputs(inputs, arguments), *readers]
+        # The fields of added resources can be too many to list, so they come after the edits.
+        added_subjects = {entry.subject for entry in arguments if not entry.key and entry.after}
+        leading_edits = sorted(
+            [*arguments, *edits], key=lambda entry: bool(entry.key) and entry.subject in added_subjects
+        )
+        differences = [*leading_edits, *drop_repeated_inputs(inputs, arguments), *readers]
+        unit.differences = changes.reword_hidden_entries(differences)
 
 
 def _describe_reached_submodules(tree: ChangedTree, unit: UnitComparison, changes: UnknownChanges) -> str:
