@@ -8,6 +8,7 @@ from alembic.config import Config
 from sqlalchemy import create_engine
 
 from interlock.core.store import MIGRATIONS_DIR, open_store
+from interlock.core.store.tables import HEAD_REVISION
 
 
 def dump_database(path):
@@ -25,3 +26,7 @@ def test_a_new_database_equals_one_that_ran_every_migration(tmp_path):
     engine.dispose()
     open_store(f"sqlite:///{tmp_path / 'new.db'}").close()
     assert dump_database(tmp_path / "new.db") == dump_database(tmp_path / "migrated.db")
+
+
+def test_a_new_database_needs_no_migration():
+    assert f"VALUES ('{HEAD_REVISION}');" in (MIGRATIONS_DIR / "sqlite_baseline.sql").read_text()
