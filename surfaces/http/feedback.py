@@ -25,7 +25,7 @@ _PROMPTS = {
 }
 
 
-class FeedbackBody(StrictModel):
+class FeedbackBody(StrictModel, defer_build=False):  # FastAPI warns if a body is built late
     """The request body of a rating.
 
     Without `conversation`, the rating is for the caller's last conversation. Without `turn`, it is for the
