@@ -16,6 +16,7 @@ from tests.fakes.http_service import Reply
 from tests.fakes.package_server import compute_digest, pack_chart, pack_files
 from tests.support import docker_registry
 from tests.support.lanes import missing
+from tests.tools.values.conftest import PATH
 
 
 def request_chart(server, version="", digest=""):
@@ -67,7 +68,7 @@ def test_a_moved_tag_is_refused_but_latest_may_move(machine, server):
 
 @pytest.mark.system
 def test_a_chart_that_helm_pushed_is_fetched_from_a_real_registry(machine, tmp_path):
-    helm = shutil.which("helm") or missing("helm is not installed")
+    helm = shutil.which("helm", path=PATH) or missing("helm is not installed")
     archive = tmp_path / "api.tgz"
     archive.write_bytes(pack_chart("api", "1.2.3+b7", {"values.yaml": "replicas: 2\n"}))
     machine.environment["TOKEN"] = docker_registry.PASSWORD
