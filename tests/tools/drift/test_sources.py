@@ -186,7 +186,9 @@ def test_a_pipe_among_the_manifests_holds_nobody_up(tmp_path: Path) -> None:
 
 @pytest.mark.sandbox
 @pytest.mark.parametrize(("exclude", "replica_counts"), [((), [2]), (("private/",), [])])
-def test_an_optional_values_file_that_is_excluded_is_not_taken_for_missing(tmp_path, monkeypatch, exclude, replica_counts):
+def test_an_optional_values_file_that_is_excluded_is_not_taken_for_missing(
+    tmp_path, monkeypatch, exclude, replica_counts
+):
     put_programs_on_path(monkeypatch)
     application = """apiVersion: argoproj.io/v1alpha1
 kind: Application
