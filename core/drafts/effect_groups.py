@@ -68,7 +68,9 @@ def _extract_shared_lines(groups: Sequence[EffectGroup]) -> Iterator[EffectGroup
     told_names: set[str] = set()
     for environments in sorted(lines_by_environments, key=len, reverse=True):
         lines = tuple(lines_by_environments[environments])
-        yield replace(groups[0], environments=environments, lines=lines, is_part=told_names.issuperset(environments))
+        yield replace(
+            groups[0], environments=environments, lines=lines, is_part=told_names.issuperset(environments)
+        )
         told_names.update(environments)
 
 

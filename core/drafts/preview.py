@@ -144,7 +144,11 @@ class UnitEffect(StrictModel):
     def drop_line_numbers(self) -> UnitEffect:
         """Keep the numbers if two changed places would read the same without them."""
         differences = tuple(difference.drop_line_number() for difference in self.differences)
-        return self.model_copy(update={"differences": differences}) if len(set(differences)) == len(differences) else self
+        return (
+            self.model_copy(update={"differences": differences})
+            if len(set(differences)) == len(differences)
+            else self
+        )
 
     def _list_unfolded_differences(self) -> list[Difference]:
         folded_changes = {(change.key, change.before, change.after) for change in self.label_changes}
@@ -227,7 +231,10 @@ class ChangePreview(StrictModel):
     def group_effects(self) -> list[tuple[str, tuple[str, ...]]]:
         """Return a heading and the lines of each effect. Places with equal lines share an entry."""
         effect_counts = Counter(effect.unit for effect in self.effects)
-        effects = (effect.drop_line_numbers() if effect_counts[effect.unit] > 1 else effect for effect in self.effects)
+        effects = (
+            effect.drop_line_numbers() if effect_counts[effect.unit] > 1 else effect
+            for effect in self.effects
+        )
         groups = (
             EffectGroup((effect.environment,), (effect.unit,), effect.deployer, tuple(effect.iter_lines()))
             for effect in effects

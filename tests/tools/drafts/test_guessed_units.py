@@ -35,7 +35,10 @@ def test_a_subfolder_that_flux_deploys_is_not_listed_again():
 def test_a_chart_does_not_take_the_values_of_a_namesake():
     files = {}
     for folder in ("apps/web", "fixtures/web"):
-        files |= {f"{folder}/Chart.yaml": CHART, f"{folder}/templates/map.yaml": CONFIG_MAP % "{{ .Values.size }}"}
+        files |= {
+            f"{folder}/Chart.yaml": CHART,
+            f"{folder}/templates/map.yaml": CONFIG_MAP % "{{ .Values.size }}",
+        }
     files["apps/web/values-prod.yaml"] = "size: 7\n"
     assert list_units(preview_edit(files, "size: 7", "size: 8")) == [("prod", "apps/web")]
 

@@ -84,7 +84,9 @@ def test_the_first_sentence_of_a_large_change_counts_and_skips_checksums():
     names = [f"Deployment {letter * 90}" for letter in "abcd"]
     differences = [build_difference(subject=name) for name in names]
     differences += [build_difference("spec.paused", subject=name) for name in names]
-    differences.insert(0, build_difference("spec.template.metadata.annotations.checksum/map", subject="Job x"))
+    differences.insert(
+        0, build_difference("spec.template.metadata.annotations.checksum/map", subject="Job x")
+    )
     sentence = summarize_change(ChangePreview(effects=(build_effect(*differences),)))
     assert sentence == f"In prod, this changes {names[0]} and 3 more."
 
@@ -118,7 +120,9 @@ def test_an_edit_of_a_long_text_appears_once_although_its_line_differs():
         for name, line in (("prod", 40), ("qa", 12))
     )
     preview = ChangePreview(effects=effects)
-    assert preview.group_effects() == [("prod, qa: web (helm)", ("Deployment web data.conf (in part): 2 → 4",))]
+    assert preview.group_effects() == [
+        ("prod, qa: web (helm)", ("Deployment web data.conf (in part): 2 → 4",))
+    ]
     assert "more field" not in summarize_change(preview)
 
 
@@ -130,9 +134,14 @@ def test_grouping_keeps_every_line_with_exactly_its_environments(key_sets):
     ]
     groups = ChangePreview(effects=tuple(effects)).group_effects()
     shown_pairs = [
-        (name, line) for heading, lines in groups for name in heading.partition(":")[0].split(", ") for line in lines
+        (name, line)
+        for heading, lines in groups
+        for name in heading.partition(":")[0].split(", ")
+        for line in lines
     ]
-    assert sorted(shown_pairs) == sorted((effect.environment, line) for effect in effects for line in effect.iter_lines())
+    assert sorted(shown_pairs) == sorted(
+        (effect.environment, line) for effect in effects for line in effect.iter_lines()
+    )
 
 
 def test_units_that_differ_only_in_their_names_appear_once():

@@ -2,25 +2,21 @@
 
 from __future__ import annotations
 
-from posixpath import dirname, join
-from interlock.core.formats.deployment_files import CHART_FILE_NAME
-from interlock.tools.drafts.preview.differences import is_input
-
-from interlock.tools.rendering.kubernetes.kustomize_plugins import SECRET_PLUGIN_NOTE
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from posixpath import basename
+from posixpath import basename, dirname, join
 
 from interlock.core.drafts.preview import PreviewWarning
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
+from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.hcl.blocks import parse_hcl_file
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN, has_secret_marker
 from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.editing.files import ChangedFile, extract_file_text
 from interlock.tools.drafts.preview.comments import changes_only_plain_comments
+from interlock.tools.drafts.preview.differences import is_input
 from interlock.tools.drafts.preview.inert_files import (
     is_chart_lock,
     is_project_file,
@@ -38,6 +34,7 @@ from interlock.tools.rendering.basis.unknowns import format_placeholders
 from interlock.tools.rendering.kubernetes.deployment import UNKNOWN_CLUSTER_NOTE
 from interlock.tools.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.rendering.kubernetes.helmfile import HelmfileEnvironment
+from interlock.tools.rendering.kubernetes.kustomize_plugins import SECRET_PLUGIN_NOTE
 from interlock.tools.rendering.kubernetes.objects import is_manifest_file
 from interlock.tools.rendering.kubernetes.packed_charts import is_packed_chart
 from interlock.tools.rendering.terraform.named_files import DOCUMENT_SUFFIXES

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from interlock.core.text.wording import join_first_names
-
 import re
 from collections.abc import Iterable, Sequence
 
 from interlock.core.drafts.preview import ChangePreview, Difference
-from interlock.core.text.wording import format_count, format_name_list
+from interlock.core.text.wording import format_count, format_name_list, join_first_names
 from interlock.tools.drafts.preview.differences import is_input
 from interlock.tools.rendering.basis.environments import DEFAULT_ENVIRONMENT
 

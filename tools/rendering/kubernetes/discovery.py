@@ -7,7 +7,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from posixpath import basename, dirname, join
 
 from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
-from interlock.core.formats.file_tree import Files, is_in_folder, iter_parent_folders, list_folder_files, skim_file
+from interlock.core.formats.file_tree import (
+    Files,
+    is_in_folder,
+    iter_parent_folders,
+    list_folder_files,
+    skim_file,
+)
 from interlock.tools.rendering.basis.environments import (
     DEFAULT_ENVIRONMENT,
     SHARED_NAMES,

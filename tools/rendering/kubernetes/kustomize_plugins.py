@@ -34,13 +34,17 @@ class OmittedPlugins:
     @property
     def gaps(self) -> tuple[str, ...]:
         kinds = {manifest.kind for manifest in self.configurations if not _makes_only_secrets(manifest)}
-        return tuple(f"what the Kustomize plugin {kind} generates: plugins do not run here" for kind in sorted(kinds))
+        return tuple(
+            f"what the Kustomize plugin {kind} generates: plugins do not run here" for kind in sorted(kinds)
+        )
 
     def iter_settings(self) -> Iterator[Setting]:
         """Yield the fields of the configurations, so that a change of them shows."""
         for manifest in self.configurations:
             subject = f"{PLUGIN_SUBJECT_PREFIX}{manifest.kind} {manifest.name}"
-            yield from (Setting(subject, key, value) for key, _, value in iter_leaves(dict(manifest.document)))
+            yield from (
+                Setting(subject, key, value) for key, _, value in iter_leaves(dict(manifest.document))
+            )
 
 
 def omit_generator_plugins(files: Files) -> OmittedPlugins:
@@ -52,7 +56,9 @@ def omit_generator_plugins(files: Files) -> OmittedPlugins:
         with suppress(BadInput):  # Kustomize will report the error itself
             fields = read_yaml_layer(files, path).values
             names = JsonView(fields).get_string_list("generators")
-            plugins = {name: _read_plugins(files, join_repository_path(dirname(path), name)) for name in names}
+            plugins = {
+                name: _read_plugins(files, join_repository_path(dirname(path), name)) for name in names
+            }
             if any(plugins.values()):
                 kept_names = [name for name in names if not plugins[name]]
                 # An empty kustomization is an error, unless it has an empty list of resources.
