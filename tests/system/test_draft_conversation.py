@@ -114,7 +114,8 @@ def test_a_draft_is_offered_refined_and_shown_on_every_surface(chat, tmp_path):
         build_answer_message(chat.runtime, turn),
     ):
         assert "ConfigMap web data.level" in json.dumps(output)
-        assert "no cluster could be read" in json.dumps(output)
+        unwrapped_text = " ".join(json.dumps(output).replace('", "', " ").split())
+        assert "no cluster could be read" in unwrapped_text
     environment = {"INTERLOCK_STATE_DIR": str(tmp_path / "state")}
     assert CliRunner().invoke(ask, ["--patch"], env=environment).stdout == answer.draft.patch
     assert browser.get(f"/conversations/{turn.conversation}/{turn.number}/patch").text == answer.draft.patch

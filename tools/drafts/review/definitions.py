@@ -22,8 +22,8 @@ class Definitions:
 
     def __init__(self, units: Sequence[UnitComparison]) -> None:
         packages = dict.fromkeys(package for unit in units for package in unit.after.packages)
-        self._trees: list[Files] = [unit.tree.head.files for unit in units if unit.tree][:1]
-        self._trees += [package.files for package in packages]
+        repository_trees = [unit.tree.head.files for unit in units if unit.tree][:1]
+        self._trees: list[Files] = [*repository_trees, *(package.files for package in packages)]
         self._file_specs: dict[tuple[str, str], list[JsonView]] = {}
         self._live_specs: dict[tuple[str, str, str], list[JsonView]] = {}
 
