@@ -189,10 +189,13 @@ def describe_file_gap(file: ChangedFile, units: Sequence[UnitComparison], *, is_
         readers = generated_units
     if not readers:
         return _UNREAD_GAP
-    if not is_review and any(UNKNOWN_CLUSTER_NOTE in unit.pair.target.notes for unit in readers):
-        return UNKNOWN_CLUSTER_NOTE
-    if not is_review and any(SECRET_PLUGIN_NOTE in unit.after.notes for unit in readers):
-        return SECRET_PLUGIN_NOTE
+    notes = {note for unit in readers for note in (*unit.pair.target.notes, *unit.after.notes)}
+    if not is_review and (draft_gaps := sorted(notes & {UNKNOWN_CLUSTER_NOTE, SECRET_PLUGIN_NOTE})):
+        return "; ".join(draft_gaps)
+    return _describe_missing_effect(file, readers, is_review=is_review)
+
+
+def _describe_missing_effect(file: ChangedFile, readers: Sequence[UnitComparison], *, is_review: bool) -> str:
     if hidden_change := _describe_hidden_change(file):
         return hidden_change
     if not any(unit.differences or unit.key_uses or unit.error or unit.gap for unit in readers):
