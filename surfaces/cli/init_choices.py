@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import click
@@ -11,7 +12,7 @@ import click
 from interlock.agent.llm.access import EXAMPLE_MODEL_NAME, PROVIDERS
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
 from interlock.core.errors import BadInput
-from interlock.surfaces.cli.discovery.search import DiscoveredSources, SourceSearch
+from interlock.surfaces.cli.discovery.search import SourceSearch
 from interlock.surfaces.cli.first_settings import InitChoices
 from interlock.surfaces.cli.local_discovery import (
     FoundCluster,
@@ -61,7 +62,7 @@ def collect_init_choices(
     has_sources = folders or sources.stores or sources.forges
     if has_sources and not confirm_or_use_default("Use these sources?", default=True):
         folders = ()
-        sources = DiscoveredSources(ingress_class=sources.ingress_class)
+        sources = replace(sources, stores=(), forges=())
     return InitChoices(
         clusters=tuple(selected_clusters),
         other_clusters=tuple(clusters[len(selected_clusters) :]),

@@ -43,12 +43,13 @@ _DEFAULT_CLASS_ANNOTATION = "ingressclass.kubernetes.io/is-default-class"
 class DiscoveredSources:
     """The stores, working or not, and the Git hosts of a known kind.
 
-    `ingress_class` is set if an Ingress must name its class.
+    `ingress_class` is set if an Ingress must name its class. `cluster_version` is '' if it was not read.
     """
 
     stores: tuple[DiscoveredStore, ...] = ()
     forges: tuple[DiscoveredForge, ...] = ()
     ingress_class: str = ""
+    cluster_version: str = ""
 
 
 @dataclass(frozen=True)
@@ -64,10 +65,13 @@ class SourceSearch:
         stores: list[DiscoveredStore] = []
         deployers: list[KubeObject] = []
         ingress_class = ""
+        cluster_version = ""
         for name in clusters.named:
             click.echo(f"looking for services in {name}")
             try:
                 with closing(_open_cluster_reader(name, clusters)) as reader:
+                    if self.for_chart:
+                        cluster_version = reader.version()
                     services = self._list_objects(reader, "services")
                     stores += _find_stores(name, services, clusters, self.tenant)
                     for line in describe_servers(services, for_chart=self.for_chart):
@@ -80,7 +84,12 @@ class SourceSearch:
         forges = group_repositories(deployers, self.forge_kind)
         for forge in forges:
             _print_forge(forge)
-        return DiscoveredSources(tuple(stores), tuple(forge for forge in forges if forge.kind), ingress_class)
+        return DiscoveredSources(
+            stores=tuple(stores),
+            forges=tuple(forge for forge in forges if forge.kind),
+            ingress_class=ingress_class,
+            cluster_version=cluster_version,
+        )
 
     def _find_deployers(self, reader: ClusterReader) -> list[KubeObject]:
         deployers = []

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import chain, count
 from pathlib import Path
@@ -16,14 +15,11 @@ from pydantic import JsonValue
 from interlock.agent.llm.access import PROVIDERS
 from interlock.core.errors import BadInput
 from interlock.core.formats.git_address import GitAddress
-from interlock.core.formats.json_view import JsonView
-from interlock.core.formats.text_file import read_text_file
 from interlock.core.policy.active_policy import ENTRA_ISSUER_HOSTS
-from interlock.core.policy.change_rules import STARTING_SWITCHES
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 from interlock.surfaces.cli.discovery.sections import build_store_sections, render_failed_stores, render_yaml
+from interlock.surfaces.cli.discovery.starting_policy import choose_starting_policy
 from interlock.surfaces.cli.first_settings import InitChoices
-from interlock.surfaces.cli.settings_insertion import parse_settings_text
 
 _TEAM = "team"
 _HTTPS_URL_PATTERN = r"https://[\w.-]+(:\d+)?(/[\w.%~+-]*)*"
@@ -115,11 +111,11 @@ def render_team_values(
     replaced_file: Path | None = None,
 ) -> str:
     """Render the chart's values for the first cluster."""
-    switches, allows_steps = _choose_starting_policy(replaced_file)
+    policy = choose_starting_policy(replaced_file, choices.sources.cluster_version)
     approvals: dict[str, JsonValue] = {
         "host": f"{_APPROVALS_CLIENT.subdomain}.{team.domain}",
         "clientId": _APPROVALS_CLIENT.name,
-        "steps": allows_steps,
+        **policy.approvals,
     }
     postgres: dict[str, JsonValue] = {"url": team.postgres, "secret": _TEAM}
     if team.postgres_admin:
@@ -137,7 +133,7 @@ def render_team_values(
             "approve": [*team.approvers],
             "operate": [*team.approvers],
         },
-        "changes": switches,
+        "changes": policy.switches,
         "approvals": approvals,
     }
     if team.ca_file:
@@ -166,19 +162,6 @@ def render_team_values(
     values["settings"] = settings
     header = "# Written by `interlock init --team`. deploy/chart/values.yaml lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
-
-
-def _choose_starting_policy(replaced_file: Path | None) -> tuple[dict[str, JsonValue], bool]:
-    """Return the switches, and whether steps are allowed. Values that are written again keep what they had."""
-    if replaced_file is None:
-        return {**STARTING_SWITCHES}, True
-    old_values = JsonView({})
-    with suppress(BadInput):
-        old_values = JsonView(parse_settings_text(read_text_file(replaced_file, "values file")))
-    switches: dict[str, JsonValue] = {
-        name: bool(old_values.get_bool("changes", name)) for name in STARTING_SWITCHES
-    }
-    return switches, bool(old_values.get_bool("approvals", "steps"))
 
 
 def _build_code_values(

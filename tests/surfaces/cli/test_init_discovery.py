@@ -13,6 +13,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.surfaces.cli.discovery.repositories import group_repositories
 from interlock.surfaces.cli.discovery.servers import describe_servers
+from interlock.surfaces.cli.discovery.starting_policy import choose_starting_policy
 from interlock.surfaces.cli.discovery.stores import choose_working_store, group_store_candidates
 from interlock.surfaces.slack.manifest import build_app_manifest
 from interlock.tools.logs.settings import LogsSettings
@@ -144,7 +145,24 @@ def test_only_a_new_team_gets_the_starting_policy(interlock, tmp_path):
         values = yaml.safe_load(values_file.read_text())
         assert values["changes"] == {"one_approver_for_routine": is_new, "bystanders_may_approve": is_new}
         assert values["approvals"]["steps"] is is_new
+        assert values["approvals"].get("edits") == ({"startingSet": True} if is_new else None)
         values_file.write_text("access: {approve: [sre]}")
+
+
+@pytest.mark.parametrize(
+    ("version", "note"),
+    [("v1.30.2-eks-1552ad0", "edits: on"), ("v1.29.9", "this cluster has 1.29"), ("", "was not read")],
+)
+def test_edits_start_only_where_their_admission_policy_works(version, note):
+    policy = choose_starting_policy(None, version)
+    assert note in policy.edits_note
+    assert ("edits" in policy.approvals) == (note == "edits: on")
+
+
+def test_values_that_are_written_again_keep_their_edits(tmp_path):
+    values_file = tmp_path / "values.yaml"
+    values_file.write_text("approvals: {edits: {kinds: {configmaps: {}}}}")
+    assert choose_starting_policy(values_file, "v1.34.0").approvals["edits"] == {"kinds": {"configmaps": {}}}
 
 
 @pytest.mark.usefixtures("requested_paths")
