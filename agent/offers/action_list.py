@@ -49,6 +49,6 @@ def _format_signature(action: Action[Any]) -> str:
     names = [
         f"{name}*" if field.is_required() else name
         for name, field in action.args.model_fields.items()
-        if name not in ("cluster", "bound_to", *action.history_args)
+        if name not in ("cluster", "bound_to", "seen_at", *action.history_args)
     ]
     return f"- {action.name}({', '.join(names)})"

@@ -23,6 +23,8 @@ from interlock.approvals.sequences.arguments import MAX_STEPS
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe
+from interlock.approvals.tasks.settings import HELM_ROLLBACK
+from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
@@ -166,6 +168,7 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
             )
 
     def _check_steps(self, steps: list[FixStep], cluster: str, context: Context) -> FixReport:
+        steps = [self._bind_helm_rollback(step, context) for step in steps]
         action, args = self._build_request(steps, cluster, context)
         relations = ClusterRelations(context.get_cluster_reader)
         reads = ActionContext(context.clock, relations, context.get_cluster_reader(cluster), code=False)
@@ -183,6 +186,13 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
             differences=prediction.diff,
             warnings=prediction.warnings,
         )
+
+    def _bind_helm_rollback(self, step: FixStep, context: Context) -> FixStep:
+        """Bind a rollback to now, because someone may repair the release before the button is pressed."""
+        task = self._settings.tasks.get(str(step.args.get("task")))
+        if step.action != "run-task" or task is None or task.uses != HELM_ROLLBACK:
+            return step
+        return FixStep(action=step.action, args={**step.args, "seen_at": format_time(context.clock.now())})
 
     def _build_request(
         self, steps: list[FixStep], cluster: str, context: Context

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from datetime import datetime
 
 from pydantic import Field, JsonValue
 from typing_extensions import override
@@ -12,6 +13,7 @@ from typing_extensions import override
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import EMPTY_OBJECT, ActionContext, ObservedState
+from interlock.approvals.framework.helm_releases import list_rollback_workloads
 from interlock.approvals.framework.model import (
     ActionArgs,
     Assessment,
@@ -31,13 +33,16 @@ from interlock.approvals.tasks.catalogue import Task
 from interlock.approvals.tasks.job import TASK_LABEL, build_task_job
 from interlock.approvals.tasks.output import read_task_output
 from interlock.approvals.tasks.template import MAX_DEADLINE_SECONDS, ParameterName, TaskName
+from interlock.core.clock import format_time
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff, FieldChange, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, Forbidden, NotFound
 from interlock.core.formats.canonical_json import Digest
+from interlock.core.text.wording import join_first_names
 
 _JOBS = "jobs.batch"
 _TERMINATION_SECONDS = 60
+_MAX_NAMED_WORKLOADS = 10
 
 
 class RunTaskArgs(ActionArgs):
@@ -48,12 +53,18 @@ class RunTaskArgs(ActionArgs):
     parameters: dict[ParameterName, str | int] = Field(
         default_factory=dict, max_length=12, description="by name; `interlock tasks list` shows them"
     )
+    seen_at: str = Field(
+        "",
+        pattern=r"^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)?$",
+        description="set when the task is offered or requested; a Helm rollback refuses a revision that is newer",
+    )
 
 
 @dataclass(frozen=True, kw_only=True)
 class _ObservedTask(ObservedState):
     task: Task
     job: Mapping[str, JsonValue]
+    release_workloads: tuple[KubeObject, ...] = ()
 
 
 class RunTask(Action[RunTaskArgs]):
@@ -68,7 +79,14 @@ class RunTask(Action[RunTaskArgs]):
     undo_description = "nothing, unless the task reports the earlier value"
     risks = ("medium", "high")
     can_be_gitops_managed = False
+    previewed_args = ("seen_at",)
     args = RunTaskArgs
+
+    @override
+    def resolve_time_args(self, args: RunTaskArgs, now: datetime) -> RunTaskArgs:
+        # A time in the future would bind nothing.
+        request_time = format_time(now)
+        return args.model_copy(update={"seen_at": min(args.seen_at or request_time, request_time)})
 
     @override
     def resolve_target(self, args: RunTaskArgs) -> Target:
@@ -82,8 +100,12 @@ class RunTask(Action[RunTaskArgs]):
             raise BadInput(f"the task {task.name} runs only in {', '.join(task.settings.clusters)}")
         if args.namespace != task.namespace:
             raise BadInput(f"the task {task.name} runs only in the namespace {task.namespace}")
-        job = build_task_job(task, task.template.validate_parameters(args.parameters))
-        return _ObservedTask(EMPTY_OBJECT, job, task=task, job=job)
+        values = _build_job_values(task, args)
+        job = build_task_job(task, values)
+        workloads = []
+        if task.is_helm_rollback:
+            workloads = list_rollback_workloads(context, task.namespace, values["release"])
+        return _ObservedTask(EMPTY_OBJECT, job, task=task, job=job, release_workloads=tuple(workloads))
 
     @override
     def write(self, args: RunTaskArgs, observed: ObservedState) -> Create:
@@ -100,6 +122,8 @@ class RunTask(Action[RunTaskArgs]):
     @override
     def warnings(self, args: RunTaskArgs, observed: ObservedState) -> tuple[str, ...]:
         assert isinstance(observed, _ObservedTask)
+        if observed.task.is_helm_rollback:
+            return (observed.task.description, *_list_rollback_warnings(args))
         return (
             observed.task.description,
             "a task has no dry run: only its Job was checked, not what it does",
@@ -117,6 +141,10 @@ class RunTask(Action[RunTaskArgs]):
         ]
         if task.settings.secret:
             notes.append(f"it can read secrets/{task.settings.secret}")
+        if task.is_helm_rollback:
+            workload_names = [f"{workload.kind} {workload.name}" for workload in observed.release_workloads]
+            notes.append(f"the release has {join_first_names(workload_names, _MAX_NAMED_WORKLOADS)}")
+            notes.append(f"its account can read and write the Secrets and workloads of {task.namespace}")
         return BlastRadius(notes=tuple(notes))
 
     @override
@@ -157,7 +185,7 @@ class RunTask(Action[RunTaskArgs]):
             return EffectStatus("failed", output.text, note="the task failed, and is not tried again")
         undo_request = None
         if output.undo_parameters:
-            undo_args = args.model_dump(mode="json")
+            undo_args = args.model_dump(mode="json", exclude={"seen_at"})
             undo_args["parameters"] |= output.undo_parameters
             undo_request = UndoRequest(self.name, undo_args)
         return EffectStatus("verified", output.text, note="the task completed", inverse=undo_request)
@@ -167,9 +195,24 @@ class RunTask(Action[RunTaskArgs]):
         return UndoRequest(None, reason="the task reported no earlier value")
 
 
+def _build_job_values(task: Task, args: RunTaskArgs) -> dict[str, str]:
+    values = task.template.validate_parameters(args.parameters)
+    if task.is_helm_rollback:
+        values["seen_at"] = args.seen_at
+    return values
+
+
+def _list_rollback_warnings(args: RunTaskArgs) -> tuple[str, ...]:
+    return (
+        "not previewed: the revisions and what differs between them, because Helm stores them in Secrets",
+        "the rollback overwrites direct edits of the chart's fields, and deletes objects that only the newer revision has",
+        f"the Job changes nothing if a revision was created at or after {args.seen_at}, or if the dry run of an object fails",
+    )
+
+
 def _summarize_job_diff(preview: Preview, args: RunTaskArgs, context: ActionContext) -> Preview:
     """Show the parameters, and replace the Job's many fixed fields with their digest."""
-    values = context.tasks.load_task(args.task).template.validate_parameters(args.parameters)
+    values = _build_job_values(context.tasks.load_task(args.task), args)
     job_change = FieldChange(("Job",), None, f"sha256:{preview.diff.digest}")
     return replace(preview, diff=diff_objects(None, values) + Diff((job_change,)))
 

@@ -27,6 +27,7 @@ from interlock.approvals.framework.autoscaling import (
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.errors import AlreadyThere, Conflict, NothingToDo
+from interlock.approvals.framework.helm_releases import list_upgrade_warnings
 from interlock.approvals.framework.model import (
     ApplyResult,
     ArgsT,
@@ -432,6 +433,7 @@ class Action(ABC, Generic[ArgsT]):
             assessment = replace(assessment, has_gaps=assessment.has_gaps or bool(write_findings.warnings))
             warnings += write_findings.warnings
         radius = self.compute_blast_radius(args, observed, context)
+        warnings += list_upgrade_warnings(observed.object, owner, self.write(args, observed), diff, context)
         all_warnings = (*assessment.reasons, *self.warnings(args, observed), *warnings)
         ownership_caveat = (
             "" if owner or context.code or not self.can_be_gitops_managed else CODE_NOT_CHECKED_NOTE

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from pydantic import ValidationError
 
-from interlock.approvals.tasks.settings import TaskSettings, find_task_refusal
+from interlock.approvals.tasks.settings import HELM_ROLLBACK, TaskSettings, find_task_refusal
 from interlock.approvals.tasks.template import TaskTemplate
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.documents import parse_yaml
@@ -37,6 +37,11 @@ class Task:
     def account(self) -> str:
         """The name of the task's own ServiceAccount."""
         return f"{ACCOUNT_PREFIX}{self.name}"
+
+    @property
+    def is_helm_rollback(self) -> bool:
+        """Whether it rolls back the Helm releases of its namespace. Only such a task's account has a Role."""
+        return self.settings.uses == HELM_ROLLBACK
 
     @property
     def description(self) -> str:
@@ -99,6 +104,15 @@ class TaskCatalogue:
                 task.require_supported_server()
                 tasks.append(task)
         return [task for task in tasks if not cluster or task.can_run_in(cluster)]
+
+    def find_helm_rollback(self, cluster: str, namespace: str) -> Task | None:
+        """Return the task that rolls back the Helm releases of a namespace, or None."""
+        for name, settings in sorted(self.settings_by_name.items()):
+            if settings.uses == HELM_ROLLBACK and settings.namespace == namespace:
+                task = self.load_task(name)
+                if task.can_run_in(cluster):
+                    return task
+        return None
 
 
 def load_template_file(path: Path) -> TaskTemplate:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Final, Literal
 
 from pydantic import Field, model_validator
 
@@ -19,7 +19,9 @@ ShippedTaskName = Literal[
     "redis-set-config",
     "rabbitmq-park-message",
     "mlflow-move-alias",
+    "helm-rollback",
 ]
+HELM_ROLLBACK: Final = "helm-rollback"
 _ELASTICACHE_DOMAINS = (".cache.amazonaws.com", ".cache.amazonaws.com.cn")
 
 
@@ -53,6 +55,9 @@ class TaskSettings(StrictModel):
     def _require_one_template(self) -> TaskSettings:
         if sum(map(bool, (self.uses, self.file, self.template))) != 1:
             raise ValueError("name exactly one of uses, file and template")
-        if self.uses and not self.secret:
+        if self.uses == HELM_ROLLBACK:
+            if self.secret:
+                raise ValueError("helm-rollback takes no secret: it signs in as its own ServiceAccount")
+        elif self.uses and not self.secret:
             raise ValueError("name the secret whose key URL holds the server's address and login")
         return self

@@ -81,3 +81,12 @@ mlflow-move-alias:
     alias: {pattern: '[\w-]+'}
     from_version: {description: the version that has the alias now, minimum: 1, maximum: 2147483647}
     to_version: {minimum: 1, maximum: 2147483647}
+helm-rollback:
+  description: Run `helm rollback` on one release of this namespace. It undoes a bad `helm upgrade` in all the release's objects
+    and in Helm's history, which direct edits do not. Not for what Flux or Argo CD deploys.
+  deadline_seconds: 300
+  memory: 512Mi
+  parameters:
+    release: {description: as in the annotation meta.helm.sh/release-name, pattern: '[a-z0-9][a-z0-9.-]{0,52}'}
+    from_revision: {description: "the release's current revision, only if it is known", pattern: '[1-9]\d{0,8}|newest', default: newest}
+    to_revision: {description: previous is the last one that was deployed before it, pattern: '[1-9]\d{0,8}|previous', default: previous}

@@ -55,6 +55,7 @@ approvals:                      # the service that previews, takes decisions and
   #   end-session: {uses: postgres-end-session, namespace: ops-tasks, secret: postgres}
   #   cancel-query: {uses: postgres-cancel-query, namespace: ops-tasks, secret: postgres}
   #   park-message: {uses: rabbitmq-park-message, namespace: ops-tasks, secret: rabbitmq}
+  #   helm-rollback-shop: {uses: helm-rollback, namespace: shop}   # no secret; its account can read that namespace's Secrets
   tasks: {}
   taskImage: ""                 # Interlock's image with its digest, for shipped tasks; empty: `image`
   serviceAccountAnnotations: {} # this service's workload identity

@@ -12,13 +12,15 @@ from urllib.parse import unquote
 def run_program(name: str) -> int:
     """Run the task, print its result and return the exit code."""
     url = os.environ.get("URL", "").strip()
-    if "://" not in url:
+    needs_url = name != "helm-rollback"  # It signs in as its pod.
+    if needs_url and "://" not in url:
         sys.stdout.write("failed: the task's Secret needs the key URL, as in SCHEME://USER:PASSWORD@HOST\n")
         return 1
     module_name, _, function_name = name.replace("-", "_").partition("_")
     program = getattr(import_module(f"{__package__}.{module_name}"), function_name)
     try:
-        sys.stdout.write(f"{program(url)}\n")
+        report = program(url) if needs_url else program()
+        sys.stdout.write(f"{report}\n")
     except Exception as error:  # A traceback could show the URL.
         sys.stdout.write(f"failed: {_mask_password(str(error) or repr(error), url)}\n")
         return 1

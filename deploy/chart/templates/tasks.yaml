@@ -5,6 +5,8 @@
 {{- $image := .Values.approvals.taskImage | default .Values.image }}
 {{- $fixed := dict }}
 {{- $namespaces := dict }}
+{{- $helm := .Files.Get "files/task-helm.yaml" | fromYaml }}
+{{- $hasHelmTask := false }}
 {{- range $taskName, $task := .Values.approvals.tasks }}
 {{- $template := $task.template | default (dict "image" $image "command" (list "python3" "-m" "interlock.approvals.tasks.programs" $task.uses)) }}
 {{- if not (contains "@sha256:" $template.image) }}
@@ -12,6 +14,7 @@
 {{- end }}
 {{- $_ := set $fixed (printf "%s/%s" $task.namespace $taskName) (concat (list $template.image ($task.secret | default "")) $template.command) }}
 {{- $_ := set $namespaces $task.namespace true }}
+{{- $isHelmTask := eq ($task.uses | default "") "helm-rollback" }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -19,7 +22,24 @@ metadata:
   name: interlock-task-{{ $taskName }}
   namespace: {{ quote $task.namespace }}
   labels: {interlock.io/task: {{ quote $taskName }}}
-automountServiceAccountToken: false
+automountServiceAccountToken: {{ $isHelmTask }}
+{{- if $isHelmTask }}
+{{- if eq $task.namespace $.Release.Namespace }}
+{{- fail (printf "the task %s could read Interlock's own Secrets: remove it from approvals.tasks" $taskName) }}
+{{- end }}
+{{- $hasHelmTask = true }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: interlock-task-{{ $taskName }}, namespace: {{ quote $task.namespace }}}
+rules: {{- toYaml $helm.rules | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: interlock-task-{{ $taskName }}, namespace: {{ quote $task.namespace }}}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: interlock-task-{{ $taskName }}}
+subjects: [{kind: ServiceAccount, name: interlock-task-{{ $taskName }}, namespace: {{ quote $task.namespace }}}]
+{{- end }}
 {{- end }}
 {{- range $namespace, $_ := $namespaces }}
 ---
@@ -48,4 +68,17 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: {{ $name }}}
 spec: {policyName: {{ $name }}, validationActions: [Deny]}
+{{- if $hasHelmTask }}
+{{- $_ := set $helm.policy "matchConditions" (list (dict "name" "is-interlock" "expression" $isInterlock)) }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: {{ $name }}.accounts}
+spec: {{- toYaml $helm.policy | nindent 2 }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: {{ $name }}.accounts}
+spec: {policyName: {{ $name }}.accounts, validationActions: [Deny]}
+{{- end }}
 {{- end }}

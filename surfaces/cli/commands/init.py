@@ -34,6 +34,7 @@ _TEAM_OPTIONS = frozenset(
         "slack",
         "knowledge",
         "workspaces",
+        "helm_rollback",
         "loki",
         "model_url",
         "ca",
@@ -153,6 +154,12 @@ _TEAM_OPTIONS = frozenset(
     metavar="DIR",
     help="With --team: a clone of Terraform code that all askers may read and the planner plans (repeatable).",
 )
+@click.option(
+    "--helm-rollback",
+    multiple=True,
+    metavar="NAMESPACE",
+    help="With --team: let people approve `helm rollback` there. Its Job can read that namespace's Secrets (repeatable).",
+)
 @click.option("--loki", default="", metavar="URL", help="With --team: a Loki that needs a login.")
 @click.option("--model-url", default="", metavar="URL", help="With --team: the model's endpoint or gateway.")
 @click.option(
@@ -189,6 +196,7 @@ def init(
     loki: str,
     model_url: str,
     ca: Path | None,
+    helm_rollback: tuple[str, ...] = (),
 ) -> None:
     """Write a settings file for this machine.
 
@@ -224,6 +232,7 @@ def init(
             loki_url=loki,
             tenant=tenant,
             postgres_admin=postgres_admin,
+            helm_rollback_namespaces=helm_rollback,
         )
         if context.get_parameter_source("output") is click.core.ParameterSource.DEFAULT:
             output = Path("values.yaml")
@@ -302,6 +311,7 @@ def _write_team_setup(
     choices: InitChoices,
     clones: Sequence[TerraformClone],
 ) -> None:
+    from interlock.surfaces.cli.discovery.helm_rollback import describe_helm_rollback
     from interlock.surfaces.cli.discovery.install_script import render_install_script
     from interlock.surfaces.cli.discovery.planner_values import PlannerSetup, build_planner_setup
     from interlock.surfaces.cli.discovery.starting_policy import choose_starting_policy
@@ -310,6 +320,8 @@ def _write_team_setup(
 
     if not choices.clusters:
         raise BadInput("--team needs the cluster to install in", hint="set KUBECONFIG")
+    for line in describe_helm_rollback(team.helm_rollback_namespaces, choices.sources):
+        click.echo(line)
     planner = PlannerSetup()
     if clones:
         planner = build_planner_setup(clones, build_knowledge_entries(team, choices.sources.forges))

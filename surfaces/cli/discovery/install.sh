@@ -87,7 +87,7 @@ render_image_name() {
     esac
     shift
   done
-  helm template interlock "$chart" "${value_options[@]}" --show-only templates/migrate.yaml | sed -n 's/^ *image: //p' | tr -d '"'
+  helm template interlock "$chart" ${task_options[@]+"${task_options[@]}"} "${value_options[@]}" --show-only templates/migrate.yaml | sed -n 's/^ *image: //p' | tr -d '"'
 }
 
 # A tag that is in use is not pushed again, because the nodes would then run different code under one name.
@@ -96,13 +96,37 @@ build_and_push_image() {
   installed_image=$(run_kubectl get statefulset interlock-chat --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}')
   if [ "$image" = "$installed_image" ]; then
     echo "$image is installed. To build a new image, change its tag in $values_file."
+    image_digest=$(read_running_digest "$image")
     return
   fi
   builder=${INSTALL_BUILDER:-$(find_builder)}
   architecture=$(run_kubectl get nodes -o 'jsonpath={.items[0].status.nodeInfo.architecture}')
   "$builder" build --platform "linux/$architecture" ${programs:+--build-arg "PROGRAMS=$programs"} -f Containerfile -t "$image" .
-  "$builder" push "$image" || stop_with "cannot push $image: run $builder login ${image%%/*}"
+  push_image "$builder" "$image" || stop_with "cannot push $image: run $builder login ${image%%/*}"
 }
+
+# Only the push knows the digest in the registry. Docker prints it, and Podman and Buildah write it to a file.
+push_image() {
+  local builder=$1 image=$2 report_file
+  if ! $has_tasks; then "$builder" push "$image"; return; fi
+  report_file=$(mktemp)
+  case $("$builder" push --help) in
+    *--digestfile*) "$builder" push --digestfile "$report_file" "$image" || return ;;
+    *) "$builder" push "$image" | tee "$report_file" || return ;;
+  esac
+  image_digest=$(extract_digest < "$report_file")
+  rm "$report_file"
+}
+
+read_running_digest() {
+  run_kubectl get pod interlock-chat-0 --ignore-not-found \
+    -o "jsonpath={.status.containerStatuses[?(@.image=='$1')].imageID}" | extract_digest
+}
+
+extract_digest() { sed -nE 's/.*(sha256:[0-9a-f]{64}).*/\1/p' | tail -n 1; }
+
+# The approval of a task covers the image's digest, which exists only after the push.
+pin_task_image() { task_options=(--set-string "approvals.taskImage=$1"); }
 
 explain_failure() {
   run_kubectl get pods || true
@@ -120,6 +144,11 @@ run_doctor() {
 }
 
 check_prerequisites
+has_tasks=false
+if grep -Eq '^[^#]*uses"?:' "$values_file"; then has_tasks=true; fi
+image_digest=
+task_options=()
+if $builds_image && $has_tasks; then pin_task_image "not-built-yet@sha256:$(printf '%064d' 0)"; fi
 image=$(render_image_name "$@")
 read_admin_password
 read_secrets
@@ -127,7 +156,13 @@ save_client_id interlock OIDC_CLIENT_ID
 save_client_id interlock-approvals APPROVALS_CLIENT_ID
 is_dry_run=false
 case " $* " in *" --dry-run"*) is_dry_run=true ;; esac
-if $builds_image && ! $is_dry_run; then build_and_push_image "$image"; fi
+if $builds_image && ! $is_dry_run; then
+  build_and_push_image "$image"
+  if $has_tasks; then
+    [ -n "$image_digest" ] || stop_with "tasks need the digest of $image, and it was not found: change its tag in $values_file to build it again"
+    pin_task_image "$image@$image_digest"
+  fi
+fi
 
 apply_object namespace "$namespace"
 run_kubectl label --overwrite namespace "$namespace" pod-security.kubernetes.io/enforce=restricted
@@ -140,5 +175,5 @@ lend_admin_password
 secret_version=$(run_kubectl get secret team -o 'jsonpath={.metadata.resourceVersion}')
 echo "Installing. Helm waits until the pods are ready."
 helm upgrade --install interlock "$chart" --kube-context "$context" -n "$namespace" -f "$values_file" \
-  --set-string "podAnnotations.secret-version=$secret_version" --wait --timeout 15m "$@" || explain_failure
+  --set-string "podAnnotations.secret-version=$secret_version" ${task_options[@]+"${task_options[@]}"} --wait --timeout 15m "$@" || explain_failure
 if ! $is_dry_run; then run_doctor; fi

@@ -1,6 +1,6 @@
 """Searches clusters for stores, servers and repositories, and prints each result and each failed read.
 
-It lists Services, Applications, GitRepositories and IngressClasses. It reads no Secret.
+It lists Services, Applications, GitRepositories, IngressClasses and workloads. It reads no Secret.
 """
 
 from __future__ import annotations
@@ -8,12 +8,13 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass
 from functools import partial
 
 import click
 
+from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
 from interlock.core.clusters.connect import build_cluster_transport
 from interlock.core.clusters.namespace_fallback import PermittedTransport
 from interlock.core.clusters.objects import KubeObject
@@ -33,6 +34,7 @@ from interlock.surfaces.cli.discovery.stores import (
     choose_working_store,
     group_store_candidates,
 )
+from interlock.tools.platforms.helm import get_helm_release_ref
 
 _MAX_OBJECTS = 20_000
 _MAX_STORES = 24
@@ -50,6 +52,8 @@ class DiscoveredSources:
     forges: tuple[DiscoveredForge, ...] = ()
     ingress_class: str = ""
     cluster_version: str = ""
+    helm_namespaces: tuple[str, ...] = ()
+    """The namespaces with workloads that Helm installed, and that GitOps does not manage."""
 
 
 @dataclass(frozen=True)
@@ -66,6 +70,7 @@ class SourceSearch:
         deployers: list[KubeObject] = []
         ingress_class = ""
         cluster_version = ""
+        helm_namespaces: tuple[str, ...] = ()
         for name in clusters.named:
             click.echo(f"looking for services in {name}")
             try:
@@ -79,6 +84,7 @@ class SourceSearch:
                     deployers += self._find_deployers(reader)
                     if self.for_chart:
                         ingress_class = _choose_ingress_class(reader)
+                        helm_namespaces = self._find_helm_namespaces(reader)
             except InterlockError as error:
                 _print_outside_text(f"not read: {name}: {error.message}")
         forges = group_repositories(deployers, self.forge_kind)
@@ -89,6 +95,7 @@ class SourceSearch:
             forges=tuple(forge for forge in forges if forge.kind),
             ingress_class=ingress_class,
             cluster_version=cluster_version,
+            helm_namespaces=helm_namespaces,
         )
 
     def _find_deployers(self, reader: ClusterReader) -> list[KubeObject]:
@@ -101,6 +108,16 @@ class SourceSearch:
             click.echo(f"{product}: installed, and needs no settings")
             deployers += objects
         return deployers
+
+    def _find_helm_namespaces(self, reader: ClusterReader) -> tuple[str, ...]:
+        namespaces = set()
+        for resource in ("deployments.apps", "statefulsets.apps"):
+            with suppress(NotServed, UnknownName):
+                for workload in self._list_objects(reader, resource):
+                    release = get_helm_release_ref(workload)
+                    if release and not find_gitops_owner_in_metadata(workload):
+                        namespaces.add(release.namespace)
+        return tuple(sorted(namespaces))
 
     def _list_objects(self, reader: ClusterReader, resource: str) -> list[KubeObject]:
         objects: list[KubeObject] = []

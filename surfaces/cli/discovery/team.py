@@ -15,7 +15,9 @@ from pydantic import JsonValue
 from interlock.agent.llm.access import PROVIDERS
 from interlock.core.errors import BadInput
 from interlock.core.formats.git_address import GitAddress
+from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.active_policy import ENTRA_ISSUER_HOSTS
+from interlock.surfaces.cli.discovery.helm_rollback import build_rollback_tasks, validate_rollback_namespaces
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 from interlock.surfaces.cli.discovery.sections import build_store_sections, render_failed_stores, render_yaml
 from interlock.surfaces.cli.discovery.starting_policy import choose_starting_policy
@@ -62,6 +64,7 @@ class TeamOptions:
     tenant: str = ""
     postgres_admin: str = ""
     """The administrator as whom the installation creates the database. Without one, the user creates it."""
+    helm_rollback_namespaces: Sequence[str] = ()
 
     def __post_init__(self) -> None:
         formats = (
@@ -90,6 +93,12 @@ class TeamOptions:
             raise BadInput("options of --team are missing or malformed", hint=f"write {' '.join(examples)}")
         if self.builds_image and "@" in self.image:
             raise BadInput("--build cannot push to a digest", hint="give --image a tag")
+        validate_rollback_namespaces(self.helm_rollback_namespaces)
+        if self.helm_rollback_namespaces and not self.builds_image and "@sha256:" not in self.image:
+            raise BadInput(
+                "--helm-rollback needs the digest of Interlock's image, because a tag can move after an approval",
+                hint="add --build, or write --image NAME@sha256:DIGEST",
+            )
         if self.postgres_admin:
             from interlock.core.store import parse_database_url
             from interlock.core.store.creation import validate_owner_url
@@ -117,6 +126,9 @@ def render_team_values(
         "clientId": _APPROVALS_CLIENT.name,
         **policy.approvals,
     }
+    if team.helm_rollback_namespaces:
+        old_tasks = JsonView(approvals).get_child("tasks").raw
+        approvals["tasks"] = {**old_tasks, **build_rollback_tasks(team.helm_rollback_namespaces)}
     postgres: dict[str, JsonValue] = {"url": team.postgres, "secret": _TEAM}
     if team.postgres_admin:
         postgres["admin"] = {"user": team.postgres_admin}

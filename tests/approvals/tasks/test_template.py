@@ -119,7 +119,11 @@ def test_a_short_file_gets_strict_defaults(tmp_path, encoding):
 
 def test_each_shipped_task_can_be_bound_to_several_servers():
     bindings = {
-        f"{server}-{name}": {"uses": name, "namespace": "shop", "secret": server}
+        f"{server}-{name}": {
+            "uses": name,
+            "namespace": "shop",
+            "secret": "" if name == "helm-rollback" else server,
+        }
         for name in get_args(ShippedTaskName)
         for server in ("orders", "stock")
     }

@@ -159,6 +159,18 @@ def test_edits_start_only_where_their_admission_policy_works(version, note):
     assert ("edits" in policy.approvals) == (note == "edits: on")
 
 
+@pytest.mark.usefixtures("requested_paths")
+def test_helm_rollback_needs_a_digest_and_becomes_a_task(interlock, tmp_path):
+    options = (*TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--helm-rollback=shop")
+    assert "add --build" in interlock("init", *options).err
+    assert "protected namespace" in interlock("init", *options, "--helm-rollback=kube-system").err
+    assert interlock("init", *options, "--build").code == 0
+    values = yaml.safe_load((tmp_path / "values.yaml").read_text())
+    assert values["approvals"]["tasks"] == {
+        "helm-rollback-shop": {"uses": "helm-rollback", "namespace": "shop"}
+    }
+
+
 def test_values_that_are_written_again_keep_their_edits(tmp_path):
     values_file = tmp_path / "values.yaml"
     values_file.write_text("approvals: {edits: {kinds: {configmaps: {}}}}")

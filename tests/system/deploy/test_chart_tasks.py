@@ -16,7 +16,8 @@ pytestmark = pytest.mark.system
 def test_the_chart_generates_what_the_command_prints(tmp_path):
     values = yaml.safe_load(TEAM)
     shipped_task = {"uses": "postgres-end-session", "namespace": "data", "secret": "orders"}
-    values["approvals"]["tasks"] = {**SETTINGS["tasks"], "end-session": shipped_task}
+    helm_task = {"uses": "helm-rollback", "namespace": "shop"}
+    values["approvals"]["tasks"] = {**SETTINGS["tasks"], "end-session": shipped_task, "rollback": helm_task}
     assert (
         "set approvals.taskImage" in run_helm("template", "interlock", values=yaml.safe_dump(values)).stderr
     )
@@ -30,7 +31,7 @@ def test_the_chart_generates_what_the_command_prints(tmp_path):
         .output
     )
     manifests = list(yaml.safe_load_all(output))
-    assert len(manifests) == 8
+    assert len(manifests) == 13
     assert [manifest for manifest in manifests if manifest not in release.objects] == []
 
 

@@ -182,6 +182,31 @@ def test_the_image_that_helm_will_install_is_built(run_script, team, choices, he
     assert "-t other:2 ." in result.stdout
 
 
+@pytest.mark.parametrize("team", [replace(TEAM, builds_image=True, helm_rollback_namespaces=["shop"])])
+@pytest.mark.parametrize(
+    "push_commands",
+    [
+        'echo "1: digest: $DIGEST size: 2"',
+        'case $2 in --help) echo --digestfile ;; --digestfile) printf %s "$DIGEST" > "$3" ;; esac',
+    ],
+    ids=["docker", "podman"],
+)
+def test_tasks_get_the_digest_of_the_pushed_image(run_script, team, choices, push_commands, tmp_path):
+    digest = f"sha256:{'b' * 64}"
+    stand_ins = {
+        "builder": f'[ "$1" = push ] || exit 0; {push_commands}',
+        "helm": f'[ "$1" = upgrade ] || exec {HELM} "$@"; echo "$@"; exit 1',
+    }
+    (tmp_path / "bin").mkdir()
+    for name, commands in stand_ins.items():
+        (tmp_path / "bin" / name).write_text(f"#!/bin/sh\n{commands}\n")
+        (tmp_path / "bin" / name).chmod(0o755)
+    variables = {secret.variable: "x" for secret in list_team_secrets(team, choices)}
+    variables |= {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}", "INSTALL_BUILDER": "builder"}
+    result = run_script(is_dry_run=False, DIGEST=digest, **variables)
+    assert f"approvals.taskImage={team.image}@{digest}" in result.stdout, result.stderr
+
+
 @pytest.mark.parametrize(("failures", "doctor_runs", "exit_code"), [(0, 1, 0), (1, 2, 0), (2, 2, 1)])
 def test_the_doctor_gets_a_second_run_and_no_third(
     run_script, choices, tmp_path, failures, doctor_runs, exit_code

@@ -1,0 +1,97 @@
+"""The gate binds a Helm rollback to a time, and warns about direct edits of what Helm manages."""
+
+from __future__ import annotations
+
+import pytest
+
+from interlock.agent.offers.action_list import describe_enabled_actions
+from interlock.approvals.settings import ApprovalsSettings
+from interlock.approvals.tasks.manifests import build_task_manifests
+from interlock.core.clock import format_time
+from interlock.core.clusters.relations import ManagedBy
+from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
+from tests.approvals.tasks.gate import IMAGE, SETTINGS, build_scale_step, build_step
+
+HELM_SETTINGS = ApprovalsSettings.model_validate(
+    SETTINGS | {"task_image": IMAGE, "tasks": {"rollback": {"uses": "helm-rollback", "namespace": "shop"}}}
+)
+HELM_METADATA = {
+    "labels": {"app.kubernetes.io/managed-by": "Helm"},
+    "annotations": {"meta.helm.sh/release-name": "store", "meta.helm.sh/release-namespace": "shop"},
+}
+
+
+@pytest.fixture
+def helm_gate(gate):
+    gate.settings = HELM_SETTINGS
+    gate.board.put("serviceaccounts", "shop", "interlock-task-rollback")
+    gate.board.edit("deployments.apps", "shop", "web", {"metadata": HELM_METADATA})
+    gate.around.owned["web"] = ManagedBy("helm", "shop/store", "its annotation", reverts=False)
+    return gate
+
+
+def request_rollback(gate, release="store", **args):
+    return gate.request_action(
+        build_step("run-task", task="rollback", parameters={"release": release}, **args)
+    )
+
+
+@pytest.mark.parametrize("seen_at", ["", "2999-01-01T00:00:00Z", "2001-01-01T00:00:00Z"])
+def test_the_job_is_bound_to_a_time_that_is_not_after_the_request(helm_gate, seen_at):
+    expected_time = seen_at if seen_at.startswith("2001") else format_time(helm_gate.clock.now())
+    change = request_rollback(helm_gate, seen_at=seen_at)
+    assert change.card.need["quorum"] == 2
+    for fact in ("not previewed: the revisions", "the release has Deployment web", expected_time):
+        assert fact in change.card.render_text()
+    helm_gate.board.job_log = 'interlock-undo: {"from_revision": "3", "to_revision": "2"}'
+    helm_gate.clock.pass_by(seconds=60)
+    change = helm_gate.run_change(change)
+    [job] = helm_gate.board.list_objects("jobs.batch").objects
+    [container] = job.get_children("spec", "template", "spec", "containers")
+    assert {"name": "PARAM_SEEN_AT", "value": expected_time} in container.get_value("env")
+    undo_text = helm_gate.request_undo(change).card.render_text()
+    assert format_time(helm_gate.clock.now()) in undo_text
+    assert expected_time not in undo_text
+
+
+def test_a_release_of_flux_and_an_unknown_release_are_refused(helm_gate):
+    assert "no workload in shop belongs to a Helm release web" in request_rollback(helm_gate, "web").note
+    flux_metadata = {"labels": {"helm.toolkit.fluxcd.io/name": "store"}}
+    helm_gate.board.edit("deployments.apps", "shop", "web", {"metadata": flux_metadata})
+    change = request_rollback(helm_gate)
+    assert change.state == "DENIED"
+    assert "flux" in change.note.lower()
+
+
+def test_the_model_learns_of_the_task_only_where_it_is_installed():
+    assert "helm rollback" in describe_enabled_actions(HELM_SETTINGS, "prod")
+    assert "helm" not in describe_enabled_actions(ApprovalsSettings.model_validate(SETTINGS), "prod")
+
+
+def test_the_account_gets_no_right_beyond_its_namespace():
+    tasks = HELM_SETTINGS.task_catalogue.load_all_tasks()
+    manifests = list(map(JsonView, build_task_manifests(tasks, namespace="ops", account="approvals")))
+    rules = [rule for manifest in manifests for rule in manifest.get_children("rules")]
+    grants = {word for rule in rules for words in rule.raw.values() for word in words}
+    assert grants.isdisjoint({"*", "rbac.authorization.k8s.io", "bind", "escalate", "impersonate"})
+    assert not [manifest for manifest in manifests if manifest.get_text("kind").startswith("ClusterRole")]
+    with pytest.raises(BadInput, match="Interlock's own Secrets"):
+        build_task_manifests(tasks, namespace="shop", account="approvals")
+
+
+@pytest.mark.parametrize(
+    ("operation", "effect"), [("Apply", "fails with a conflict"), ("Update", "can undo this change, unless")]
+)
+def test_a_direct_change_says_what_the_next_upgrade_does(helm_gate, operation, effect):
+    metadata = {"managedFields": [{"manager": "helm", "operation": operation}]}
+    helm_gate.board.edit("deployments.apps", "shop", "web", {"metadata": metadata})
+    card_text = helm_gate.request_action(build_scale_step(5)).card.render_text()
+    assert f"the next `helm upgrade` of store {effect}" in card_text
+    assert ("--force-conflicts" in card_text) == (operation == "Apply")
+    assert "the task rollback with release store" in card_text
+
+
+def test_a_restart_gets_no_warning_because_an_upgrade_keeps_it(helm_gate):
+    change = helm_gate.request_action(build_step("rollout-restart", kind="Deployment", name="web"))
+    assert "helm upgrade" not in change.card.render_text()
