@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Protocol
 
+from interlock.agent.follow_up.helm_release import list_rolled_back_workloads
 from interlock.agent.follow_up.incident_link import has_firing_alert_in_thread
 from interlock.agent.follow_up.lesson import propose_note_about_fix
 from interlock.agent.follow_up.other_changes import find_other_change, load_execution
@@ -153,8 +154,11 @@ class ChangeFollower:
         The symptom is empty if the target is healthy or the change has no target to diagnose. Return None if
         the diagnosis could not be read.
         """
+        tool_runner = self._build_requester_tool_runner(change)
+        settings = self._runtime.settings.get_section(ApprovalsSettings)
         targets = filter(None, list_step_targets(change))
-        return diagnose_current_symptom(self._build_requester_tool_runner(change), *targets)
+        release_workloads = list_rolled_back_workloads(tool_runner, change, settings)
+        return diagnose_current_symptom(tool_runner, *targets, *release_workloads)
 
     def advance_follow_up(self, change: Change, progress: Progress, symptom: SymptomToEnd) -> StepResult:
         """Check the event that the change is waiting for.
