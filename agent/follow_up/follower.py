@@ -15,8 +15,10 @@ from typing import TYPE_CHECKING, Protocol
 from interlock.agent.follow_up.helm_release import list_rolled_back_workloads
 from interlock.agent.follow_up.incident_link import has_firing_alert_in_thread
 from interlock.agent.follow_up.lesson import propose_note_about_fix
-from interlock.agent.follow_up.other_changes import find_other_change, load_execution
+from interlock.agent.follow_up.other_changes import OtherChangeSearch, find_other_change, load_execution
 from interlock.agent.follow_up.outcome import (
+    NO_DOUBT,
+    Doubt,
     SymptomTimeouts,
     evaluate_change_outcome,
     record_check_after_verdict,
@@ -262,9 +264,9 @@ class ChangeFollower:
         is_alert_firing = has_firing_alert_in_thread(self._incidents, thread.change)
         if progress.has_bad_verdict:
             return record_check_after_verdict(progress, observation, is_alert_firing, now)
-        other_explanation = ""
+        doubt = NO_DOUBT
         if observation.state == "gone" and progress.clean_since and progress.stage != "gone":
-            other_explanation = self._find_other_explanation(thread, progress, symptom, tool_runner, now)
+            doubt = self._find_doubt(thread, progress, symptom, tool_runner, now)
         window = timedelta(seconds=symptom.measured.window_seconds if symptom.measured else 0)
         open_change = thread.find_open_change()
         return evaluate_change_outcome(
@@ -274,26 +276,26 @@ class ChangeFollower:
             _describe_recovery(thread.change, symptom, observation),
             replace(self._timeouts, grace_period=self._timeouts.grace_period + window),
             now,
-            other_explanation=other_explanation,
+            doubt=doubt,
             awaited_change_id=open_change.id if open_change else "",
         )
 
-    def _find_other_explanation(
+    def _find_doubt(
         self,
         thread: ThreadChanges,
         progress: Progress,
         symptom: SymptomToEnd,
         tool_runner: ToolRunner,
         now: datetime,
-    ) -> str:
-        """Say why the fix may not be what ended the symptom. Return '' if no reason is seen."""
+    ) -> Doubt:
+        """Say why the fix may not be what ended the symptom."""
         if symptom.measured and had_ended_before_change(progress, symptom.measured):
-            return "it had ended before the change"
+            return Doubt("it had ended before the change")
         change = replace(thread.change, follow_up=progress.to_follow_up())
         namespace = (symptom.measured.probe.namespace if symptom.measured else "") or change.namespace
         fix_changes = [change, *thread.list_partners(progress)]
         if not namespace or not (progress.last_present_at or progress.together_with):
-            return ""
+            return NO_DOUBT
         requester = self.resolve_requester_principal(change)
         executions = []
         for executed_change in fix_changes:
@@ -305,16 +307,14 @@ class ChangeFollower:
         )
         # A change that the symptom outlasted by the grace period did not end it.
         start = max(first_change_time, (progress.judged_since or now) - self._timeouts.grace_period)
-        other_change = find_other_change(
+        search = find_other_change(
             tool_runner,
             namespace,
             list(filter(None, executions)),
             start=start,
             end=progress.clean_since or now,
         )
-        if other_change is None or other_change.at is None:
-            return ""
-        return f"it ended only after another change, at {format_time_of_day(other_change.at, now)}"
+        return _build_doubt(search, now)
 
     def _has_later_reporter(self, change: Change, symptom: SymptomToEnd, partners: Sequence[Change]) -> bool:
         """Return whether a later change of the fix follows the same symptom, and so reports for both."""
@@ -361,6 +361,17 @@ def _record_execution_result(change: Change, progress: Progress, now: datetime) 
         text = "It did not help: the change was made, and its effect did not come or did not last."
         return progress.copy_with_milestone("not_helped", now, text)
     return progress.copy_with_milestone("applied", now, "Made, and read back from the cluster.")
+
+
+def _build_doubt(search: OtherChangeSearch, now: datetime) -> Doubt:
+    if search.change and search.change.at:
+        return Doubt(f"it ended only after another change, at {format_time_of_day(search.change.at, now)}")
+    if search.coverage == "unread":
+        return Doubt("I could not read whether something else changed", is_temporary=True)
+    # Most installations may not list Secrets, so a partial read must not prevent every good verdict.
+    if search.coverage == "partial":
+        return Doubt(caveat="I saw no other change, but could not read every kind of object.")
+    return NO_DOUBT
 
 
 def _describe_recovery(change: Change, symptom: SymptomToEnd, observation: SymptomObservation) -> str:

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from math import ceil
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from interlock.agent.follow_up.symptom import list_affected_objects
 from interlock.agent.follow_up.thread_fix import list_step_targets
@@ -18,6 +18,7 @@ from interlock.approvals.framework.writers import FIELD_MANAGER
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.evidence.good_news import GoodNews, conclude_good_news
 from interlock.tools.changes.model import Change, FieldChange, parse_changes_from_tool_data
 from interlock.tools.registry import ToolRunner
 
@@ -31,6 +32,14 @@ _CLOCK_TOLERANCE = timedelta(seconds=2)
 _MAX_MERGE_DETECTION_DELAY = timedelta(minutes=3)
 _MAX_RELOAD_DELAY = timedelta(minutes=1)
 _RELOADER_VARIABLE_PREFIX = "STAKATER_"
+
+
+@dataclass(frozen=True)
+class OtherChangeSearch:
+    """The result of looking for another change. No `change` means that there is none only if all was read."""
+
+    change: Change | None
+    coverage: Literal["whole", "partial", "unread"]
 
 
 @dataclass(frozen=True)
@@ -88,16 +97,19 @@ def find_other_change(
     *,
     start: datetime,
     end: datetime,
-) -> Change | None:
-    """Return a deliberate change between `start` and `end` that no execution explains. None if none is seen."""
+) -> OtherChangeSearch:
+    """Look for a deliberate change between `start` and `end` that no execution explains."""
     # The read begins earlier, because the first scaling of a rollback tells when that rollback began.
-    minutes = ceil((tool_runner.clock.now() - start) / timedelta(minutes=1)) + 1
+    elapsed_time = max(tool_runner.clock.now() - start, timedelta())  # another replica's clock can be ahead
+    minutes = ceil(elapsed_time / timedelta(minutes=1)) + 1
     try:
         evidence = tool_runner.call_tool("recent_changes", {"namespace": namespace, "minutes": minutes})
     except StoreFailed:
         raise
     except InterlockError:
-        return None
+        return OtherChangeSearch(None, "unread")
+    is_whole = isinstance(conclude_good_news("none found", evidence.gaps), GoodNews)
+    coverage: Literal["whole", "partial"] = "whole" if is_whole else "partial"
     changes = parse_changes_from_tool_data(evidence.data)
     for change in changes:
         if change.automatic or change.subject.kind in ("Pod", "ReplicaSet", "Job"):
@@ -105,8 +117,8 @@ def find_other_change(
         if change.at is None or not start < change.at <= end or had_rollback_begun(change, changes, start):
             continue
         if not any(execution.explains_change(change, changes) for execution in executions):
-            return change
-    return None
+            return OtherChangeSearch(change, coverage)
+    return OtherChangeSearch(None, coverage)
 
 
 def _is_reload(change: Change) -> bool:

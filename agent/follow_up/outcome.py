@@ -26,6 +26,22 @@ class SymptomTimeouts:
     watch_period: timedelta
 
 
+@dataclass(frozen=True)
+class Doubt:
+    """Why the end of a symptom may not be due to the fix.
+
+    A `reason` prevents a good verdict; if it `is_temporary`, a later check may remove it. A `caveat` is a
+    sentence that limits a good verdict.
+    """
+
+    reason: str = ""
+    is_temporary: bool = False
+    caveat: str = ""
+
+
+NO_DOUBT = Doubt()
+
+
 def evaluate_change_outcome(
     progress: Progress,
     observation: SymptomObservation,
@@ -34,7 +50,7 @@ def evaluate_change_outcome(
     timeouts: SymptomTimeouts,
     now: datetime,
     *,
-    other_explanation: str = "",
+    doubt: Doubt = NO_DOUBT,
     awaited_change_id: str = "",
 ) -> Progress:
     """Return the progress of a change after one more check of its symptom.
@@ -42,7 +58,7 @@ def evaluate_change_outcome(
     `progress` must have reached `applied` or `synced`. `observation` is the result of the diagnosis at the
     time `now`. `is_alert_firing` tells whether an alert of the change's incident is firing. `recovery_text`
     describes the state in which the symptom is gone. `timeouts` limits how long to wait.
-    `other_explanation` says why the end of the symptom may not be due to this change.
+    `doubt` says why the end of the symptom may not be due to this change.
     `awaited_change_id` is a change of the same conversation that waits for its approval. It may complete the
     fix, so no bad verdict comes before it.
     """
@@ -50,10 +66,14 @@ def evaluate_change_outcome(
     gone_at = progress.gone_at
     progress = _record_observation(progress, observation, is_alert_firing, now)
     if observation.state == "gone" and not is_alert_firing:
-        if other_explanation:
-            text = f"I cannot tell whether it helped: the symptom is gone, but {other_explanation}."
+        if doubt.is_temporary and now < deadline:
+            return progress.copy_with_waiting_text(
+                f"The symptom is gone, but {doubt.reason}. I try until {format_time_of_day(deadline, now)}."
+            )
+        if doubt.reason:
+            text = f"I cannot tell whether it helped: the symptom is gone, but {doubt.reason}."
             return _record_symptom_end(progress, "unknown", text, now)
-        return _record_healthy_check(progress, recovery_text, timeouts.watch_period, now)
+        return _record_healthy_check(progress, recovery_text, timeouts.watch_period, now, caveat=doubt.caveat)
     if observation.state in ("unread", "better") and gone_at:
         if now < gone_at + timeouts.watch_period + timeouts.grace_period:
             return progress.copy_with_waiting_text(
@@ -114,7 +134,7 @@ def _record_symptom_end(progress: Progress, stage: Stage, text: str, now: dateti
 
 
 def _record_healthy_check(
-    progress: Progress, recovery_text: str, watch_period: timedelta, now: datetime
+    progress: Progress, recovery_text: str, watch_period: timedelta, now: datetime, *, caveat: str
 ) -> Progress:
     """Return the progress after a check that found no problem.
 
@@ -131,6 +151,8 @@ def _record_healthy_check(
         text = f"The symptom is gone: {recovery_text}."
         if progress.together_with:
             text += f" I judged this change together with {format_name_list(progress.together_with)}."
+        if caveat:
+            text += f" {caveat}"
         progress = progress.copy_with_milestone("gone", now, text)
         gone_at = now
     progress = progress.model_copy(update={"is_symptom_gone": True})

@@ -41,6 +41,8 @@ RESTART = ("rollout-restart", WEB)
 RAISE_LIMITS = ("hpa-limits", {"name": "web", "max_replicas": 6})
 USES_SETTINGS = {"envFrom": [{"configMapRef": {"name": "settings"}}]}
 RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
+NOBODY_READS_CHANGES = """@id("no-changes") forbid(principal, action, resource)
+when { context has tool && context.tool == "recent_changes" };"""
 BROKEN, HEALTHY = 900, 1
 Request = tuple[str, dict[str, Any]]
 
@@ -120,20 +122,22 @@ class Thread:
         return self.runtime.approvals.change_client.get_redacted_change(change_id)
 
 
-OpenThread = Callable[[SmallCluster], Thread]
+OpenThread = Callable[..., Thread]
 
 
 @pytest.fixture
 def open_thread(tmp_path: Path, cache: Path) -> Iterator[OpenThread]:
     with ExitStack() as stack:
 
-        def open_on_cluster(cluster: SmallCluster) -> Thread:
+        def open_on_cluster(cluster: SmallCluster, extra_policy: str = "") -> Thread:
             shop = Shop()
             server = stack.enter_context(
                 create_replay_server(Replay.load(cluster.write(tmp_path / "cluster")))
             )
             metrics = {"sources": {"main": {"url": stack.enter_context(served(shop.answer_query))}}}
-            settings = sections(server.url, bundle(tmp_path), split=True) | {"metrics": metrics}
+            settings = sections(server.url, bundle(tmp_path, extra=extra_policy), split=True) | {
+                "metrics": metrics
+            }
             runtime = stack.enter_context(opened(tmp_path, cache, settings, replay=None))
             return Thread(runtime, shop, FollowUpClock(runtime, choose_start_time()))
 
@@ -197,6 +201,21 @@ def test_a_change_by_someone_else_is_named_for_the_whole_fix(
     for change in map(thread.read, (edit_id, restart_id)):
         assert "only after another change" in get_last_text(change)
         assert not change.should_offer_undo
+
+
+def test_a_fix_gets_no_credit_if_the_other_changes_cannot_be_read(open_thread: OpenThread) -> None:
+    thread = open_thread(build_cluster(), NOBODY_READS_CHANGES)
+    change_id = thread.execute(EDIT_SETTINGS)
+    thread.wait(HEALTHY, 2, 1)
+    assert (
+        "could not read whether something else changed. I try until"
+        in thread.read(change_id).follow_up.waiting
+    )
+    thread.wait(HEALTHY, 15)
+    change = thread.read(change_id)
+    assert list_stages(change) == ["applied", "unknown"]
+    assert "could not read whether something else changed" in get_last_text(change)
+    assert not change.should_offer_undo
 
 
 def test_a_restart_from_another_thread_is_another_change(open_thread: OpenThread) -> None:
