@@ -23,8 +23,9 @@ if TYPE_CHECKING:
 
 _MARKUP_PATTERN = re.compile(r"([\\`*\[\]|~]|(?<![A-Za-z0-9])_|_(?![A-Za-z0-9]))")
 _EMPTY_SECTION_TEXT = "Nothing was recorded."
-_RULED_OUT_CAVEAT = (
-    "The automatic checks said this at triage. It was not checked against the fix, and can be wrong."
+_RULED_OUT_INTRO = "The automatic diagnosis ruled these out at triage, and its fix alone ended the symptom."
+_NOTHING_RULED_OUT_TEXT = (
+    "Nothing is listed, because the incident's fix and later answers do not confirm the automatic diagnosis."
 )
 
 
@@ -58,9 +59,9 @@ def render_postmortem_markdown(
     causes = list(postmortem.causes)
     if postmortem.model_finding:
         causes.insert(0, f"The model's finding at triage: {postmortem.model_finding}")
-    ruled_out_lines = format_bullet_list(postmortem.ruled_out)
+    ruled_out_lines = [_NOTHING_RULED_OUT_TEXT]
     if postmortem.ruled_out:
-        ruled_out_lines = [_RULED_OUT_CAVEAT, "", *ruled_out_lines]
+        ruled_out_lines = [_RULED_OUT_INTRO, "", *format_bullet_list(postmortem.ruled_out)]
     lines = [
         f"# {escape_markdown_text(incident.title)}",
         "",

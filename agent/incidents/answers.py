@@ -37,16 +37,23 @@ def load_triage_answer(
 
 def load_triage_turn(runtime: IncidentServices, incident: Incident, triaged_by: str) -> Turn | None:
     """Return the conversation turn of the newest triage, or None if it is no longer stored."""
+    turns = list_turns_since_triage(runtime, incident, triaged_by)
+    return turns[0] if turns else None
+
+
+def list_turns_since_triage(runtime: IncidentServices, incident: Incident, triaged_by: str) -> list[Turn]:
+    """Return the newest triage and the later turns of its thread, for any reader. Empty if it is not stored."""
     if not incident.conversation:
-        return None
+        return []
     owner = Principal(triaged_by, kind="service", surface=TRIAGE_SURFACE)
     try:
         turns = runtime.conversations.list_recent_turns(
             incident.conversation, owner, max_turns=MAX_TURNS, shared=True
         )
     except Forbidden:  # `alerts.principal` had another value at the time of the triage
-        return None
-    return next((turn for turn in reversed(turns) if turn.principal == triaged_by), None)
+        return []
+    triage_positions = [position for position, turn in enumerate(turns) if turn.principal == triaged_by]
+    return turns[triage_positions[-1] :] if triage_positions else []
 
 
 def restrict_incident_to_reader(

@@ -12,9 +12,10 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.agent.incidents.answers import load_triage_answer
+from interlock.agent.incidents.answers import list_turns_since_triage
 from interlock.agent.incidents.fix import list_incident_changes
 from interlock.agent.incidents.incident import Incident
+from interlock.agent.incidents.ruled_out import list_confirmed_exclusions
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.core.formats.json_view import JsonView
@@ -41,7 +42,7 @@ class Postmortem:
     """An incident with all stored records about it.
 
     `causes` are statements that the evidence supported at the time. `model_finding` is the summary that a
-    language model gave at triage, or ''.
+    language model gave at triage, or ''. `ruled_out` is empty unless the incident confirmed the diagnosis.
     """
 
     incident: Incident
@@ -76,9 +77,12 @@ def assemble_postmortem(
 
     `triaged_by` is the principal that owns the triage answer.
     """
-    answer = JsonView(load_triage_answer(runtime, incident, triaged_by))
+    turns = list_turns_since_triage(runtime, incident, triaged_by)
+    answer = JsonView(turns[0].answer if turns else {})
     verdict = answer.get_child("verdict")
-    changes = _list_own_changes(runtime, incident, reader)
+    concurrent_changes = list_incident_changes(runtime, incident, reader)
+    changes = _select_own_changes(runtime, incident, concurrent_changes)
+    ruled_out = list_confirmed_exclusions(incident, turns[0], turns[1:], concurrent_changes) if turns else []
     moments = [
         *_iter_diagnosis_timeline_entries(verdict, incident),
         *_iter_alert_timeline_entries(incident),
@@ -88,7 +92,7 @@ def assemble_postmortem(
     return Postmortem(
         incident=incident,
         causes=verdict.get_string_list("cause_chain"),
-        ruled_out=verdict.get_string_list("ruled_out"),
+        ruled_out=ruled_out,
         timeline=sorted(moments, key=lambda moment: moment.at),
         changes=changes,
         links=_collect_alert_links(incident),
@@ -97,12 +101,14 @@ def assemble_postmortem(
     )
 
 
-def _list_own_changes(runtime: IncidentServices, incident: Incident, reader: Principal) -> list[Change]:
+def _select_own_changes(
+    runtime: IncidentServices, incident: Incident, changes: Sequence[Change]
+) -> list[Change]:
     """Leave out the changes that were requested in the conversation of another incident."""
     incidents = IncidentStore(runtime.store, runtime.clock)
     return [
         change
-        for change in list_incident_changes(runtime, incident, reader)
+        for change in changes
         if change.conversation in ("", incident.conversation)
         or incidents.find_id_by_conversation(change.conversation) is None
     ]

@@ -6,12 +6,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from sqlalchemy import delete
 
 from interlock.agent.follow_up.jobs import start_change_follow_up
+from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.recall import describe_past_incident
-from interlock.agent.offers.requests import request_undo
+from interlock.agent.offers.requests import request_offered_change, request_undo
 from interlock.agent.runtime import Runtime
 from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
@@ -19,6 +21,11 @@ from interlock.approvals.state.store import ChangeStore, serialize_write_intent
 from interlock.core.clock import SystemClock
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.identity import Principal
+from interlock.core.messaging.chat_threads import Thread
+from interlock.core.messaging.thread_store import ThreadStore
+from interlock.core.store import tables
+from interlock.core.store.conversations import Turn
+from interlock.surfaces.postmortem import render_postmortem_markdown
 from tests.agent.fixes.conftest import opened, settings_in
 from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import ANA
@@ -101,3 +108,57 @@ def test_only_the_undo_of_a_change_that_ended_its_symptom_warns(runtime: Runtime
             follow_ups.save(transaction.connection, change_id, progress, ended=True)
         undo, _ = request_undo(runtime, Principal(ANA), change_id)
         assert ("the fault may return" in undo.reason) is (stage == "held")
+
+
+@pytest.mark.system
+def test_a_postmortem_rules_causes_out_only_while_the_incident_confirms_the_diagnosis(
+    runtime: Runtime,
+) -> None:
+    incident = triage_alerts(runtime, alert(labels=LABELS, **BEGAN))
+    client = IncidentClient(runtime)
+    triage_turn = load_triage_turn(runtime, incident, client.settings.principal)
+    ThreadStore(runtime.store, SystemClock()).get_or_create_conversation(
+        Thread("C1", "1"), incident.conversation
+    )
+
+    def list_ruled_out() -> list[str]:
+        return list(client.build_postmortem(Principal(ANA), incident.id).ruled_out)
+
+    def record_stage(change_id: str, stage: str) -> None:
+        follow_ups = FollowUpStore(runtime.store, SystemClock())
+        progress = Progress().copy_with_milestone(stage, SystemClock().now(), "Verdict.")
+        with runtime.store.write() as connection:
+            follow_ups.create_follow_up(connection, change_id)
+            follow_ups.save(connection, change_id, progress, ended=True)
+
+    def add_answer(**fields: object) -> None:
+        turn = Turn(incident.conversation, "why?", {**triage_turn.answer, **fields})
+        runtime.conversations.add_turn(turn, Principal(ANA), shared=True)
+
+    def delete_later_answers() -> None:
+        with runtime.store.write() as connection:
+            connection.execute(delete(tables.turn).where(tables.turn.c.question == "why?"))
+
+    assert list_ruled_out() == []
+    offered_change, _ = request_offered_change(runtime, Principal(ANA), triage_turn.number, 0)
+    record_execution(runtime, offered_change.id)
+    record_stage(offered_change.id, "not_helped")
+    assert list_ruled_out() == []
+    record_stage(offered_change.id, "held")
+    add_answer()
+    assert any("ledger-api" in statement for statement in list_ruled_out())
+
+    other_verdict = {**triage_turn.answer["verdict"], "category": "network"}
+    for fields in (
+        {"about": ["Deployment checkout/ledger-api"]},
+        {"verdict": other_verdict},
+        {"mode": "model"},
+    ):
+        add_answer(**fields)
+        assert list_ruled_out() == []
+        delete_later_answers()
+    assert list_ruled_out()
+
+    record_stage(scale_deployment(runtime, "ledger-api", incident.conversation), "held")
+    markdown = render_postmortem_markdown(client.build_postmortem(Principal(ANA), incident.id))
+    assert markdown.partition("## Ruled out")[2].strip().startswith("Nothing is listed")
