@@ -85,23 +85,26 @@ class PreflightValidator:
         """
         proposal, decisions = self._verify_proposal_and_decisions(row, signed_decisions)
         try:
-            effective_policy = self._validate_against_current_policy(proposal, decisions)
+            effective_policy = self._validate_against_current_policy(proposal, decisions, reads_alerts=False)
             if has_claim_record(self.change_store.audit, row.digest, proposal.record):
                 raise ProposalInvalid("the audit log says that this was executed before", "revoke")
             self._require_change_not_ended(row.digest, proposal)
             validated = self._resolve_action_and_connection(proposal, effective_policy)
-            # A capped change is tried again and again, so it must not reach the cluster. The claim counts again.
+            # A capped change is tried again and again, so it must reach neither the cluster nor Alertmanager.
+            # The claim counts again.
             if cap_delay := find_cap_delay(self.change_store, row, proposal, effective_policy):
                 raise RetryLater(cap_delay.text)
+            if any(decision.night_alert for decision in decisions):
+                self._require_still_approved(proposal, decisions, effective_policy, reads_alerts=True)
             preview = _check_access_and_target_state(validated)
             # The night rule must also hold for the change as it is assessed now.
             reassessed_proposal = replace(proposal, night_effect=judge_night_effect(preview))
             # A dry run may take half a minute. Meanwhile a rule or a role may have changed, or the proposal
             # may have expired.
-            return replace(
-                validated,
-                effective_policy=self._validate_against_current_policy(reassessed_proposal, decisions),
+            effective_policy = self._validate_against_current_policy(
+                reassessed_proposal, decisions, reads_alerts=True
             )
+            return replace(validated, effective_policy=effective_policy)
         except Unreachable as error:
             raise NoAnswer(error.message) from None
 
@@ -120,7 +123,7 @@ class PreflightValidator:
         self._require_change_not_ended(row.digest, proposal)
         require_unexpired_proposal(proposal, self.change_store.clock.now())
         try:
-            self._require_still_approved(proposal, decisions, effective_policy, has_started=True)
+            self._require_still_approved(proposal, decisions, effective_policy, reads_alerts=False)
             return self._resolve_action_and_connection(proposal, effective_policy)
         except Unreachable as error:
             raise NoAnswer(error.message) from None
@@ -156,11 +159,11 @@ class PreflightValidator:
             return "progress" in (row.plan or {})
 
     def _validate_against_current_policy(
-        self, proposal: Proposal, decisions: Sequence[Decision]
+        self, proposal: Proposal, decisions: Sequence[Decision], *, reads_alerts: bool
     ) -> EffectivePolicy:
         effective_policy, now = self._load_effective_policy(), self.change_store.clock.now()
         require_valid_proposal(proposal, effective_policy, now)
-        self._require_still_approved(proposal, decisions, effective_policy, has_started=False)
+        self._require_still_approved(proposal, decisions, effective_policy, reads_alerts=reads_alerts)
         enforce_freezes_and_caps(proposal, effective_policy, now, ())
         return effective_policy
 
@@ -170,7 +173,7 @@ class PreflightValidator:
         decisions: Sequence[Decision],
         effective_policy: EffectivePolicy,
         *,
-        has_started: bool,
+        reads_alerts: bool,
     ) -> None:
         require_requester_still_authorized(proposal, effective_policy)
         shortfall = describe_missing_approvals(proposal, decisions, effective_policy)
@@ -180,7 +183,9 @@ class PreflightValidator:
         if night_decision is None:
             raise ProposalInvalid(f"the quorum does not hold: {shortfall}", "revoke")
         night_gate = NightGate(self.change_store, self.connector)
-        night_gate.require_valid_decision(proposal, night_decision, effective_policy, has_started=has_started)
+        night_gate.require_valid_decision(
+            proposal, night_decision, effective_policy, reads_alerts=reads_alerts
+        )
 
     def _load_effective_policy(self) -> EffectivePolicy:
         try:

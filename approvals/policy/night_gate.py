@@ -142,16 +142,17 @@ class NightGate:
             require_night_permission(attempt, effective_policy, alerts, connection, now)
 
     def require_valid_decision(
-        self, proposal: Proposal, decision: Decision, effective_policy: EffectivePolicy, *, has_started: bool
+        self, proposal: Proposal, decision: Decision, effective_policy: EffectivePolicy, *, reads_alerts: bool
     ) -> None:
         """Require that the rule still allows a signed decision. Raises ProposalInvalid otherwise.
 
-        A run that has started keeps its signed alert, because its own first step may have ended that alert.
+        Without `reads_alerts`, the signed alert counts. That suits a change that still waits, and a run that
+        has started, because its own first step may have ended that alert.
         """
-        if has_started:
-            alerts = [FiringAlert(decision.night_alert, self.change_store.clock.now(), is_confirmed=True)]
-        else:
+        if reads_alerts:
             alerts = self.list_firing_alerts(proposal)
+        else:
+            alerts = [FiringAlert(decision.night_alert, self.change_store.clock.now(), is_confirmed=True)]
         person_id = effective_policy.resolve_canonical_id(decision.alias or decision.principal)
         attempt = NightAttempt(proposal, person_id, decision.channel, decision.login_at, decision.at)
         try:
@@ -164,7 +165,11 @@ def _is_only_requester(person_id: str, proposal: Proposal, effective_policy: Eff
     first_id, *other_ids = map(effective_policy.resolve_canonical_id, proposal.requesters)
     # The service that triages an alert takes part in its thread, but is no person.
     other_person_ids = {other_id for other_id in other_ids if not other_id.startswith(_SERVICE_PREFIX)}
-    return first_id == person_id and other_person_ids <= {person_id}
+    # The chat side could as well have left an unlisted id out. It cannot pass off a listed person as an alias.
+    unlisted_aliases = {
+        alias for alias in proposal.own_aliases if not effective_policy.is_known_person(alias)
+    }
+    return first_id == person_id and other_person_ids <= {person_id, *unlisted_aliases}
 
 
 def _list_other_uses(

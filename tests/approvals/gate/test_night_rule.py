@@ -23,6 +23,7 @@ from interlock.approvals.state.decisions import Decision, SignedDecision, Signer
 from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput, Forbidden, InterlockError, PolicyDenied, Unreachable
+from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store import Store, open_store, tables
 from tests.approvals.gate.alone import store_kind  # noqa: F401 - a fixture
 from tests.approvals.gate.night import WEB, NightWorld, activate_signed_bundle
@@ -377,6 +378,26 @@ def test_freezes_and_caps_hold_back_what_was_approved_alone(
         night.executor.execute_change(night.approve_alone().id)
 
 
+@pytest.mark.parametrize(("is_firing", "state"), [(True, "SUCCEEDED"), (False, "REVOKED")])
+def test_a_change_that_waits_for_a_cap_asks_alertmanager_only_when_it_can_start(
+    is_firing: bool, state: str, night: NightWorld
+) -> None:
+    night.executor.execute_change(night.approved("ana", "ben", replicas=5).id)
+    night.clock.pass_by(minutes=55)
+    night.sign_night_rule({"caps": [{"name": "calm", "executions_per_hour": 1}]})
+    deliver_alert(night.store, night.clock, build_alert())
+    alertmanager = connect_alertmanager(night)
+    change = night.approve_alone()
+    alertmanager.is_down = True
+    with pytest.raises(RetryLater, match="cap calm"):
+        night.executor.execute_change(change.id)
+    alertmanager.is_down = False
+    if not is_firing:
+        alertmanager.label_sets.clear()
+    night.clock.pass_by(minutes=6)
+    assert night.executor.execute_change(change.id) == state
+
+
 def test_a_halt_stops_an_approval_under_the_night_rule(night: NightWorld) -> None:
     change = night.scale("ana")
     night.change_store.halt_all_changes("something is odd", actor="oidc:cho")
@@ -490,3 +511,26 @@ def test_the_chat_side_can_neither_review_nor_reset_the_cap(
     assert not night.review_change("cho", change).awaits_review
     for store in (owner_store, chat_store, night.store):
         store.close()
+
+
+@pytest.mark.parametrize(
+    ("alias_ids", "co_requester_ids", "is_offered"),
+    [
+        (["slack:T9/PRESSED"], [], True),
+        ([], ["slack:T9/WROTE"], True),
+        (["slack:T9/PRESSED"], ["slack:T9/STRANGER"], False),
+        (["slack:T1/BEN"], [], False),
+    ],
+)
+def test_an_unlisted_id_of_the_requester_is_not_another_person(
+    alias_ids: list[str], co_requester_ids: list[str], is_offered: bool, night: NightWorld
+) -> None:
+    threads = ThreadStore(night.store, night.clock)
+    threads.record_speaker("talk", ["slack:T9/STRANGER"])
+    night.clock.pass_by(seconds=1)
+    threads.record_speaker("talk", ["oidc:ana", "slack:T9/WROTE"])
+    change = night.scale("ana", conversation="talk", alias_ids=alias_ids, co_requester_ids=co_requester_ids)
+    assert change.card.need.get("night_rule", False) is is_offered
+    if is_offered:
+        night.say("ana", change)
+        assert night.executor.execute_change(change.id) == "SUCCEEDED"
