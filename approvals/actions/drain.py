@@ -48,6 +48,7 @@ from interlock.core.clusters.pod_status import has_pod_ended
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
+from interlock.core.text.wording import format_time_of_day
 
 CORDON_STEP_KEY = "cordon"
 _EVICTION_RETRY_SECONDS = 5.0
@@ -117,6 +118,12 @@ class Drain(StepsAction[DrainArgs]):
             return context.cluster.get("nodes", args.name).uid == preconditions.uid
         except NotFound:
             return False
+
+    @override
+    def describe_step(self, step: ActionStep) -> str:
+        if step.key == CORDON_STEP_KEY:
+            return f"cordon {step.name}"
+        return f"evict {step.namespace}/{step.name}"
 
     @override
     def execute_step(self, args: DrainArgs, step: ActionStep, run: RunContext) -> str:
@@ -279,6 +286,9 @@ def _evict_pod_with_retries(step: ActionStep, run: RunContext, max_wait: timedel
             # again without waiting.
             if run.context.clock.now() >= deadline:
                 raise
+            if isinstance(error, Blocked):
+                time_text = format_time_of_day(deadline, run.context.clock.now())
+                run.report_wait(f"waits until {time_text} for the cluster to allow it: {error.message}")
             if run.wait(_EVICTION_RETRY_SECONDS if isinstance(error, Blocked) else 0.0):
                 raise RunInterrupted(
                     f"stopped while waiting for {step.namespace}/{step.name}: {error}"

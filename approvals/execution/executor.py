@@ -26,6 +26,7 @@ from interlock.approvals.execution.mutator import HttpMutator
 from interlock.approvals.execution.preflight import ExecutionResult, PreflightValidator, ValidatedProposal
 from interlock.approvals.execution.recorder import NO_EVIDENCE, ExecutionRecorder
 from interlock.approvals.execution.sequence import SequenceRun
+from interlock.approvals.execution.step_status import StepStatus
 from interlock.approvals.forges.endpoints import ForgeEndpoint
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.errors import (
@@ -255,7 +256,16 @@ class Executor:
             journal.renew_lease()
             return self._stop.wait(seconds)
 
-        run = RunContext(mutator, validated.connection.context, proposal.digest, renew_lease_and_wait)
+        record_status = partial(self._recorder.record_running_status, proposal.id)
+        status = StepStatus(record_status, self._change_store.clock)
+        run = RunContext(
+            mutator,
+            validated.connection.context,
+            proposal.digest,
+            wait=renew_lease_and_wait,
+            report_step=status.report_step,
+            report_wait=status.report_wait,
+        )
         for _ in action.run_remaining_steps(
             validated.args, run, proposal.preconditions, journal, allow_owned=validated.allow_owned
         ):

@@ -65,7 +65,11 @@ class ExecutionRecorder:
     def record_awaited_effect(self, id: str, subject: str, deadline: datetime) -> None:
         """Record that `subject`, the change or one of its steps, was made and has no effect yet."""
         time_text = format_time_of_day(deadline, self._change_store.clock.now())
-        note = self._redactor.clean_text(f"{subject} is made; waits for its effect until {time_text}")
+        self.record_running_status(id, f"{subject} is made; waits for its effect until {time_text}")
+
+    def record_running_status(self, id: str, status_text: str) -> None:
+        """Record what this executor's run does now, or what it waits for."""
+        note = self._redactor.clean_text(status_text)
         with self._change_store.open_transaction(id) as transaction:
             if transaction.row.state == "CLAIMED" and transaction.row.owner == self.owner:
                 transaction.update_note(note)

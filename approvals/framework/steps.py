@@ -11,7 +11,8 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Literal, Protocol
 
 from pydantic import JsonValue
@@ -70,12 +71,17 @@ class StepJournal(Protocol):
 
 @dataclass(frozen=True)
 class RunContext:
-    """The mutator, context, digest and wait function that a multi-step run uses."""
+    """The mutator, context, digest and wait function that a multi-step run uses.
+
+    `report_step` tells people which step begins. `report_wait` tells them what it waits for.
+    """
 
     mutator: Mutator
     context: ActionContext
     digest: Digest
     wait: Wait
+    report_step: Callable[[str], None] = lambda _: None
+    report_wait: Callable[[str], None] = lambda _: None
 
 
 class StepsAction(Action[ArgsT]):
@@ -102,6 +108,10 @@ class StepsAction(Action[ArgsT]):
         """Return whether a run that has started may continue, which requires that its target is still the
         same object.
         """
+
+    def describe_step(self, step: ActionStep) -> str:
+        """Say in a few words what a step does."""
+        return self.name
 
     @override
     def apply(
@@ -155,8 +165,15 @@ class StepsAction(Action[ArgsT]):
             journal.store_plan(self.build_write_intent(args, observed, run.digest), planned_steps)
         elif not self.can_resume_run(args, run.context, preconditions):
             raise Stale(f"{self.resolve_target(args)} is another one now", changed_fields=("uid",))
-        for step in planned_steps:
+        for number, step in enumerate(planned_steps, start=1):
             if journal.load_step_state(step.key) != "done":
+                step_label = f"step {number} of {len(planned_steps)} ({self.describe_step(step)})"
+                run.report_step(step_label)
+                step_run = replace(run, report_wait=partial(_report_step_wait, run, step_label))
                 journal.record_step_state(step.key, "started", "")
-                journal.record_step_state(step.key, "done", self.execute_step(args, step, run))
+                journal.record_step_state(step.key, "done", self.execute_step(args, step, step_run))
                 yield step
+
+
+def _report_step_wait(run: RunContext, step_label: str, waiting_text: str) -> None:
+    run.report_wait(f"{step_label} {waiting_text}")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import threading
+from datetime import timedelta
 from typing import Any
 
 import pytest
@@ -300,3 +302,27 @@ def test_a_drain_on_a_cluster_that_went_away_is_taken_up_when_it_is_back(world: 
     world.board.down = False
     assert recovered(world) == "SUCCEEDED"
     assert world.board.verbs == ["patch", "evict", "evict", "evict"]
+
+
+def test_a_drain_names_its_step_and_what_it_waits_for(world: World) -> None:
+    change = drained(world, patience=600)
+    deadline = world.clock.now() + timedelta(seconds=600)
+    world.board.blocked = True
+    notes = []
+
+    def read_note() -> None:
+        notes.append(world.change_client.get_redacted_change(change.id).note)
+
+    class EndingBlock(threading.Event):
+        def wait(self, timeout: float | None = None) -> bool:
+            read_note()
+            world.board.blocked = False
+            return False
+
+    world.board.at_write = read_note
+    assert world.another(stop=EndingBlock()).execute_change(change.id) == "SUCCEEDED"
+    cordon_note, waiting_note, _, next_note, last_note = notes
+    assert cordon_note == "step 1 of 4 (cordon n1)"
+    assert waiting_note.startswith("step 2 of 4 (evict shop/")
+    assert f"waits until {deadline:%H:%M} UTC for the cluster to allow it: a budget" in waiting_note
+    assert next_note.startswith("step 3 of 4") and last_note == next_note
