@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from interlock.approvals.state.changes import Change
+from interlock.approvals.state.follow_ups import FollowUp
 from interlock.approvals.state.states import State
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_time_of_day, shorten_with_ellipsis
@@ -38,9 +39,17 @@ def format_waiting_lines(change: Change, *, hidden: bool) -> list[str]:
 def describe_setback(change: Change, *, hidden: bool) -> str:
     """Return the text of a reply about a change that went wrong, or ''. It names no object."""
     setback = _SETBACK_BY_STATE.get(change.state, "")
-    if not setback and not hidden and change.follow_up and change.follow_up.stage == "not_helped":
-        setback = "did not help"
+    if not setback and not hidden and change.follow_up:
+        setback = _describe_bad_verdict(change.follow_up)
     return f"The change {change.id} {setback}. Its message above says more." if setback else ""
+
+
+def _describe_bad_verdict(follow_up: FollowUp) -> str:
+    if follow_up.stage == "not_helped":
+        return "did not help"
+    if follow_up.stage == "unknown" and not follow_up.is_symptom_gone and not follow_up.replaced_by:
+        return "is not known to have helped"
+    return ""
 
 
 def _format_approval_count(change: Change) -> str:

@@ -126,7 +126,9 @@ class SlackChangeNotifier:
         is_visible = readers is not None and can_all_see_change(self._runtime, readers, change)
         change = self._client.add_waiting_details(change, shows_names=is_visible)
         turns = self._list_visible_turns(change, readers)
-        good_news_keys = {build_turn_key(change.id, occasion) for occasion in _GOOD_NEWS_OCCASIONS}
+        good_news_keys = {
+            build_turn_key(change.id, occasion) for occasion in _list_good_news_occasions(change)
+        }
         content = build_change_message(
             change,
             self._client.build_approval_page_url(change),
@@ -165,6 +167,17 @@ class SlackChangeNotifier:
                 key=f"setback:{change.id}:{change.state}",
                 claim_duration=MAX_CALL_DURATION,
             )
+
+
+def _list_good_news_occasions(change: Change) -> tuple[str, ...]:
+    """Add the verdict `unknown` if it came with the end of the symptom, because then nobody has to act."""
+    follow_up = change.follow_up
+    if follow_up is None or not follow_up.is_symptom_gone:
+        return _GOOD_NEWS_OCCASIONS
+    stages = [milestone.stage for milestone in follow_up.milestones]
+    if follow_up.stage == "unknown" and stages.count("unknown") == 1:
+        return (*_GOOD_NEWS_OCCASIONS, "unknown")
+    return _GOOD_NEWS_OCCASIONS
 
 
 def _build_message_key(change: Change) -> str:

@@ -9,6 +9,7 @@ import pytest
 from evals.scripted import ScriptedModel
 from interlock.agent.offers.requests import request_offered_change
 from interlock.approvals.notify import deliver_pending_events
+from interlock.approvals.state.follow_ups import FollowUpStore, Progress
 from interlock.approvals.state.store import ChangeStore
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
@@ -129,3 +130,39 @@ def test_an_open_card_gets_the_warning_when_another_change_uses_up_the_cap(threa
     card, running_message = thread.read_replies()
     assert "Even if approved, it must wait: cap calm" in card
     assert running_message.startswith("Running now.")
+
+
+def test_a_symptom_that_comes_back_gets_a_reply(thread):
+    change = thread.request_fix()
+    record_execution(thread.shop.runtime, change.id, inverse=STEP)
+    thread.measure_backlogs(change, [800, 3, 2, 2, 900, 900])
+    _, reply = thread.read_replies()
+    assert "It did not last" in reply
+
+
+def test_a_symptom_that_ended_before_the_fix_gets_no_reply(thread):
+    change = thread.request_fix()
+    clock = FollowUpClock(thread.shop.runtime)
+    thread.shop.backlog = 2
+    for _ in range(3):
+        clock.passes(1, change.id)
+    record_execution(thread.shop.runtime, change.id, inverse=STEP)
+    for _ in range(3):
+        clock.passes(4, change.id)
+    (message,) = thread.read_replies()
+    assert "it had ended before the change" in message
+
+
+@pytest.mark.parametrize(("is_symptom_gone", "reply_count"), [(False, 1), (True, 0)])
+def test_an_unknown_verdict_without_a_report_notifies_unless_the_symptom_is_gone(
+    thread, is_symptom_gone, reply_count
+):
+    change, runtime = thread.request_fix(), thread.shop.runtime
+    record_execution(runtime, change.id, inverse=STEP)
+    progress = Progress(is_symptom_gone=is_symptom_gone).copy_with_milestone(
+        "unknown", SystemClock().now(), "?"
+    )
+    with runtime.store.write() as connection:
+        FollowUpStore(runtime.store, SystemClock()).save(connection, change.id, progress, ended=True)
+    _, *replies = thread.read_replies()
+    assert ["is not known to have helped" in reply for reply in replies] == [True] * reply_count
