@@ -1,0 +1,143 @@
+"""Turns stored changes into their redacted form for display. It checks no permissions and writes nothing."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from functools import cache
+from typing import Any
+
+from pydantic import JsonValue, TypeAdapter
+
+from interlock.approvals.framework.action import Action
+from interlock.approvals.registry import find_action
+from interlock.approvals.state.card import parse_stored_card
+from interlock.approvals.state.card_restriction import parse_card_restriction
+from interlock.approvals.state.changes import Change, Outcome
+from interlock.approvals.state.decisions import SignedDecision, parse_unverified_decision
+from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore
+from interlock.approvals.state.night_approvals import NightApproval, find_night_approval
+from interlock.approvals.state.proposal import ChangeRequest, parse_stored_request
+from interlock.approvals.state.store import ChangeRow, ChangeStore
+from interlock.core.errors import BadInput
+from interlock.core.policy.source_access import SourceAccess
+from interlock.core.redaction import Redactor
+
+
+class ChangeReader:
+    """Reads changes for display, without checking the reader's permissions."""
+
+    def __init__(self, change_store: ChangeStore, redactor: Redactor) -> None:
+        self._change_store = change_store
+        self._redactor = redactor
+
+    def get_redacted_change(self, change_id: str) -> Change:
+        """Return a change, redacted for display."""
+        return self._build_redacted_change(*self._change_store.get(change_id))
+
+    def _build_redacted_change(
+        self,
+        row: ChangeRow,
+        decisions: Sequence[SignedDecision],
+        can_read_source: Callable[[SourceAccess], bool] = lambda _: False,
+        *,
+        shows_addresses: bool = False,
+    ) -> Change:
+        change = build_displayable_change(row, decisions)
+        restriction = parse_card_restriction(row.card)
+        if change.card and restriction:
+            is_reader = all(map(can_read_source, restriction.sources))
+            card = restriction.select_view(change.card, is_reader=is_reader, shows_addresses=shows_addresses)
+            change = replace(change, card=card)
+        args, _ = self._redactor.clean_value(dict(change.args))
+        return replace(
+            change,
+            args=args if isinstance(args, dict) else {},
+            target=self._redactor.clean_text(change.target),
+            follow_up=self._load_change_follow_up(change),
+            night_approval=self._load_night_approval(change),
+        )
+
+    def _load_night_approval(self, change: Change) -> NightApproval | None:
+        if not any(decision.night_alert for decision in change.decisions):
+            return None
+        with self._change_store.store.read() as connection:
+            return find_night_approval(connection, change.id)
+
+    def _load_change_follow_up(self, change: Change) -> FollowUp | None:
+        """Return the follow-up of an executed change, or None if it is not executed or has no milestone yet.
+
+        The chat side writes follow-ups, so one must not appear next to a change that people are still
+        reviewing.
+        """
+        if change.state not in ("SUCCEEDED", "FAILED"):
+            return None
+        progress, _ = FollowUpStore(self._change_store.store, self._change_store.clock).get(change.id)
+        return progress.to_follow_up() if progress.milestones else None
+
+
+def build_displayable_change(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Change:
+    """Convert a stored row to a change with unredacted arguments.
+
+    The decisions are not verified, so use the result only for display.
+
+    Raises BadInput if the row is invalid or cannot be serialised again. Anyone who may add rows can add any
+    content.
+    """
+    try:
+        change = _parse_change_row(row, decisions)
+        # An infinite number or a lone surrogate parses without error, but would later break the whole
+        # response that contains it.
+        json.dumps(change.to_json(), ensure_ascii=False, allow_nan=False).encode()
+    except (ValueError, OverflowError, RecursionError):
+        raise BadInput(f"{row.id} holds no change that can be shown") from None
+    return change
+
+
+def _parse_change_row(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Change:
+    request = parse_stored_request(row.request)
+    return Change(
+        id=row.id,
+        state=row.state,
+        action=request.action,
+        # Offers find their change by its arguments, and do not have this one, which the settings supply.
+        args={name: value for name, value in request.args.items() if name != "source_files"},
+        cluster=row.cluster,
+        namespace=row.namespace,
+        target=_describe_change_target(request, row),
+        requesters=request.requesters,
+        automated=request.automated,
+        surface=request.surface,
+        conversation=row.conversation,
+        reason=request.reason,
+        break_glass=request.break_glass,
+        requested_at=row.requested_at,
+        digest=row.digest,
+        expires_at=row.expires_at,
+        card=parse_stored_card(row.card) if row.card else None,
+        decisions=tuple(map(parse_unverified_decision, decisions)),
+        note=row.note,
+        outcome=_parse_change_outcome(row.outcome) if row.outcome else None,
+    )
+
+
+def _describe_change_target(request: ChangeRequest, row: ChangeRow) -> str:
+    """Describe the target of a request.
+
+    If this version of Interlock cannot parse the request, use the target in the stored approval card.
+    """
+    try:
+        action: Action[Any] = find_action(request.action)
+        return str(action.resolve_target(action.parse_args(request.args)))
+    except BadInput:
+        return str((row.card or {}).get("target") or "what this version does not know")
+
+
+def _parse_change_outcome(outcome: Mapping[str, JsonValue]) -> Outcome:
+    return _get_outcome_type_adapter().validate_python(outcome)
+
+
+@cache
+def _get_outcome_type_adapter() -> TypeAdapter[Outcome]:
+    return TypeAdapter(Outcome)

@@ -1,0 +1,194 @@
+"""Returns the changes that a principal may see, with what each one waits for. It writes nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import cast
+
+from pydantic import JsonValue
+
+from interlock.approvals.framework.model import (
+    Risk,
+)
+from interlock.approvals.policy.cap_delay import find_cap_delay
+from interlock.approvals.policy.change_readers import (
+    can_read_namespaces,
+    list_read_requests,
+)
+from interlock.approvals.policy.effective_policy import ActionScope, PolicyLoader
+from interlock.approvals.policy.remaining_approvers import find_remaining_approvers
+from interlock.approvals.policy.source_readers import require_source_reader
+from interlock.approvals.reader import ChangeReader
+from interlock.approvals.state.cap_delay import CapDelay
+from interlock.approvals.state.changes import Change, list_shown_namespaces
+from interlock.approvals.state.night_approvals import list_night_approvals
+from interlock.approvals.state.proposal import parse_and_verify_proposal, parse_stored_request
+from interlock.approvals.state.states import State
+from interlock.approvals.state.store import ChangeRow, ChangeStore
+from interlock.core.authorization import authorize
+from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
+from interlock.core.identity import Principal
+from interlock.core.policy import Policy, enforce
+from interlock.core.redaction import Redactor
+
+
+class ChangeViewer(ChangeReader):
+    """Reads changes under the policy that is currently in force."""
+
+    def __init__(self, change_store: ChangeStore, get_policy: PolicyLoader, redactor: Redactor) -> None:
+        super().__init__(change_store, redactor)
+        self._get_policy = get_policy
+
+    def get(self, principal: Principal, change_id: str) -> Change:
+        """Return one change.
+
+        Raises NotFound if it does not exist. Raises PolicyDenied if the principal may not read changes in its
+        cluster and namespace, or the repository that it shows.
+        """
+        row, decisions = self._change_store.get(change_id)
+        policy = self._get_policy().policy
+        for authz_request in list_read_requests(row.cluster, _list_row_namespaces(row)):
+            enforce(policy, principal, authz_request)
+        require_source_reader(policy, principal, parse_stored_request(row.request).sources)
+        change = self._build_redacted_change(
+            row,
+            decisions,
+            lambda source: source.allows_reader(policy, principal),
+            shows_addresses=is_private_view(principal),
+        )
+        return self.add_waiting_details(change, shows_names=is_private_view(principal))
+
+    def list_visible_changes(
+        self, principal: Principal, *, states: Collection[State] = (), limit: int = 50, conversation: str = ""
+    ) -> Sequence[Change]:
+        """Return those of the newest `limit` changes that the principal may see, newest first.
+
+        `conversation`, if given, selects the changes that were requested in it. Invalid rows are skipped.
+        """
+        policy = self._get_policy().policy
+
+        def is_visible(row: ChangeRow) -> bool:
+            try:
+                is_reader = can_read_namespaces(policy, principal, row.cluster, _list_row_namespaces(row))
+                return is_reader and _can_read_sources(policy, principal, row)
+            except (BadInput, UnknownName):
+                return False
+
+        rows = self._change_store.list_changes_in_states(
+            states, limit=max(limit, 1), accept=is_visible, conversation=conversation
+        )
+        changes: list[Change] = []
+        for row in rows:
+            # One invalid row must not hide the other rows.
+            with suppress(BadInput, UnknownName):
+                current_row, decisions = self._change_store.get(row.id)
+                changes.append(
+                    self._build_redacted_change(
+                        current_row,
+                        decisions,
+                        lambda source: source.allows_reader(policy, principal),
+                        shows_addresses=is_private_view(principal),
+                    )
+                )
+        return changes
+
+    def list_unreviewed_changes(self, principal: Principal) -> Sequence[Change]:
+        """Return the visible changes that were approved under the night rule and await a review, oldest first."""
+        with self._change_store.store.read() as connection:
+            approvals = list_night_approvals(connection, since=self._change_store.clock.now())
+        changes: list[Change] = []
+        for approval in approvals:
+            with suppress(PolicyDenied, BadInput, NotFound):
+                changes.append(self.get(principal, approval.change))
+        return [change for change in changes if change.awaits_review]
+
+    def get_change_history(self, principal: Principal, change_id: str) -> Sequence[dict[str, JsonValue]]:
+        """Return the events of a change, oldest first.
+
+        Raises NotFound or PolicyDenied as `get` does.
+        """
+        self.get(principal, change_id)
+        return [{**vars(event)} for event in self._change_store.read_history(change_id)]
+
+    def can_all_read_sources(self, readers: Sequence[Principal], change: Change) -> bool:
+        """Return whether all may read the repository that the change shows, if it shows one."""
+        row, _ = self._change_store.get(change.id)
+        return all(_can_read_sources(self._get_policy().policy, reader, row) for reader in readers)
+
+    def is_eligible_approver(self, principal: Principal, change: Change) -> bool:
+        """Return whether the principal should be asked to decide on the change.
+
+        This grants no permission. The workflow checks each decision itself.
+        """
+        effective_policy = self._get_policy()
+        voter_ids = [decision.principal for decision in change.decisions]
+        excluded_ids = effective_policy.collect_linked_ids(*change.requesters, *voter_ids)
+        if change.card is None or effective_policy.resolve_canonical_id(principal.id) in excluded_ids:
+            return False
+        if change.card.preview and not self.can_all_read_sources([principal], change):
+            return False
+        scope = ActionScope(change.action, cast("Risk", change.card.risk), change.cluster, change.namespace)
+        return authorize(effective_policy.policy, principal, scope.build_authz_request("decide")).allowed
+
+    def add_waiting_details(self, change: Change, *, shows_names: bool) -> Change:
+        """Return the change with what it waits for now: its remaining approvers, and a cap's delay."""
+        change = self.add_remaining_approvers(change, shows_names=shows_names)
+        if change.state not in ("PROPOSED", "APPROVED"):
+            return change
+        row, _ = self._change_store.get(change.id)
+        return replace(change, cap_delay=self._find_cap_delay(row))
+
+    def list_capped_proposals(self, cluster: str) -> list[Change]:
+        """Return the changes in a cluster that await approval and that a cap would delay, for any reader."""
+        changes = []
+        for row in self._change_store.list_changes_in_states({"PROPOSED"}):
+            if row.cluster == cluster and self._find_cap_delay(row):
+                with suppress(BadInput, UnknownName):  # one invalid row must not hide the others
+                    changes.append(self.get_redacted_change(row.id))
+        return changes
+
+    def _find_cap_delay(self, row: ChangeRow) -> CapDelay | None:
+        try:
+            proposal = parse_and_verify_proposal(row.proposal, row.digest)
+            return find_cap_delay(self._change_store, row, proposal, self._get_policy())
+        except InterlockError:  # the change stays readable; the executor decides by itself
+            return None
+
+    def add_remaining_approvers(self, change: Change, *, shows_names: bool) -> Change:
+        """Return the change with the people who can still approve it. Only its human readers may see the names.
+
+        The change stays as it is if it waits for no approval, or if the policy cannot tell.
+        """
+        if change.state != "PROPOSED" or change.card is None or change.card.solo:
+            return change
+        try:
+            effective_policy = self._get_policy()
+            row, _ = self._change_store.get(change.id)
+            approvers = find_remaining_approvers(
+                parse_and_verify_proposal(row.proposal, row.digest),
+                [decision.principal for decision in change.decisions],
+                effective_policy,
+                lambda person: _can_read_sources(effective_policy.policy, person, row),
+            )
+        except InterlockError:
+            return change
+        if not shows_names:
+            approvers = approvers.model_copy(update={"known_ids": ()})
+        return replace(change, approvers=approvers)
+
+
+def _list_row_namespaces(row: ChangeRow) -> list[str]:
+    return list_shown_namespaces(row.namespace, parse_stored_request(row.request).args)
+
+
+def _can_read_sources(policy: Policy, principal: Principal, row: ChangeRow) -> bool:
+    return all(
+        source.allows_reader(policy, principal) for source in parse_stored_request(row.request).sources
+    )
+
+
+def is_private_view(principal: Principal) -> bool:
+    """Return whether one person reads the result. A model reads it over MCP, and a whole channel in Slack."""
+    return principal.kind == "person" and principal.surface in ("web", "http", "cli")
