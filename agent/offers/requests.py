@@ -5,8 +5,8 @@ Threat: a button press makes a change, or requests something different from its 
 Mechanism: a press identifies only a stored turn and an index into its offers, and this module has access only
 to the change client.
 
-Guarantee: the person who presses and everyone who contributed to the conversation are requesters and cannot
-approve.
+Guarantee: the person whose press makes the request, and everyone who contributed to the conversation, are
+requesters. A later press requests nothing.
 """
 
 from __future__ import annotations
@@ -87,7 +87,8 @@ def request_offered_change(
         args,
         reason=offer.reason,
         conversation=turn.conversation,
-        co_requester_ids=(*alias_ids, *participant_ids),
+        co_requester_ids=participant_ids,
+        alias_ids=alias_ids,
     )
     symptom = SymptomToEnd(kind=offer.symptom, subjects=offer.subjects, measured=offer.measured)
     start_change_follow_up(runtime.store, change.id, symptom if symptom.is_checkable else None)
@@ -119,7 +120,8 @@ def request_undo(
         change_id,
         reason=reason,
         conversation=change.conversation,
-        co_requester_ids=(*alias_ids, *_list_conversation_participants(runtime, change.conversation)),
+        co_requester_ids=_list_conversation_participants(runtime, change.conversation),
+        alias_ids=alias_ids,
     )
     # An undo only restores the earlier state, so it is not evaluated as a fix.
     start_change_follow_up(runtime.store, undo_change.id, SymptomToEnd())

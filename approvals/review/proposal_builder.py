@@ -104,6 +104,7 @@ class ProposalBuilder:
             diff=preview.diff.digest,
             pods=pod_count,
             requesters=(*request.requesters, *request.aliases),
+            own_aliases=request.own_aliases,
             automated=request.automated,
             break_glass=request.break_glass,
             owned=bool(preview.owner and preview.owner.reverts),

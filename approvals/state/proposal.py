@@ -59,6 +59,8 @@ class ChangeRequest:
     """Only their readers see the lines that a card quotes. The preview decides which repository that is."""
     hides_details: bool = False
     """The requester may not read the change, so their conversation gets only its states."""
+    own_aliases: tuple[str, ...] = ()
+    """The further `requesters` that the surface knows as ids of the first, such as a Slack id found by e-mail address."""
 
     @property
     def requester(self) -> str:
@@ -106,6 +108,8 @@ class Proposal:
     night_effect: NightEffect = ""
     routine: bool = False
     """Whether the policy asks for fewer approvers, because the change is bounded growth or a return."""
+    own_aliases: tuple[str, ...] = ()
+    """As in `ChangeRequest`. Only the night rule reads them; they still cannot approve as another person."""
 
     def to_canonical_json(self) -> bytes:
         """Return the proposal as the canonical JSON bytes that are stored and hashed."""
@@ -127,6 +131,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "sources": [],
     "restricted_repositories": {},
     "hides_details": False,
+    "own_aliases": [],
 }
 _REQUEST_ADAPTER: TypeAdapter[ChangeRequest] = TypeAdapter(ChangeRequest)
 _PROPOSAL_ADAPTER: TypeAdapter[Proposal] = TypeAdapter(Proposal)

@@ -21,7 +21,7 @@ ACTS = ("read", "request", "decide", "breakGlass", "connect", "send")
 KINDS = ("Cluster", "Workspace", "LogIndex", "Source", "Provider", "Record")
 _ACCESS_BUNDLE_STEPS = (
     "List the members under `groups` in policy.yaml, unless identity.directory is set. The groups of a sign-in count only for reading.",
-    "List everybody who requests or approves in identity.people. A local user or personal token also needs a rule.",
+    "List everybody who requests or approves in identity.people, with the id of their sign-in (oidc:SUBJECT). For Slack, add their e-mail address or Slack id. A local user or personal token also needs a rule.",
     "Have two people of policy.signers run `interlock policy sign`.",
     "Set policy.bundle. Remove policy.changes, and every list of policy.access except `operate`.",
 )
