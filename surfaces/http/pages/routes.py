@@ -100,7 +100,10 @@ class ChangePages:
             change_client = self._backends.require_change_client()
             list_filter = ListFilter(request.query_params)
             limit = MAX_SEARCHED_CHANGES if list_filter.is_active else MAX_LISTED_CHANGES
-            changes = change_client.list_visible_changes(caller.principal, limit=limit)
+            changes = list(change_client.list_visible_changes(caller.principal, limit=limit))
+            recent_ids = {change.id for change in changes}
+            unreviewed_changes = change_client.list_unreviewed_changes(caller.principal)
+            changes += [change for change in reversed(unreviewed_changes) if change.id not in recent_ids]
             halt_reason = change_client.read_halt_reason()
             page_html = render_change_list_page(
                 changes,

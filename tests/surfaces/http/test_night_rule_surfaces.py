@@ -16,13 +16,16 @@ import jsonschema
 import pytest
 import yaml
 from fastapi.testclient import TestClient
+from sqlalchemy import insert, select, update
 
 from interlock.approvals.bootstrap import open_approval_services
 from interlock.core.audit import AuditLog
-from interlock.core.clock import SystemClock
+from interlock.core.clock import SystemClock, format_stored_time
 from interlock.core.identity.tokens import Tokens
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
+from interlock.core.store import Store, tables
+from interlock.surfaces.http.pages.routes import MAX_LISTED_CHANGES
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.approvals_app import create_approvals_app
 from interlock.tools.relations import ClusterRelations
@@ -151,6 +154,25 @@ def installation(services):
     return services
 
 
+def add_later_changes(store: Store, change_id: str, count: int) -> None:
+    """Backdate a change, and add newer copies that push it out of the recent ones. None starts a follow-up."""
+    now = SystemClock().now()
+    is_change = tables.change.c.id == change_id
+    with store.write() as connection:
+        old_time = format_stored_time(now - timedelta(hours=2))
+        connection.execute(update(tables.change).where(is_change).values(requested_at=old_time))
+        row = connection.execute(select(tables.change).where(is_change)).one()
+        values = {
+            **row._mapping,
+            "state": "EXPIRED",
+            "digest": None,
+            "requested_at": format_stored_time(now - timedelta(hours=1)),
+        }
+        connection.execute(
+            insert(tables.change), [{**values, "id": f"chg-{number:012x}"} for number in range(count)]
+        )
+
+
 def test_only_the_alert_of_a_service_token_lets_the_requester_approve(installation, repo_root):
     installation.post_alert("api", installation.build_headers("ana"))
     installation.post_alert("api", installation.create_token(ANA, "person"))
@@ -192,6 +214,8 @@ def test_the_page_offers_the_approval_only_under_the_rule_and_then_the_review(in
     assert installation.submit_form(change, "decisions", **decision).status_code == 303
     installation.wait_for_state(change["id"], "SUCCEEDED")
     assert "Another approver reviews this" in installation.read_page(change)
+    assert change["id"] in installation.approvals_client.get("/changes").text.partition(UNREVIEWED_TITLE)[2]
+    add_later_changes(installation.chat.runtime.store, change["id"], MAX_LISTED_CHANGES)
     assert change["id"] in installation.approvals_client.get("/changes").text.partition(UNREVIEWED_TITLE)[2]
 
     installation.sign_in("bo")
