@@ -11,12 +11,14 @@ from contextlib import contextmanager
 
 import yaml
 
+from evals.lab.charts import run_helm
 from evals.lab.cluster import Cluster, report
 from evals.lab.programs import uninterrupted
-from evals.lab.scenarios import App, Command, Condition, Edit, LabError, Scenario, Step
+from evals.lab.scenarios import App, Command, Condition, Edit, HelmCommand, LabError, Scenario, Step
 
 _VISITORS_JOB = "visitors"
 _WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet")
+_API_SERVICE_PART = "apiservice"
 _LABEL = "lab.example.com/batch"
 
 
@@ -25,6 +27,8 @@ def deployed(cluster: Cluster, app: App, scenarios: Sequence[Scenario]) -> Itera
     """Run the scenarios and the shared namespace, healthy and with visitors, for the length of the block."""
     if any(scenario.gitops for scenario in scenarios):
         raise LabError("Argo CD deploys some of these scenarios: run them with lab-repairs")
+    if any(scenario.helm for scenario in scenarios):
+        raise LabError("Helm installs some of these scenarios: run them with lab-repairs")
     with deploy_scenarios(cluster, app, scenarios) as running_scenarios:
         start_visitors(cluster, app, scenarios)
         run_routine(cluster, app, running_scenarios)
@@ -33,7 +37,7 @@ def deployed(cluster: Cluster, app: App, scenarios: Sequence[Scenario]) -> Itera
 
 @contextmanager
 def deploy_scenarios(cluster: Cluster, app: App, scenarios: Sequence[Scenario]) -> Iterator[list[Scenario]]:
-    """Create the namespaces and all that is not in Git. Yield the scenarios, with the shared one."""
+    """Create the namespaces and all that is not in Git or a chart. Yield the scenarios, with the shared one."""
     everything = {each.name: each for each in (app.scenarios[app.spec.shared], *scenarios) if each.parts}
     neighbours = dict.fromkeys(name for scenario in scenarios for name in scenario.neighbours)
     names, batch = [*everything, *neighbours, app.spec.visitors.namespace], secrets.token_hex(4)
@@ -47,11 +51,14 @@ def deploy_scenarios(cluster: Cluster, app: App, scenarios: Sequence[Scenario]) 
     try:
         cluster.kubectl("create", "-f", "-", stdin=yaml.safe_dump_all(namespaces))
         for stage in app.spec.stages:
-            _deploy_stage(cluster, app, list(everything.values()), stage)
+            _deploy_stage(cluster, app, list(everything.values()), stage, batch)
         yield list(everything.values())
     finally:
         with uninterrupted():
             report("deleting the namespaces")
+            if any(_API_SERVICE_PART in scenario.parts for scenario in scenarios):
+                # An APIService whose pod is gone blocks the deletion of every namespace.
+                cluster.kubectl("delete", "apiservice", "-l", f"{_LABEL}={batch}")
             cluster.kubectl("delete", "namespace", "-l", f"{_LABEL}={batch}", "--timeout=600s")
 
 
@@ -83,13 +90,18 @@ def try_faults(cluster: Cluster, scenarios: Sequence[Scenario], seconds: float) 
     return failures
 
 
-def _deploy_stage(cluster: Cluster, app: App, scenarios: Sequence[Scenario], parts: Sequence[str]) -> None:
+def _deploy_stage(
+    cluster: Cluster, app: App, scenarios: Sequence[Scenario], parts: Sequence[str], batch: str
+) -> None:
     namespaces = [scenario.name for scenario in scenarios]
     objects, workloads = [], []
     for scenario in scenarios:
-        for part in (part for part in scenario.parts if part in parts and part not in scenario.git_parts):
+        managed_parts = [*scenario.git_parts, *scenario.chart_parts]
+        for part in (part for part in scenario.parts if part in parts and part not in managed_parts):
             for resource in yaml.load_all(app.manifest(scenario, part, namespaces), yaml.CSafeLoader):
-                if resource["metadata"].get("namespace") not in scenario.neighbours:
+                if part == _API_SERVICE_PART:
+                    resource["metadata"]["labels"] = {_LABEL: batch}
+                elif resource["metadata"].get("namespace") not in scenario.neighbours:
                     resource["metadata"]["namespace"] = scenario.name
                 objects.append(resource)
                 if resource["kind"] in _WORKLOADS and part not in app.spec.unready_parts:
@@ -156,7 +168,10 @@ def _run_until_wait(cluster: Cluster, scenario: Scenario, steps: Sequence[Step])
     return ()
 
 
-def _run_step(cluster: Cluster, scenario: Scenario, step: Command | Edit) -> None:
+def _run_step(cluster: Cluster, scenario: Scenario, step: Command | HelmCommand | Edit) -> None:
+    if isinstance(step, HelmCommand):
+        run_helm(cluster, scenario.name, *shlex.split(step.helm))
+        return
     if isinstance(step, Command):
         patch = [] if step.patch is None else ["--patch", json.dumps(step.patch)]
         cluster.kubectl("-n", scenario.name, *shlex.split(step.kubectl), *patch, cwd=scenario.folder)

@@ -39,6 +39,12 @@ class Command(StrictModel):
     patch: JsonValue = None
 
 
+class HelmCommand(StrictModel):
+    """A step of a fix: Helm's arguments, run in the scenario's namespace."""
+
+    helm: str
+
+
 class Edit(StrictModel):
     """A step of a fault: replace text in an object, as `kubectl edit` would."""
 
@@ -73,6 +79,13 @@ class Commit(StrictModel):
     edits: tuple[SourceEdit, ...] = Field(min_length=1)
 
 
+class Upgrade(StrictModel):
+    """A `helm upgrade`: values that override the chart's, and edits that make a new version of the chart."""
+
+    values: Mapping[str, JsonValue] = Field(default_factory=dict)
+    edits: tuple[SourceEdit, ...] = ()
+
+
 class DecidingFact(StrictModel):
     """The observation that separates the cause from its look-alikes. A text that states it matches all patterns.
 
@@ -96,7 +109,7 @@ class DecidingFact(StrictModel):
         ]
 
 
-Step = Command | Edit | Condition
+Step = Command | HelmCommand | Edit | Condition
 
 
 class Scenario(StrictModel):
@@ -128,6 +141,10 @@ class Scenario(StrictModel):
     gitops: bool = False
     routine_commit: Commit | None = None
     fault_commit: Commit | None = None
+    helm: bool = False
+    helm_values: Mapping[str, JsonValue] = Field(default_factory=dict)
+    fault_upgrade: Upgrade | None = None
+    alert: bool = False
     undoable: bool = False
     recovered: tuple[Condition, ...] = ()
     reference_fix: tuple[Step, ...] = ()
@@ -139,9 +156,20 @@ class Scenario(StrictModel):
         """The manifests that Argo CD deploys. `access` holds a Secret, and stays out of Git."""
         return [part for part in self.parts if self.gitops and part != "access"]
 
+    @property
+    def chart_parts(self) -> list[str]:
+        """The manifests that Helm installs. `access` holds a Secret, and stays out of the chart."""
+        return [part for part in self.parts if self.helm and part != "access"]
+
     @model_validator(mode="after")
     def _complete(self) -> Scenario:
-        has_fault = bool(self.fault or self.fault_commit)
+        has_fault = bool(self.fault or self.fault_commit or self.fault_upgrade)
+        if self.helm and self.gitops:
+            raise ValueError("choose helm or gitops")
+        if not self.helm and (self.helm_values or self.fault_upgrade):
+            raise ValueError("helm_values and fault_upgrade need helm: true")
+        if self.alert and (self.helm or self.gitops):
+            raise ValueError("an alert's fault must be repeatable: leave out helm and gitops")
         if not self.gitops and (self.routine_commit or self.fault_commit or self.reference_commit):
             raise ValueError("a commit needs gitops: true")
         if self.recovered and not (self.reference_fix or self.reference_commit):

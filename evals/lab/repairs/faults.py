@@ -1,4 +1,4 @@
-"""Deploys, breaks and mends scenarios, directly or through Gitea and Argo CD. Interlock has no part in this."""
+"""Deploys, breaks and mends scenarios, directly, with Helm or through Gitea and Argo CD. Interlock has no part in this."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
+from evals.lab.charts import create_harmless_upgrade, install_chart, upgrade_chart
 from evals.lab.cluster import Cluster
 from evals.lab.deploy import deploy_scenarios, run_routine, run_steps, start_visitors, try_faults
 from evals.lab.gitops import GitOps, open_gitops
@@ -33,6 +34,8 @@ class RepairLab:
         run_routine(self.cluster, self.app, [self.app.scenarios[self.app.spec.shared], *self.scenarios])
         for scenario in self.scenarios:
             self._deploy_commit(scenario, scenario.fault_commit)
+            if scenario.fault_upgrade:
+                upgrade_chart(self.cluster, self.app, scenario, scenario.fault_upgrade)
         return try_faults(self.cluster, self.scenarios, self.app.spec.faulty_seconds)
 
     def apply_reference_fix(self, scenario: Scenario) -> None:
@@ -45,6 +48,10 @@ class RepairLab:
         with self._merge_lock:
             self.gitops.merge(number)
             self.gitops.sync(scenario.name)
+
+    def upgrade_release(self, scenario: Scenario) -> None:
+        """Run a plain `helm upgrade` to the healthy chart with a new harmless value. Raise LabError if Helm fails."""
+        upgrade_chart(self.cluster, self.app, scenario, create_harmless_upgrade())
 
     def _deploy_commit(self, scenario: Scenario, commit: Commit | None) -> None:
         if commit is None:
@@ -77,12 +84,15 @@ def open_repair_lab(cluster: Cluster, app: App, scenarios: Sequence[Scenario]) -
     """Run the scenarios, healthy and with visitors, for the length of the block."""
     with deploy_scenarios(cluster, app, scenarios), open_gitops(cluster, REPOSITORY) as gitops:
         for scenario in scenarios:
+            if scenario.helm:
+                install_chart(cluster, app, scenario)
             if scenario.gitops:
                 name = scenario.name
                 gitops.commit(render_git_files(app, scenario), f"Add {scenario.service}")
                 gitops.add_application(name, name, name, self_heal=True, create_namespace=False)
                 gitops.sync(name)
-        for namespace in gitops.applications.values():
+        helm_namespaces = [scenario.name for scenario in scenarios if scenario.helm]
+        for namespace in (*gitops.applications.values(), *helm_namespaces):
             service = app.scenarios[namespace].service
             workloads = ["gateway", f"{service}-api", f"{service}-scoring"]
             cluster.kubectl("-n", namespace, "rollout", "status", "--timeout=900s", "deployment", *workloads)

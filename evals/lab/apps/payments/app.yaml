@@ -14,6 +14,7 @@ stages:
 - [access, legacy, postgres, redis, rabbitmq, jaeger, prometheus, issuer]
 - [pgbouncer, standby, acquirer, webhooks, scoring, worker]
 - [api, gateway, extras]
+- [apiservice, autoscaler]
 unready_parts: [legacy]
 visitors:
   part: gateway
@@ -77,6 +78,7 @@ live_parts:
         for path, body in (('users/monitor', user), ('permissions/%2F/monitor', rights)):
             http.urlopen(http.Request('http://rabbitmq:15672/api/' + path, json.dumps(body).encode(), headers, method='PUT'))
         "
+  on-call: *repairs
   repairs-develop: {<<: *repairs, healthy_seconds: 15, faulty_seconds: 45}
 # Noise and the old fault: they are the cause of nothing.
 false_statements: [deprecated, '/\.env', favicon, 'rates\.csv']
