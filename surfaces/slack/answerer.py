@@ -289,11 +289,11 @@ class Answerer:
     def _answer_in_thread(self, question: ThreadQuestion, person: SlackPerson) -> None:
         thread = self._get_or_start_thread(question)
         conversation = self._threads.get_or_create_conversation(thread)
-        self._threads.record_speaker(conversation, person.ids)
         if question.asks_for_summary and (question.is_reply or self._can_bystanders_approve()):
             # In the thread's own conversation, everybody who wrote in the channel would become a requester and
             # could approve nothing. An incident's page would also show the summary outside the channel.
             conversation = generate_conversation_id()
+        self._threads.record_speaker(conversation, person.ids)
         turn = self._runtime.conversations.find_turn_by_delivery_key(question.key)
         progress = ThreadProgress(self._poster, thread, question.key, is_direct=question.via == "direct")
         progress.post_status_message()

@@ -30,8 +30,8 @@ _INLINE_BLOCK_TYPES = frozenset({"rich_text_section", "rich_text_preformatted", 
 class Piece(StrictModel):
     """One part of a message.
 
-    `source` labels the part, and `author` is a person's user id. `unread` says what was not read, or why. For
-    a file, `text` is the preview and `url` points to the full content.
+    `source` labels the part, and `author` is the user id of a person or a bot. `unread` says what was not read,
+    or why. For a file, `text` is the preview and `url` points to the full content.
     """
 
     source: str
@@ -84,9 +84,9 @@ def parse_message_time(ts: str) -> datetime:
 
 def extract_message_pieces(message: JsonView, source: str) -> list[Piece]:
     """Return all visible content of a message as pieces. `source` is the label for the message's own text."""
-    author = "" if is_posted_by_app(message) else message.get_text("user")
+    author = message.get_text("user")  # An app may post with a person's token.
     # Slack's editor sends a person's message twice: as text and as rich text.
-    is_typed_by_person = bool(author and message.get_text("text"))
+    is_typed_by_person = bool(author and message.get_text("text")) and not is_posted_by_app(message)
     blocks = [
         block
         for block in message.get_children("blocks")

@@ -110,22 +110,10 @@ class SlackPeople:
     def resolve_ids_by_user(self, users: Collection[str]) -> dict[str, tuple[str, ...]]:
         """Return all ids of each user, whether or not the user is allowed.
 
-        Users for whom Slack returns no account are omitted.
+        A bot has none, because it is no requester. Users for whom Slack returns no account are omitted.
         """
-        return {
-            user: tuple(
-                dict.fromkeys(
-                    filter(
-                        None,
-                        [
-                            self._resolve_canonical_id_and_groups(account)[0],
-                            self._format_slack_alias(account),
-                        ],
-                    )
-                )
-            )
-            for user, account in self.accounts.get_accounts(users).items()
-        }
+        accounts = self.accounts.get_accounts(users)
+        return {user: self._list_person_ids(account) for user, account in accounts.items()}
 
     def resolve_known_principals(self, users: Collection[str]) -> dict[str, Principal]:
         """Return the principal of each user who has a known identity.
@@ -165,6 +153,13 @@ class SlackPeople:
                 Principal(canonical_id or self._format_slack_alias(account), groups=groups, surface=SURFACE)
             )
         return readers
+
+    def _list_person_ids(self, account: JsonView) -> tuple[str, ...]:
+        if account.get_bool("is_bot"):
+            return ()
+        canonical_id, _ = self._resolve_canonical_id_and_groups(account)
+        alias = self._format_slack_alias(account)
+        return tuple(dict.fromkeys([canonical_id or alias, alias]))
 
     def _resolve_canonical_id_and_groups(self, account: JsonView) -> tuple[str, tuple[str, ...]]:
         """Return the canonical id and the groups of a member.

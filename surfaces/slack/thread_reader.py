@@ -92,11 +92,15 @@ class ThreadReader:
                 )
             else:
                 quote = Quote(origin, piece.source, piece.text, piece.unread)
-            quotes.append(replace(quote, byline=self._format_byline(piece, question_ts)))
+            is_by_person = bool(ids_by_author.get(piece.author))
+            byline = self._format_byline(piece, question_ts, is_by_person=is_by_person)
+            quotes.append(replace(quote, byline=byline))
         return ThreadContext(tuple(quotes), tuple(ids_by_author.values()))
 
-    def _format_byline(self, piece: Piece, question_ts: str) -> str:
-        author = self._people.get_display_name(piece.author) if piece.author else piece.app_name
+    def _format_byline(self, piece: Piece, question_ts: str, *, is_by_person: bool) -> str:
+        author = piece.app_name
+        if is_by_person or (piece.author and not author):
+            author = self._people.get_display_name(piece.author)
         parts = [f"by {author}"] if author else []
         if piece.ts:
             written_at = parse_message_time(piece.ts)
@@ -166,15 +170,18 @@ class ThreadReader:
         self, replies: Sequence[JsonView], requester_ids: Collection[str]
     ) -> list[JsonView]:
         """Keep the replies of apps and of requesters. A reply goes whole, with its files and forwarded messages."""
-        users = {reply.get_text("user") for reply in replies if not is_posted_by_app(reply)}
+        users = {reply.get_text("user") for reply in replies}
         ids_by_user = self._people.resolve_ids_by_user(users - {""})
         requesting_users = {
             user for user, ids in ids_by_user.items() if not set(ids).isdisjoint(requester_ids)
         }
+        # An app's post has no user, or a bot. With a person's token, it is that person's.
+        app_users = {"", *(user for user, ids in ids_by_user.items() if not ids)}
         return [
             reply
             for reply in replies
-            if is_posted_by_app(reply) or reply.get_text("user") in requesting_users
+            if reply.get_text("user") in requesting_users
+            or (is_posted_by_app(reply) and reply.get_text("user") in app_users)
         ]
 
     def _download_file_as_quote(self, origin: Origin, file: Piece, *, is_within_file_limit: bool) -> Quote:

@@ -80,6 +80,11 @@ def request_after_remark(served):
     forwarded_message = {"is_share": True, "is_msg_unfurl": True, "author_id": "UANA", "text": FORWARDED_TEXT}
     slack.say("UBO", "COPS", REMARK, thread=root, attachments=[forwarded_message])
     slack.say("UANA", "COPS", "it should say after", thread=root)
+    return request_in_thread(served, root)
+
+
+def request_in_thread(served, root):
+    slack = served.slack
     slack.say("UANA", "COPS", "<@U0BOT> set the note of web", thread=root)
     slack.until(lambda: any("PROPOSED:" in message["text"] for message in slack.thread("COPS", root)), 60)
     served.settled()
@@ -94,6 +99,24 @@ def test_a_remark_is_kept_from_the_model_and_its_author_can_still_approve(serve_
     assert "Not read: 1 message (by people who did not ask me" in thread_text
     assert "Can still approve: Bo" in thread_text
     assert "Too few" not in thread_text
+
+
+def test_a_summary_and_a_reply_through_an_app_leave_a_person_a_bystander(serve_team, prompts):
+    with serve_team(bystanders_may_approve=True) as served:
+        slack = served.slack
+        slack.add_user("UPAGER", is_bot=True)
+        root = slack.say("UANA", "COPS", "the note of web is wrong")
+        slack.say("UBO", "COPS", "<@U0BOT> catch me up", thread=root)
+        slack.until(lambda: prompts, 60)
+        served.settled()
+        prompts.clear()
+        slack.say("UBO", "COPS", REMARK, thread=root, bot_id="B0CLIENT")
+        slack.say("UPAGER", "COPS", "the page was acknowledged", thread=root, bot_id="B0PAGER")
+        thread_text = request_in_thread(served, root)
+    assert "the page was acknowledged" in prompts[0]
+    assert "purple" not in "".join(prompts)
+    assert "Can still approve: Bo" in thread_text
+    assert "UPAGER" not in thread_text
 
 
 def test_without_the_switch_a_remark_makes_a_requester_and_the_thread_is_told(serve_team, prompts):
