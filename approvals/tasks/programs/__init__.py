@@ -1,6 +1,6 @@
 """The programs of the shipped tasks. They run only inside a task's Job; no service of Interlock imports them.
 
-Each checks its target again, makes one change, and prints what it did. They import nothing else of Interlock.
+Each checks its target again, makes one change, and prints what it did. Of Interlock, they import only `core.process`.
 """
 
 from __future__ import annotations

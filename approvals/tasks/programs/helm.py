@@ -9,15 +9,14 @@ from __future__ import annotations
 
 import os
 import ssl
-import subprocess  # noqa: TID251 - this program runs in a Job, outside Interlock's services
-from collections.abc import Sequence
 from pathlib import Path
 
-import httpx  # noqa: TID251 - as above
+import httpx  # noqa: TID251 - this program runs in a Job, outside Interlock's services
 
 from interlock.approvals.tasks.programs import TaskFailed, format_undo_line, get_parameter
 from interlock.approvals.tasks.programs.helm_dry_run import list_refused_writes
 from interlock.approvals.tasks.programs.helm_revisions import Revision, choose_target_revision, read_revisions
+from interlock.core.process.run import run
 
 _ACCOUNT_FOLDER = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 _HELM_TIMEOUT_SECONDS = 180
@@ -46,7 +45,6 @@ def _roll_back_release(account_folder: Path) -> str:
         port=int(os.environ["KUBERNETES_SERVICE_PORT"]),
     )
     helm_environment = {
-        "PATH": os.environ["PATH"],
         "HOME": os.environ["HOME"],
         "HELM_KUBEAPISERVER": str(server_url),
         "HELM_KUBECAFILE": str(ca_file),
@@ -71,9 +69,10 @@ def _roll_back_release(account_folder: Path) -> str:
         _require_possible_rollback(client, namespace, current, target)
         if read_revisions(client, namespace, release)[-1] != current:
             raise TaskFailed(f"{release} changed during the checks, so nothing was changed")
-        exit_code = _run_helm(_build_helm_arguments(release, current, target), helm_environment)
+        command = ["helm", *_build_helm_arguments(release, current, target)]
+        helm_result = run(command, environment=helm_environment, seconds=_HELM_TIMEOUT_SECONDS)
         newest = read_revisions(client, namespace, release)[-1]
-    if exit_code:
+    if helm_result.code:
         raise TaskFailed(_describe_helm_failure(release, current, newest))
     lines = [
         f"rolled {release} back from revision {current.number} to {target.number}, as the new revision {newest.number}",
@@ -104,17 +103,6 @@ def _build_helm_arguments(release: str, current: Revision, target: Revision) -> 
         # A direct edit takes its fields from Helm, which would otherwise stop at that object.
         return [*arguments, "--server-side=true", "--force-conflicts"]
     return [*arguments, "--server-side=false"]
-
-
-def _run_helm(arguments: Sequence[str], environment: dict[str, str]) -> int:
-    process = subprocess.run(  # noqa: S603 - a fixed program, and arguments that were checked
-        ["helm", *arguments],  # noqa: S607 - the image's own PATH
-        env=environment,
-        capture_output=True,
-        timeout=_HELM_TIMEOUT_SECONDS,
-        check=False,
-    )
-    return process.returncode
 
 
 def _describe_helm_failure(release: str, before: Revision, after: Revision) -> str:
