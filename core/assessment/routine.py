@@ -2,8 +2,8 @@
 
 Threat: a harmful change passes as routine, and so gets fewer approvers.
 
-Mechanism: every changed field must be a bound that grows, or have the value of one earlier version. Callers take
-those versions from the cluster, never from the request.
+Mechanism: every changed field must be a bound that grows, or the write must restore one earlier version in full.
+Callers take those versions from the cluster, never from the request.
 
 Guarantee: a change is not routine if a finding is a harm, or says that it loses data, grants a right or exposes
 something.
@@ -20,6 +20,7 @@ from interlock.core.assessment.model import ChangeFinding, ChangeRule
 from interlock.core.clusters.object_diff import FieldChange, Object, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.quantities import parse_quantity
+from interlock.core.clusters.revisions import CHANGE_CAUSE_ANNOTATION, RESTARTED_AT_ANNOTATION
 
 MAX_GROWTH_FACTOR = 4
 MAX_VERSION_AGE = timedelta(days=7)
@@ -34,6 +35,12 @@ _EXCLUDING_RULES: tuple[ChangeRule, ...] = (
 """Even a note of these rules makes a change more than routine."""
 _ASSESSED_GROUPS = ("", "apps", "autoscaling", "batch", "networking.k8s.io", "policy")
 """Of other kinds, the checks cannot tell whether a field grants or exposes something."""
+_INCIDENTAL_PATHS = (
+    ("metadata", "annotations", CHANGE_CAUSE_ANNOTATION),
+    ("metadata", "finalizers"),
+    ("spec", "replicas"),
+    ("spec", "template", "metadata", "annotations", RESTARTED_AT_ANNOTATION),
+)
 
 
 @dataclass(frozen=True)
@@ -43,6 +50,19 @@ class EarlierVersion:
     content: Object
     used_at: datetime
     source: str
+    lacks_defaults: bool = False
+    """Whether it is a manifest, without the fields that the server adds."""
+
+
+def is_incidental_field(path: tuple[str, ...]) -> bool:
+    """Return whether a field moves in normal operation, without changing what the object or its pods do."""
+    return any(path[: len(prefix)] == prefix for prefix in _INCIDENTAL_PATHS)
+
+
+def is_reached_from_outside(service: KubeObject) -> bool:
+    """Return whether a Service is anything other than a plain `ClusterIP`."""
+    is_inside = service.get_text("spec", "type") in ("", "ClusterIP")
+    return not is_inside or bool(service.get_string_list("spec", "externalIPs"))
 
 
 def has_excluding_finding(findings: Iterable[ChangeFinding]) -> bool:
@@ -63,16 +83,18 @@ def list_routine_reasons(
         return reasons
     if _can_expose_without_finding(KubeObject(after)):
         return []
+    grown_paths = {change.path for change in changes if _is_bounded_growth(change)}
     for version in earlier_versions:
-        if now - version.used_at <= MAX_VERSION_AGE and _is_return(other_changes, before, version.content):
+        if now - version.used_at > MAX_VERSION_AGE or not _is_return(other_changes, before, version.content):
+            continue
+        if _collect_unrestored_paths(after, version) <= grown_paths:
             return [*reasons, f"it restores values of the last {MAX_VERSION_AGE.days} days, {version.source}"]
     return []
 
 
 def _can_expose_without_finding(subject: KubeObject) -> bool:
     if subject.kind == "Service":  # Any other port or target is then reached from outside the cluster.
-        is_inside = subject.get_text("spec", "type") in ("", "ClusterIP")
-        return not is_inside or bool(subject.get_string_list("spec", "externalIPs"))
+        return is_reached_from_outside(subject)
     return subject.get_text("apiVersion").rpartition("/")[0] not in _ASSESSED_GROUPS
 
 
@@ -89,3 +111,19 @@ def _is_return(changes: Sequence[FieldChange], before: Object, earlier_content: 
     changes_back = diff_objects(before, earlier_content).changes
     shapes_back = {shape for change in changes_back for shape in change.shapes}
     return all(change in changes_back and shapes_back.issuperset(change.shapes) for change in changes)
+
+
+def _collect_unrestored_paths(after: Object, version: EarlierVersion) -> set[tuple[str, ...]]:
+    """Return the fields in which the written object would still differ from the earlier version."""
+    changes = diff_objects(after, version.content).changes
+    if version.lacks_defaults:
+        changes = tuple(change for change in changes if not _may_come_from_server(change))
+    return {change.path for change in changes if not is_incidental_field(change.path)}
+
+
+def _may_come_from_server(change: FieldChange) -> bool:
+    """Return whether the manifest omits the field, or only spells its quantity differently."""
+    if change.after in (None, {}, []):
+        return True
+    amount = parse_quantity(change.after)
+    return amount is not None and amount == parse_quantity(change.before)

@@ -122,7 +122,7 @@ def find_change_writers(kube_object: KubeObject, old: Content, new: Content) -> 
     """
     writers = [
         entry
-        for entry in _iter_content_entries(kube_object)
+        for entry in iter_content_entries(kube_object)
         if _has_changed_field(entry.get_child("fieldsV1").raw, old, new)
     ]
     return sorted(writers, key=lambda entry: entry.get_text("time"), reverse=True)
@@ -130,11 +130,12 @@ def find_change_writers(kube_object: KubeObject, old: Content, new: Content) -> 
 
 def find_newest_write(kube_object: KubeObject) -> JsonView:
     """Return the newest `managedFields` entry that is not about the status. The view is empty if none has a time."""
-    timed_entries = (entry for entry in _iter_content_entries(kube_object) if entry.get_time("time"))
+    timed_entries = (entry for entry in iter_content_entries(kube_object) if entry.get_time("time"))
     return max(timed_entries, key=lambda entry: entry.get_text("time"), default=JsonView({}))
 
 
-def _iter_content_entries(kube_object: KubeObject) -> Iterator[JsonView]:
+def iter_content_entries(kube_object: KubeObject) -> Iterator[JsonView]:
+    """Yield the `managedFields` entries that are not about the status."""
     for entry in kube_object.get_children("metadata", "managedFields"):
         if entry.get_text("subresource") != "status" and "f:status" not in entry.get_child("fieldsV1").raw:
             yield entry
@@ -148,12 +149,12 @@ def _has_changed_field(owned_fields: Mapping[str, JsonValue], old: JsonValue, ne
         return True
     return any(
         isinstance(child_fields, dict)
-        and _has_changed_field(child_fields, _select_child(old, key), _select_child(new, key))
+        and _has_changed_field(child_fields, select_owned_child(old, key), select_owned_child(new, key))
         for key, child_fields in owned_fields.items()
     )
 
 
-def _select_child(parent: JsonValue, key: str) -> JsonValue:
+def select_owned_child(parent: JsonValue, key: str) -> JsonValue:
     """Return the child that a `fieldsV1` key names: a field (`f:`), a list entry (`k:`) or a set member (`v:`)."""
     prefix, _, selector = key.partition(":")
     if prefix == "f" and isinstance(parent, dict):

@@ -12,6 +12,7 @@ from interlock.approvals.client import ChangeClient
 from interlock.approvals.clusters.connector import ClusterConnection
 from interlock.approvals.framework.field_ownership import LAST_APPLIED_ANNOTATION
 from interlock.core.clusters.discovery import ResourceType
+from interlock.core.clusters.revisions import RESTARTED_AT_ANNOTATION
 from interlock.core.errors import Forbidden
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.store import open_store
@@ -85,14 +86,31 @@ def format_time_ago(**age):
     return f"{START - timedelta(**age):%Y-%m-%dT%H:%M:%SZ}"
 
 
-def record_apply(gate, kind, applied_fields, *, manager="kubectl-patch", days=0):
+def record_apply(
+    gate, kind, applied_fields, *, manager="kubectl-patch", days=0, owned_fields=None, apply_days=30
+):
     """Say that the fields were applied, and that the manager overwrote them later."""
     metadata = gate.shop.get_object(kind)["metadata"]
     metadata["annotations"][LAST_APPLIED_ANNOTATION] = json.dumps(applied_fields)
-    owned_fields = {f"f:{section}": {} for section in applied_fields}
+    owned_fields = owned_fields or {"f:spec": {f"f:{name}": {} for name in applied_fields["spec"]}}
+    record_field = {"f:metadata": {"f:annotations": {f"f:{LAST_APPLIED_ANNOTATION}": {}}}}
     metadata["managedFields"] = [
-        {"manager": manager, "time": format_time_ago(days=days), "fieldsV1": owned_fields}
+        {
+            "manager": "kubectl-client-side-apply",
+            "time": format_time_ago(days=apply_days),
+            "fieldsV1": record_field,
+        },
+        {"manager": manager, "time": format_time_ago(days=days), "fieldsV1": owned_fields},
     ]
+
+
+def record_old_pool(gate, *, days=1, image="app:2"):
+    old_revision = gate.board.objects["replicasets.apps", "shop", "web-1"]
+    container = old_revision["spec"]["template"]["spec"]["containers"][0]
+    container["env"][0]["value"] = "9"
+    container["image"] = image
+    new_revision = gate.board.objects["replicasets.apps", "shop", "web-2"]
+    new_revision["metadata"]["creationTimestamp"] = format_time_ago(days=days)
 
 
 def get_quorum(change):
@@ -164,6 +182,16 @@ def test_an_applied_port_counts_if_somebody_else_overwrote_it_recently(gate, ove
     )
 
 
+def test_an_applied_port_counts_while_the_apply_still_owns_its_number(gate):
+    port_key = 'k:{"port":80}'
+    record_apply(
+        gate, "Service", OLD_PORTS, owned_fields={"f:spec": {"f:ports": {port_key: {"f:targetPort": {}}}}}
+    )
+    apply_entry = gate.shop.get_object("Service")["metadata"]["managedFields"][0]
+    apply_entry["fieldsV1"]["f:spec"] = {"f:ports": {".": {}, port_key: {".": {}, "f:port": {}}}}
+    assert get_quorum(gate.request_patch("Service", OLD_PORTS)) == 1
+
+
 def test_a_return_does_not_count_while_its_neighbours_cannot_be_read(gate):
     record_apply(gate, "Service", OLD_PORTS)
     gate.board = gate.shop.cluster = BoardWithoutDeployments(
@@ -211,6 +239,8 @@ def test_a_cron_jobs_variable_counts_if_its_own_job_completed_with_it(gate, stat
     cron_job = gate.shop.get_object("CronJob")
     job_spec = deepcopy(cron_job["spec"]["jobTemplate"]["spec"])
     job_spec["template"]["spec"]["containers"][0]["env"][0]["value"] = "9"
+    job_spec |= {"backoffLimit": 6, "completions": 1, "suspend": False}
+    job_spec["template"]["metadata"]["labels"]["job-name"] = "web"
     owners = [{"kind": "CronJob", "name": "web", "uid": cron_job["metadata"]["uid"] if is_owned else "other"}]
     gate.shop.add_object("Job", metadata={"ownerReferences": owners}, spec=job_spec, status=status)
     assert get_quorum(gate.request_patch("CronJob", {"spec": {"jobTemplate": OLD_POOL}})) == quorum
@@ -218,11 +248,50 @@ def test_a_cron_jobs_variable_counts_if_its_own_job_completed_with_it(gate, stat
 
 @pytest.mark.parametrize(("days", "quorum"), [(1, 1), (8, 2)])
 def test_a_workloads_variable_counts_if_a_recently_replaced_revision_has_it(gate, days, quorum):
-    old_revision = gate.board.objects["replicasets.apps", "shop", "web-1"]
-    old_revision["spec"]["template"]["spec"]["containers"][0]["env"][0]["value"] = "9"
-    new_revision = gate.board.objects["replicasets.apps", "shop", "web-2"]
-    new_revision["metadata"]["creationTimestamp"] = format_time_ago(days=days)
+    record_old_pool(gate, days=days)
+    template = gate.shop.get_object("Deployment")["spec"]["template"]
+    template["metadata"]["annotations"] = {RESTARTED_AT_ANNOTATION: format_time_ago(hours=1)}
     assert get_quorum(gate.request_patch("Deployment", OLD_POOL)) == quorum
+
+
+def test_a_return_to_a_part_of_a_revision_needs_two(gate):
+    record_old_pool(gate, image="app:1")
+    assert get_quorum(gate.request_patch("Deployment", OLD_POOL)) == 2
+
+
+def test_a_revision_does_not_count_against_a_value_that_interlock_wrote(gate):
+    record_old_pool(gate)
+    entry = {"manager": "interlock", "fieldsV1": {"f:spec": {"f:template": {}}}}
+    gate.shop.get_object("Deployment")["metadata"]["managedFields"] = [entry]
+    assert get_quorum(gate.request_patch("Deployment", OLD_POOL)) == 2
+
+
+@pytest.mark.parametrize(
+    ("applied_data", "patched_keys", "written_data", "apply_days", "quorum"),
+    [
+        ({"A": "new", "B": "new"}, "C", {"C": None}, 30, 1),
+        ({"A": "new"}, "BC", {"C": None}, 1, 2),
+        ({"A": "new"}, "BC", {"B": None, "C": None}, 1, 2),
+        ({"A": "new", "B": "new", "D": "old"}, "C", {"C": None}, 1, 2),
+        ({"A": "new", "B": "new", "D": "old"}, "C", {"C": None, "D": "old"}, 30, 2),
+        ({"A": "new", "B": "old", "C": "old", "D": "old"}, "BC", {"B": "old", "C": "old", "D": "old"}, 1, 1),
+    ],
+    ids=[
+        "one key",
+        "a key remains",
+        "two keys, one time",
+        "a key is missing",
+        "an old removal",
+        "a recent apply",
+    ],
+)
+def test_an_applied_manifest_counts_only_if_it_is_restored_whole_and_its_time_is_sure(
+    gate, applied_data, patched_keys, written_data, apply_days, quorum
+):
+    gate.shop.get_object("ConfigMap")["data"] = dict.fromkeys("ABC", "new")
+    owned_fields = {"f:data": {f"f:{key}": {} for key in patched_keys}}
+    record_apply(gate, "ConfigMap", {"data": applied_data}, owned_fields=owned_fields, apply_days=apply_days)
+    assert get_quorum(gate.request_patch("ConfigMap", {"data": written_data})) == quorum
 
 
 def test_a_version_of_the_recorded_history_is_no_evidence(gate):
