@@ -10,6 +10,7 @@ from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.field_merge import Document
+from interlock.approvals.framework.label_grants import list_policy_peers
 from interlock.approvals.framework.model import (
     ActionArgs,
     Name,
@@ -123,7 +124,7 @@ class _SetMetadataAction(EditPreset[MetadataArgs]):
 
 
 class SetLabels(_SetMetadataAction):
-    """Set or remove labels. A pod label that a selector uses is refused."""
+    """Set or remove labels. A pod label that a selector in its namespace uses is refused."""
 
     name = "label"
     title = "Label an object"
@@ -164,16 +165,21 @@ def _require_labels_unused_by_selectors(
         except NotServed:
             continue
         for selecting_object in selecting_objects:
-            conflicting_keys = label_keys & (
-                _get_service_selector_keys(selecting_object)
-                | list_selector_label_keys(selecting_object.get_child("spec", "selector"))
-                | list_selector_label_keys(selecting_object.get_child("spec", "podSelector"))
-            )
+            conflicting_keys = label_keys & _collect_selector_keys(selecting_object)
             if conflicting_keys:
                 raise BadInput(
                     f"{selecting_object} selects pods by {', '.join(sorted(conflicting_keys))}",
                     hint="use another key",
                 )
+
+
+def _collect_selector_keys(selecting_object: KubeObject) -> set[str]:
+    selectors = [
+        selecting_object.get_child("spec", "selector"),
+        selecting_object.get_child("spec", "podSelector"),
+        *(peer.get_child("podSelector") for peer in list_policy_peers(selecting_object)),
+    ]
+    return _get_service_selector_keys(selecting_object).union(*map(list_selector_label_keys, selectors))
 
 
 def _get_service_selector_keys(selecting_object: KubeObject) -> set[str]:

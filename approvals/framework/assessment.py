@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext
+from interlock.approvals.framework.label_grants import iter_label_grants
 from interlock.approvals.framework.model import Assessment, ObjectVersions
 from interlock.core.assessment.cluster import ClusterChange
 from interlock.core.assessment.live_objects import LiveObjects, Objects
@@ -58,6 +59,8 @@ def assess_written_objects(
             finding.model_copy(update={"level": "note"}) if finding.identity in former_identities else finding
             for finding in findings
         )
+    label_grants = [finding for pair in versions for finding in iter_label_grants(pair, neighbours)]
+    findings = sort_findings((*findings, *label_grants))
     warnings = tuple(f"not checked: {gap}" for gap in dict.fromkeys(neighbours.iter_gaps()))
     return WriteFindings(findings, warnings, has_unread_neighbours=neighbours.has_unread_lists)
 

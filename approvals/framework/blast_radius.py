@@ -14,6 +14,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.relations import Dependant
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.errors import NotServed
+from interlock.core.text.wording import format_name_list
 
 
 @dataclass(frozen=True)
@@ -61,8 +62,21 @@ def build_blast_radius(
         replicas_left,
         _find_matching_disruption_budgets(context, pods),
         tuple(context.relations.list_dependants(cluster_name, subject)),
-        notes,
+        (*_describe_empty_dir_loss(pods), *notes),
     )
+
+
+def _describe_empty_dir_loss(pods: Sequence[KubeObject]) -> tuple[str, ...]:
+    """Name the emptyDir volumes on disk. No mount path proves that one is only scratch space."""
+    volume_names = {
+        volume.get_text("name")
+        for pod in pods
+        for volume in pod.get_children("spec", "volumes")
+        if volume.get_value("emptyDir") is not None and not volume.get_text("emptyDir", "medium")
+    }
+    if not volume_names:
+        return ()
+    return (f"a pod that ends loses the files in its emptyDir: {format_name_list(sorted(volume_names))}",)
 
 
 def is_pod_ready(pod: KubeObject) -> bool:

@@ -13,13 +13,14 @@ from datetime import datetime
 from sqlalchemy import Connection
 
 from interlock.approvals.clusters.connector import ClusterConnector
-from interlock.approvals.framework.model import Preview
+from interlock.approvals.framework.model import ObjectVersions, Preview
 from interlock.approvals.policy.checks import ProposalInvalid, get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import EffectivePolicy, build_action_scope
 from interlock.approvals.state.decisions import Approver, Decision
 from interlock.approvals.state.night_approvals import list_alert_deliveries, list_night_approvals
 from interlock.approvals.state.proposal import Proposal
 from interlock.approvals.state.store import ChangeStore
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import PolicyDenied, Unauthenticated
 from interlock.core.policy.change_rules import Channel, NightRule
 from interlock.core.policy.night_rule import (
@@ -57,9 +58,15 @@ def judge_night_effect(preview: Preview) -> NightEffect:
         return "loses-data"
     if any(finding.rule in _RIGHT_GRANTING_RULES for finding in findings):
         return "grants-right"
-    if preview.assessment.has_gaps or not preview.versions:
+    if preview.assessment.has_gaps or not preview.versions or any(map(_relabels_pod, preview.versions)):
         return "has-gaps"
     return "harmless"
+
+
+def _relabels_pod(versions: ObjectVersions) -> bool:
+    """Service meshes and network plugins also grant access by a pod's labels, and their rules are not read."""
+    before, after = map(KubeObject, versions)
+    return after.kind == "Pod" and before.labels != after.labels
 
 
 def find_night_attempt(
