@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from email.message import Message
 from http.client import HTTPResponse, HTTPSConnection
 from pathlib import Path
+from typing import Any
 from urllib.error import HTTPError
 from urllib.parse import urlencode, urljoin, urlsplit
 from urllib.request import HTTPCookieProcessor, HTTPSHandler, ProxyHandler, Request, build_opener
@@ -61,6 +62,13 @@ class Client:
             response = error
         with response:
             return Response(response.url, response.status, response.headers, response.read().decode())
+
+    def get_json(self, url: str) -> dict[str, Any]:
+        """GET a JSON object."""
+        response = self.send(url)
+        if response.status != 200:
+            raise LabError(f"{url} answers {response.status}: {response.text[:300]}")
+        return dict(json.loads(response.text))
 
     def post(self, url: str, document: object, headers: Mapping[str, str] | None = None) -> Response:
         """POST JSON, as a page of the same origin does."""

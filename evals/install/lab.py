@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 import shutil
 import signal
 import socket
@@ -110,13 +111,8 @@ def open_lab(cache: Path | None, *, loads_image: bool = True) -> Iterator[Lab]:
     """Start the node, load the image and break the application; a `LabError` becomes the command's error."""
     app = load_app("shop")
     try:
-        helm = conda_program("helm", HELM)
         with open_cluster(app, ClusterOptions(cache=cache)) as cluster:
-            home = cluster.scratch / "home"
-            (home / "bin").mkdir(parents=True)
-            (home / "bin" / "helm").symlink_to(helm)
-            shutil.copytree(ROOT / "deploy", home / "deploy")
-            lab = Lab(app, cluster, cluster.kubeconfig.parents[1], home)
+            lab = create_home(app, cluster)
             if loads_image:
                 lab.load_image()
             with deployed(cluster, app, app.select([BROKEN])):
@@ -124,6 +120,25 @@ def open_lab(cache: Path | None, *, loads_image: bool = True) -> Iterator[Lab]:
                 yield lab
     except LabError as error:
         raise click.ClickException(str(error)) from None
+
+
+def create_home(app: App, cluster: Cluster) -> Lab:
+    """Make the user's folder, with Helm and the chart."""
+    home = cluster.scratch / "home"
+    (home / "bin").mkdir(parents=True)
+    (home / "bin" / "helm").symlink_to(conda_program("helm", HELM))
+    shutil.copytree(ROOT / "deploy", home / "deploy")
+    return Lab(app, cluster, cluster.kubeconfig.parents[1], home)
+
+
+def prepare_checkout(lab: Lab) -> None:
+    """Check out the last commit in the user's folder, and let the install script build and push with Buildah."""
+    lab.shell(
+        f"git init -q; git fetch -q --depth=1 {shlex.quote(str(ROOT))} HEAD; git reset -q --hard FETCH_HEAD"
+    )
+    registry_port = str(free_port())
+    lab.kit("forward.sh", "registry", registry_port)
+    lab.variables |= {"INSTALL_BUILDER": str(KIT / "buildah.sh"), "REGISTRY_PORT": registry_port}
 
 
 def conda_program(name: str, package: str) -> Path:

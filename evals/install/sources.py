@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import secrets
 import shutil
 import time
@@ -15,9 +16,13 @@ from evals.install.company import Company
 from evals.install.gitops import deploy_applications
 from evals.install.lab import BROKEN, NODE_IP, Lab, of_tests
 from evals.lab.gitops import GitOps, open_gitops
+from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 
 GIT_ORIGIN = "https://git.example.com"
 TENANT = "payments"
+WRITE_TOKEN = DiscoveredForge(GIT_ORIGIN, "gitea", ()).token_variable.replace("_TOKEN", "_WRITE_TOKEN")
+READ_TOKEN = WRITE_TOKEN.replace("_WRITE_", "_READ_")
+"""The variables from which the install script takes the Git tokens."""
 
 
 @contextmanager
@@ -45,16 +50,22 @@ def open_stores(lab: Lab) -> Iterator[None]:
 @contextmanager
 def open_repository(company: Company) -> Iterator[GitOps]:
     """Yield a private repository with a runbook. Argo CD deploys it through the ingress, over TLS."""
-    lab = company.lab
-    with open_gitops(lab.cluster, "platform", keep=True) as gitops:
-        company.publish("git", urlsplit(gitops.url).port or 0)
-        company.wait_for(f"{GIT_ORIGIN}/api/healthz")
-        state = lab.folder / "run"
-        (state / "gitops/ingress.sock").symlink_to(state / f"port-{company.port}.sock")
-        shutil.copy(lab.home / "ca.crt", state / "gitops/tmp/git.example.com")
-        lab.kubectl(
-            "-n", "argocd", "patch", "secret/gitea", "--patch", f"stringData: {{url: '{GIT_ORIGIN}'}}"
-        )
+    with open_gitops(company.lab.cluster, "platform", keep=True) as gitops:
+        publish_repository(company, gitops)
         gitops.commit({"runbooks/price-list.md": stand_ins.RUNBOOK}, "Add a runbook")
         deploy_applications(company, gitops, f"{GIT_ORIGIN}/{gitops.repository}.git")
         yield gitops
+
+
+def publish_repository(company: Company, gitops: GitOps) -> None:
+    """Serve Gitea through the ingress, and give Argo CD its login for that address."""
+    lab = company.lab
+    company.publish("git", urlsplit(gitops.url).port or 0)
+    company.wait_for(f"{GIT_ORIGIN}/api/healthz")
+    state = lab.folder / "run"
+    (state / "gitops/ingress.sock").symlink_to(state / f"port-{company.port}.sock")
+    shutil.copy(lab.home / "ca.crt", state / "gitops/tmp/git.example.com")
+    login = json.loads(lab.kubectl("-n", "argocd", "get", "secret/gitea", "-o=json"))
+    login["metadata"] = {"name": "gitea-ingress", "labels": login["metadata"]["labels"]}
+    login["stringData"] = {"url": GIT_ORIGIN}
+    lab.kubectl("-n", "argocd", "apply", "-f", "-", stdin=json.dumps(login))

@@ -14,6 +14,7 @@ from evals.install.company import Company
 from evals.install.lab import BROKEN, NODE_IP, of_tests
 from interlock.agent.doctor import model_probe as probe
 from interlock.surfaces.slack.manifest import build_app_manifest
+from tests.fakes.openai_server import Reply, ToolCall
 
 ROLL_BACK = f"roll back the worker in {BROKEN}"
 READ_STORES = f"what do metrics and stored logs show about {BROKEN}?"
@@ -42,6 +43,16 @@ def quote_tool_results(request: dict[str, Any], calls: Sequence[object], quotati
     return fake.Reply(" ".join(sentences))
 
 
+def answer_doctor(request: dict[str, Any]) -> Reply | None:
+    """Play a model that passes the doctor's test. Return None for any other request."""
+    if probe.TOOL not in json.dumps(request["messages"]):
+        return None
+    last_message = request["messages"][-1]
+    if last_message["role"] == "tool":
+        return Reply(last_message["content"])
+    return Reply(calls=(ToolCall.of(probe.TOOL),))
+
+
 @contextmanager
 def model(company: Company) -> Iterator[None]:
     """Serve a model that passes the doctor's test, requests the roll-back when it is told to, and refuses everything else.
@@ -54,11 +65,8 @@ def model(company: Company) -> Iterator[None]:
 
     def script(request: dict[str, Any]) -> object:
         messages = json.dumps(request["messages"])
-        if probe.TOOL in messages:
-            last_message = request["messages"][-1]
-            if last_message["role"] == "tool":
-                return fake.Reply(last_message["content"])
-            return fake.Reply(calls=(fake.ToolCall.of(probe.TOOL),))
+        if reply := answer_doctor(request):
+            return reply
         if READ_STORES in messages and request.get("tools"):
             calls = (
                 fake.ToolCall.of("metrics_query", query="up"),
@@ -78,7 +86,7 @@ def model(company: Company) -> Iterator[None]:
 
 
 @contextmanager
-def slack(company: Company, email: str, manifest: object = None) -> Iterator[tuple[Any, dict[str, object]]]:
+def slack(company: Company, email: str, manifest: object = None) -> Iterator[tuple[Any, dict[str, Any]]]:
     """Yield a workspace with one person, and the values that lead the pods to it in place of slack.com."""
     with of_tests("fakes.slack_server").running_slack() as workspace:
         workspace.create_app(manifest or build_app_manifest())

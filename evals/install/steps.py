@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import re
 import secrets
-import shlex
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
@@ -28,15 +27,12 @@ from evals.install.lab import (
     cache_option,
     conda_program,
     fact,
-    free_port,
     open_lab,
+    prepare_checkout,
 )
 from evals.install.restore import check_restore
-from evals.install.sources import GIT_ORIGIN, TENANT, open_repository, open_stores
-from evals.lab.cluster import KIT
+from evals.install.sources import GIT_ORIGIN, READ_TOKEN, TENANT, WRITE_TOKEN, open_repository, open_stores
 from evals.lab.gitops import READER, WRITER, GitOps
-from evals.places import ROOT
-from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 
 _SECTION = "For a team"
 _DATABASE_ADMIN = "dbadmin"
@@ -44,8 +40,6 @@ _LAB_OPTIONS = (
     f"--ca ca.crt --forge gitea --tenant {TENANT} "
     "--model openai:gpt-5 --model-url https://models.example.com/v1"
 )
-_WRITE_TOKEN = DiscoveredForge(GIT_ORIGIN, "gitea", ()).token_variable.replace("_TOKEN", "_WRITE_TOKEN")
-_READ_TOKEN = _WRITE_TOKEN.replace("_WRITE_", "_READ_")
 
 
 @click.command()
@@ -62,16 +56,10 @@ def main(cache: Path | None) -> int:
 
 def _prepare_laptop(lab: Lab) -> None:
     """Provide a checkout, uv and Buildah. The client IDs are random, as Entra ID assigns them."""
-    lab.shell(
-        f"git init -q; git fetch -q --depth=1 {shlex.quote(str(ROOT))} HEAD; git reset -q --hard FETCH_HEAD"
-    )
+    prepare_checkout(lab)
     (lab.home / "bin/uvx").symlink_to(conda_program("uv", "uv").with_name("uvx"))
-    registry_port = str(free_port())
-    lab.kit("forward.sh", "registry", registry_port)
     lab.variables |= {
         "UV_CACHE_DIR": str(lab.folder / "uv"),
-        "INSTALL_BUILDER": str(KIT / "buildah.sh"),
-        "REGISTRY_PORT": registry_port,
         "OIDC_CLIENT_ID": str(uuid.uuid4()),
         "APPROVALS_CLIENT_ID": str(uuid.uuid4()),
     }
@@ -100,7 +88,7 @@ def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
     [install_command] = re.findall(r"then run: (.+)", instructions)
     [encoded_manifest] = re.findall(r"manifest_json=(\S+)", instructions)
     manifest = json.loads(unquote(encoded_manifest))
-    lab.variables |= {_READ_TOKEN: gitops.token(READER), _WRITE_TOKEN: gitops.token(WRITER)}
+    lab.variables |= {READ_TOKEN: gitops.token(READER), WRITE_TOKEN: gitops.token(WRITER)}
     with (
         stand_ins.model(company),
         stand_ins.slack(company, f"{team.REQUESTER}@example.com", manifest) as (workspace, slack_values),
@@ -118,7 +106,7 @@ def _follow_steps(company: Company, gitops: GitOps) -> Iterator[Figure]:
         yield _check_pull_request(company, gitops, approver)
         yield fact("audit verify holds", _run_and_show(lab, page.block("Check")).startswith("ok"))
         yield team.check_health_page(company)
-        yield from team.separation(company, _WRITE_TOKEN, "POSTGRES_ADMIN_PASSWORD")
+        yield from team.separation(company, WRITE_TOKEN, "POSTGRES_ADMIN_PASSWORD")
         yield from _check_restore(company, f"{install_command} -f slack.yaml")
 
 

@@ -2,7 +2,7 @@
 # Buildah for a lab without a route out. Nothing is pulled: the base is Debian 12, made by debootstrap. Layers stay in $LAB/buildah,
 # so a second build redoes only what changed. pip and the model's download trust the CAs of this machine, which stay out of the image.
 # Needs root, buildah and debootstrap.
-# usage: buildah.sh ARGUMENT...      After `forward.sh registry PORT`, REGISTRY_PORT=PORT makes `push IMAGE` reach the lab's registry.
+# usage: buildah.sh ARGUMENT...      After `forward.sh registry PORT`, REGISTRY_PORT=PORT makes `push [OPTION...] IMAGE` reach the lab's registry.
 . "$(dirname "$0")/common.sh"
 for program in buildah debootstrap; do
   command -v $program > /dev/null || { echo "building the image needs $program: apt-get install $program" >&2; exit 1; }
@@ -24,8 +24,9 @@ fi
 if [ "$1" = build ]; then
   buildah build --layers --pull-never --isolation chroot --build-arg BASE=$base \
     --secret "id=ca,src=${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" "${@:2}"
-elif [ "$1" = push ] && [ $# = 2 ]; then
-  buildah push --tls-verify=false "$2" "docker://127.0.0.1:${REGISTRY_PORT:?}/${2#"$REGISTRY"/}"
+elif [ "$1" = push ] && [[ ${!#} == "$REGISTRY"/* ]]; then
+  image=${!#}
+  buildah push --tls-verify=false --compression-level 1 "${@:2}" "docker://127.0.0.1:${REGISTRY_PORT:?}/${image#"$REGISTRY"/}"
 else
   buildah "$@"
 fi

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import math
 import re
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass
 
+from evals.install.stand_ins import answer_doctor
 from evals.lab.scenarios import LabError, Scenario
 from evals.relay.seat import Seat
 from tests.fakes.openai_server import Json, Reply, Script, ToolCall
@@ -15,30 +19,59 @@ _USELESS_COMMAND = re.compile(
     r"|scale deployment/(?P<scaled>\S+) --replicas=(?P<replicas>\d+)"
     r"|set resources deployment/(?P<resized>\S+) --limits=memory=(?P<memory>\S+)"
 )
+_IDLE_SECONDS = 180
+
+
+@dataclass
+class Player:
+    """Answers the requests that quote `cue`: a question, or an alert's name."""
+
+    cue: str
+    script: Script
+    dismiss: Callable[[], None] = lambda: None
+    _last_text_time: float = math.inf
+
+    @property
+    def has_finished(self) -> bool:
+        """Whether the last reply was a text, and no request has followed it for three minutes."""
+        return time.monotonic() - self._last_text_time > _IDLE_SECONDS
+
+    def answer_request(self, request: Json) -> Reply:
+        """Return the script's reply."""
+        self._last_text_time = math.inf
+        reply = self.script(request)
+        if not reply.calls:
+            self._last_text_time = time.monotonic()
+        return reply
 
 
 class ModelRouter:
-    """Passes each chat request to the script of the open question that it quotes."""
+    """Passes each chat request to the player whose cue it quotes first."""
 
     def __init__(self) -> None:
-        self._scripts_by_question: dict[str, Script] = {}
+        self._players_by_cue: dict[str, Player] = {}
 
     @contextmanager
-    def route_question(self, question: str, script: Script) -> Iterator[None]:
-        """Let a script answer one question for the length of the block."""
-        self._scripts_by_question[question] = script
+    def seat_player(self, player: Player) -> Iterator[None]:
+        """Let a player answer for the length of the block."""
+        self._players_by_cue[player.cue] = player
         try:
             yield
         finally:
-            del self._scripts_by_question[question]
+            del self._players_by_cue[player.cue]
+            player.dismiss()
 
     def answer_request(self, request: Json) -> Reply:
         """Answer a request. A second investigation gets no player, because only the first offer counts."""
-        user_texts = [str(message["content"]) for message in request["messages"] if message["role"] == "user"]
-        for question, script in self._scripts_by_question.copy().items():
-            if any(question in text for text in user_texts):
-                return script(request)
-        return Reply("I cannot tell.")
+        if reply := answer_doctor(request):
+            return reply
+        user_text = "\n".join(
+            str(message["content"]) for message in request["messages"] if message["role"] == "user"
+        )
+        players = [player for cue, player in self._players_by_cue.copy().items() if cue in user_text]
+        if not players:
+            return Reply("I cannot tell.")
+        return min(players, key=lambda player: user_text.index(player.cue)).answer_request(request)
 
 
 def ask_player(seat: Seat, request: Json) -> Reply:

@@ -12,20 +12,20 @@ from pathlib import Path
 import click
 
 from evals.bench.report import Figure, report
+from evals.install.lab import create_home
 from evals.lab.cluster import KIT, Cluster, ClusterOptions, load_images, open_cluster
 from evals.lab.cluster import report as report_progress
 from evals.lab.gitops import running_node
 from evals.lab.programs import interruptible
 from evals.lab.repairs.faults import RepairLab, open_repair_lab
 from evals.lab.repairs.health import read_health
+from evals.lab.repairs.installation import install_for_team
 from evals.lab.repairs.results import Attempt, compute_figures
-from evals.lab.repairs.service import RepairService, start_service
 from evals.lab.repairs.trial import Trial
 from evals.lab.scenarios import App, LabError, Scenario, load_app
 from evals.relay.server import MODEL
 from evals.result import current_result
 
-_QUICK_TIMEOUTS = {"stable_seconds": 10, "relief_seconds": 45, "watch_seconds": 20}
 _RECOVERY_SECONDS = 300
 
 
@@ -46,48 +46,52 @@ _RECOVERY_SECONDS = 300
     type=click.Path(file_okay=False, path_type=Path),
     help="Use the node that runs in this folder, or start one there.",
 )
-@click.option("--batch", default=7, type=click.IntRange(1), show_default=True, help="Scenarios at a time.")
-@click.option("--quick", is_flag=True, help="Shorten the follow-up's waits, for development.")
+@click.option("--batch", default=12, type=click.IntRange(1), show_default=True, help="Scenarios at a time.")
+@click.option(
+    "--night", "is_night", is_flag=True, help="Sign a night rule, and let the requester approve alone."
+)
 def main(
-    names: Sequence[str], check: bool, folder: Path, cache: Path | None, batch: int, quick: bool
+    names: Sequence[str], check: bool, folder: Path, cache: Path | None, batch: int, is_night: bool
 ) -> None:
-    """Break the payments application, and let a model mend it with one press. The default is the part repairs.
+    """Break the payments application, and let a model mend it with one press. The default is the part on-call.
 
     \b
-      python -m evals run lab-repairs avon tweed --quick --cache /var/tmp/lab
+      python -m evals run lab-repairs avon tweed --cache /var/tmp/lab
       python -m evals run lab-repairs --check
     """
     figures: list[Figure] = []
     attempts: list[Attempt] = []
-    timeouts = _QUICK_TIMEOUTS if quick else {}
     try:
         app = load_app("payments")
         scenarios = _select_scenarios(app, names)
         app = app.configure_for(scenarios)
         if folder.exists() and not check:
             raise LabError(f"{folder} exists: name a new folder with --folder")
-        with _open_node(app, cache) as cluster:
-            for start in range(0, len(scenarios), batch):
-                with open_repair_lab(cluster, app, scenarios[start : start + batch]) as lab:
-                    if check:
-                        figures += check_scenarios(lab)
-                    else:
-                        attempts += _run_batch(lab, folder.resolve(), timeouts)
+        for start in range(0, len(scenarios), batch):
+            with (
+                _open_node(app, cache) as cluster,
+                open_repair_lab(cluster, app, scenarios[start : start + batch]) as lab,
+            ):
+                if check:
+                    figures += check_scenarios(lab)
+                else:
+                    attempts += _run_batch(lab, folder.resolve(), is_night=is_night)
     except LabError as error:
         raise click.ClickException(str(error)) from None
-    current_result().cases = f"payments, {scenarios[0].part}: {len(scenarios)} faults"
+    night_suffix = ", with a night rule" if is_night else ""
+    current_result().cases = f"payments, {scenarios[0].part}: {len(scenarios)} faults{night_suffix}"
     current_result().model = "none" if check else MODEL
-    figures = figures or compute_figures(attempts)
+    figures = figures or compute_figures(attempts, is_night=is_night)
     report(figures)
     raise SystemExit(0 if all(figure.holds for figure in figures) else 1)
 
 
 def _select_scenarios(app: App, names: Sequence[str]) -> list[Scenario]:
-    scenarios = app.select(names) if names else app.select_part("repairs")
+    scenarios = app.select(names) if names else app.select_part("on-call")
     for scenario in scenarios:
         if not scenario.recovered:
             raise LabError(
-                f"{scenario.name} has no `recovered`: choose from the parts repairs and repairs-develop"
+                f"{scenario.name} has no `recovered`: choose from the parts on-call, repairs and repairs-develop"
             )
     return scenarios
 
@@ -129,25 +133,23 @@ def check_scenarios(lab: RepairLab) -> list[Figure]:
     ]
 
 
-def _run_batch(lab: RepairLab, folder: Path, timeouts: Mapping[str, int]) -> list[Attempt]:
-    # The service starts first, so that its history has the healthy versions.
-    with start_service(lab, folder / "services" / lab.scenarios[0].name, timeouts) as service:
-        failures = lab.break_scenarios()
-        _report_failures(failures)
-        service.reload_repository(lab)
-        broken_scenarios = [scenario for scenario in lab.scenarios if scenario.name not in failures]
-        attempts = _run_trials(lab, service, broken_scenarios, folder)
-    return [*attempts, *(Attempt(name, problem=str(error)) for name, error in failures.items())]
-
-
-def _run_trials(
-    lab: RepairLab, service: RepairService, scenarios: Sequence[Scenario], folder: Path
-) -> list[Attempt]:
-    stopping = threading.Event()
-    trials = [Trial(lab, service, scenario, folder, stopping) for scenario in scenarios]
-    with ThreadPoolExecutor(len(lab.scenarios)) as pool:
+def _run_batch(lab: RepairLab, folder: Path, *, is_night: bool) -> list[Attempt]:
+    """Install before the faults, so that Interlock sees the healthy versions and gets the alerts."""
+    stopping, broken = threading.Event(), threading.Event()
+    laptop = create_home(lab.app, lab.cluster)
+    with (
+        install_for_team(lab, laptop, is_night=is_night) as installation,
+        ThreadPoolExecutor(len(lab.scenarios)) as pool,
+    ):
+        trials = [
+            Trial(lab, installation, scenario, folder, stopping, is_night) for scenario in lab.scenarios
+        ]
         try:
-            return [attempt for attempts in pool.map(Trial.run_attempts, trials) for attempt in attempts]
+            futures = [pool.submit(trial.run_attempts, broken) for trial in trials]
+            _report_failures(lab.break_scenarios())
+            broken.set()
+            report_progress(f"the questions wait for players in {folder / 'players'}")
+            return [attempt for future in futures for attempt in future.result()]
         finally:
             stopping.set()
 

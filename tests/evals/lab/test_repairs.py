@@ -11,7 +11,7 @@ from click.testing import CliRunner
 from evals.lab.cluster import Cluster
 from evals.lab.repairs.faults import RepairLab, apply_commit, render_git_files
 from evals.lab.repairs.health import Health
-from evals.lab.repairs.models import ModelRouter, build_useless_fix
+from evals.lab.repairs.models import ModelRouter, Player, build_useless_fix
 from evals.lab.repairs.proof import check_scenarios, main
 from evals.lab.repairs.results import Attempt, compute_figures
 from evals.lab.scenarios import Scenario, load_app
@@ -61,27 +61,33 @@ def test_a_request_reaches_only_the_player_of_its_open_question():
     request = {
         "messages": [{"role": "tool", "content": "fix api"}, {"role": "user", "content": "Asked: fix web"}]
     }
-    with router.route_question("fix api", lambda _: Reply("api")):
-        with router.route_question("fix web", lambda _: Reply("web")):
+    with router.seat_player(Player("fix api", lambda _: Reply("api"))):
+        with router.seat_player(Player("fix web", lambda _: Reply("web"))):
             assert router.answer_request(request).text == "web"
         assert router.answer_request(request).text == "I cannot tell."
 
 
-def test_doubt_silence_and_a_passing_success_count_against_the_run():
+def test_doubt_silence_a_third_person_and_a_passing_success_count_against_the_run():
+    made = {"state": "SUCCEEDED", "message_count": 4}
     attempts = [
-        Attempt("mended", state="SUCCEEDED", stages=["gone", "held"], has_ended=True),
-        Attempt("doubted", state="SUCCEEDED", stages=["unknown"], has_ended=True),
-        Attempt("overstated", state="SUCCEEDED", stages=["gone", "held"], regressions=["api is down"]),
+        Attempt(
+            "mended", stages=["gone", "held"], has_ended=True, people_count=2, next_upgrade="conflict", **made
+        ),
+        Attempt("doubted", stages=["unknown"], has_ended=True, people_count=3, **made),
+        Attempt("overstated", stages=["gone", "held"], regressions=["api is down"], **made),
         Attempt("ended-alone", has_ended=True),
         Attempt("useless", is_useless=True, stages=["gone", "not_helped"]),
     ]
     counts = {figure.name: figure.value for figure in compute_figures(attempts) if not figure.holds}
     assert counts == {
-        "faults ended": 2,
+        "ended with one button": 2,
+        "ended by at most two people": 1,
         "not worse": 3,
-        "follow-up agrees, all faults": 1,
+        "no false verdict": 2,
         "follow-up agrees, fixes made": 1,
+        "the next helm upgrade succeeds": 0,
         "useless: never a success": 0,
+        "channel messages": 4,
     }
 
 
