@@ -7,26 +7,29 @@ Every read runs as the requester, with the permissions that the requester has at
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Protocol
 
+from interlock.agent.context.names import parse_object_ref
+from interlock.agent.follow_up.credit import CreditCheck
 from interlock.agent.follow_up.helm_release import list_rolled_back_workloads
-from interlock.agent.follow_up.incident_link import has_firing_alert_in_thread
+from interlock.agent.follow_up.incident_link import describe_firing_alert
 from interlock.agent.follow_up.lesson import propose_note_about_fix
-from interlock.agent.follow_up.other_changes import OtherChangeSearch, find_other_change, load_execution
 from interlock.agent.follow_up.outcome import (
     NO_DOUBT,
-    Doubt,
     SymptomTimeouts,
     evaluate_change_outcome,
     record_check_after_verdict,
 )
+from interlock.agent.follow_up.presence import (
+    check_before_change,
+    compute_check_interval,
+    record_presence_after_change,
+)
 from interlock.agent.follow_up.pull_request import poll_pull_request_progress
 from interlock.agent.follow_up.recovery import (
     add_sample,
-    had_ended_before_change,
     observe_samples,
 )
 from interlock.agent.follow_up.report import REPORTED_STAGES, RecoveryReport, store_recovery_report
@@ -41,17 +44,15 @@ from interlock.agent.follow_up.thread_fix import ThreadChanges, join_later_chang
 from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
-from interlock.core.errors import PolicyDenied
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.identity import Principal, PrincipalKind
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.policy.active_policy import build_scim_directory
-from interlock.core.text.wording import format_time_of_day
 
 if TYPE_CHECKING:
     from interlock.agent.follow_up.second_look import RecoveryServices
     from interlock.approvals.client import ChangeClient
     from interlock.approvals.state.changes import Change
-    from interlock.approvals.state.symptoms import MeasuredSymptom
     from interlock.core.clock import Clock
     from interlock.core.evidence.model import Evidence
     from interlock.tools.registry import ToolRunner
@@ -64,7 +65,6 @@ _DECISION_POLL_INTERVAL, _SYMPTOM_POLL_INTERVAL, _MAX_POLL_INTERVAL = (
     timedelta(seconds=15),
     timedelta(minutes=2),
 )
-_MAX_SAMPLE_INTERVAL = timedelta(minutes=15)
 _WATCH_AFTER_BAD_VERDICT = timedelta(hours=2)
 """In this time, a later change can complete the fix, and a recovery withdraws the suggested undo."""
 
@@ -160,7 +160,11 @@ class ChangeFollower:
         settings = self._runtime.settings.get_section(ApprovalsSettings)
         targets = filter(None, list_step_targets(change))
         release_workloads = list_rolled_back_workloads(tool_runner, change, settings)
-        return diagnose_current_symptom(tool_runner, *targets, *release_workloads)
+        began_at = self._clock.now()
+        symptom = diagnose_current_symptom(tool_runner, *targets, *release_workloads)
+        if symptom is None or not symptom.is_checkable:
+            return symptom
+        return symptom.model_copy(update={"seen_at": began_at})
 
     def advance_follow_up(self, change: Change, progress: Progress, symptom: SymptomToEnd) -> StepResult:
         """Check the event that the change is waiting for.
@@ -176,8 +180,8 @@ class ChangeFollower:
                 None,
             )
         awaits_merge = progress.find_stage_time("opened") and not progress.find_stage_time("merged", "synced")
-        if symptom.measured and (change.is_open or awaits_merge):
-            progress = self._sample_before_change(change, progress, symptom.measured, now)
+        if symptom.is_checkable and (change.is_open or awaits_merge):
+            progress = self._check_before_change(change, progress, symptom, now)
         if change.is_open or change.state in ("CLAIMED", "OUTCOME_UNKNOWN"):
             return StepResult(
                 progress, _MAX_POLL_INTERVAL if change.state == "OUTCOME_UNKNOWN" else _DECISION_POLL_INTERVAL
@@ -225,6 +229,7 @@ class ChangeFollower:
             observation = observe_samples(progress, symptom.measured, now)
         else:
             observation = check_symptom(tool_runner, symptom, change.namespace, progress.judged_since or now)
+            progress = record_presence_after_change(progress, symptom, observation, now)
         sample_evidence = evidence[-1] if progress.samples and progress.samples[-1].at == now else None
         progress = self._evaluate_observation(thread, progress, symptom, observation, tool_runner, now)
         partners = thread.list_partners(progress)
@@ -261,60 +266,27 @@ class ChangeFollower:
         tool_runner: ToolRunner,
         now: datetime,
     ) -> Progress:
-        is_alert_firing = has_firing_alert_in_thread(self._incidents, thread.change)
+        fix_objects = [*_list_symptom_objects(symptom), *thread.list_fix_targets(progress)]
+        firing_alert = describe_firing_alert(self._incidents, thread.change, fix_objects)
         if progress.has_bad_verdict:
-            return record_check_after_verdict(progress, observation, is_alert_firing, now)
+            return record_check_after_verdict(progress, observation, firing_alert, now)
         doubt = NO_DOUBT
-        if observation.state == "gone" and progress.clean_since and progress.stage != "gone":
-            doubt = self._find_doubt(thread, progress, symptom, tool_runner, now)
+        if observation.state == "gone" and (progress.clean_since or progress.gone_at):
+            requester = self.resolve_requester_principal(thread.change)
+            credit_check = CreditCheck(self._client, requester, tool_runner, thread, progress, symptom)
+            doubt = credit_check.find_doubt(self._timeouts.grace_period, now)
         window = timedelta(seconds=symptom.measured.window_seconds if symptom.measured else 0)
         open_change = thread.find_open_change()
         return evaluate_change_outcome(
             progress,
             observation,
-            is_alert_firing,
+            firing_alert,
             _describe_recovery(thread.change, symptom, observation),
             replace(self._timeouts, grace_period=self._timeouts.grace_period + window),
             now,
             doubt=doubt,
             awaited_change_id=open_change.id if open_change else "",
         )
-
-    def _find_doubt(
-        self,
-        thread: ThreadChanges,
-        progress: Progress,
-        symptom: SymptomToEnd,
-        tool_runner: ToolRunner,
-        now: datetime,
-    ) -> Doubt:
-        """Say why the fix may not be what ended the symptom."""
-        if symptom.measured and had_ended_before_change(progress, symptom.measured):
-            return Doubt("it had ended before the change")
-        change = replace(thread.change, follow_up=progress.to_follow_up())
-        namespace = (symptom.measured.probe.namespace if symptom.measured else "") or change.namespace
-        fix_changes = [change, *thread.list_partners(progress)]
-        if not namespace or not (progress.last_present_at or progress.together_with):
-            return NO_DOUBT
-        requester = self.resolve_requester_principal(change)
-        executions = []
-        for executed_change in fix_changes:
-            with suppress(PolicyDenied):
-                executions.append(load_execution(self._client, requester, executed_change, tool_runner))
-        follow_ups = [fix_change.follow_up for fix_change in fix_changes if fix_change.follow_up]
-        first_change_time = min(
-            follow_up.changed_at or follow_up.judged_since or now for follow_up in follow_ups
-        )
-        # A change that the symptom outlasted by the grace period did not end it.
-        start = max(first_change_time, (progress.judged_since or now) - self._timeouts.grace_period)
-        search = find_other_change(
-            tool_runner,
-            namespace,
-            list(filter(None, executions)),
-            start=start,
-            end=progress.clean_since or now,
-        )
-        return _build_doubt(search, now)
 
     def _has_later_reporter(self, change: Change, symptom: SymptomToEnd, partners: Sequence[Change]) -> bool:
         """Return whether a later change of the fix follows the same symptom, and so reports for both."""
@@ -325,16 +297,19 @@ class ChangeFollower:
                 return True
         return False
 
-    def _sample_before_change(
-        self, change: Change, progress: Progress, symptom: MeasuredSymptom, now: datetime
+    def _check_before_change(
+        self, change: Change, progress: Progress, symptom: SymptomToEnd, now: datetime
     ) -> Progress:
-        """Measure while the change waits, to draw the time before it and to notice if the symptom ends alone."""
-        interval = min(max((now - change.requested_at) / 10, _SYMPTOM_POLL_INTERVAL), _MAX_SAMPLE_INTERVAL)
-        if progress.sampled_at and now - progress.sampled_at < interval:
+        """Check while the change waits, to notice if the symptom ends alone. Samples also draw that time."""
+        checked_at = progress.sampled_at if symptom.measured else progress.sampled_at or symptom.seen_at
+        if checked_at and now - checked_at < compute_check_interval(change, now):
             return progress
+        if symptom.measured is None:
+            tool_runner = self._build_requester_tool_runner(change)
+            return check_before_change(progress, symptom, change.namespace, tool_runner, self._clock)
         requester = self.resolve_requester_principal(change)
-        tool_runner = self._runtime.calls(requester, change.conversation, cluster=symptom.cluster)
-        return add_sample(progress, symptom, tool_runner, now)
+        tool_runner = self._runtime.calls(requester, change.conversation, cluster=symptom.measured.cluster)
+        return add_sample(progress, symptom.measured, tool_runner, now)
 
     def _is_change_expiring_soon(self, change: Change) -> bool:
         lead_time = min(_REMINDER_LEAD_TIME, (change.expires_at - change.requested_at) / 3)
@@ -363,15 +338,11 @@ def _record_execution_result(change: Change, progress: Progress, now: datetime) 
     return progress.copy_with_milestone("applied", now, "Made, and read back from the cluster.")
 
 
-def _build_doubt(search: OtherChangeSearch, now: datetime) -> Doubt:
-    if search.change and search.change.at:
-        return Doubt(f"it ended only after another change, at {format_time_of_day(search.change.at, now)}")
-    if search.coverage == "unread":
-        return Doubt("I could not read whether something else changed", is_temporary=True)
-    # Most installations may not list Secrets, so a partial read must not prevent every good verdict.
-    if search.coverage == "partial":
-        return Doubt(caveat="I saw no other change, but could not read every kind of object.")
-    return NO_DOUBT
+def _list_symptom_objects(symptom: SymptomToEnd) -> list[ObjectRef]:
+    objects = list(filter(None, map(parse_object_ref, symptom.subjects)))
+    if symptom.measured and symptom.measured.probe.workload:
+        objects.append(ObjectRef("", symptom.measured.probe.namespace, symptom.measured.probe.workload))
+    return objects
 
 
 def _describe_recovery(change: Change, symptom: SymptomToEnd, observation: SymptomObservation) -> str:

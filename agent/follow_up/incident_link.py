@@ -6,11 +6,13 @@ incidents show.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from sqlalchemy import Connection
 
 from interlock.agent.incidents.answers import IncidentServices, load_triage_answer
+from interlock.agent.incidents.causes import is_alert_about_objects
 from interlock.agent.incidents.fix import (
     Fix,
     build_executed_fix,
@@ -20,15 +22,18 @@ from interlock.agent.incidents.fix import (
     list_incident_changes,
 )
 from interlock.agent.incidents.incident import Incident
-from interlock.agent.incidents.intake import INCIDENT_JOB_KIND
+from interlock.agent.incidents.intake import INCIDENT_JOB_KIND, format_incident_title
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.state.changes import Change
+from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import JobQueue
+from interlock.core.text.wording import truncate_with_ellipsis
 
 _MAX_INCIDENTS = 200
+_MAX_ALERT_NAME_LENGTH = 80
 
 
 @dataclass(frozen=True)
@@ -60,10 +65,27 @@ def list_incident_fixes(
     return incident_fixes
 
 
-def has_firing_alert_in_thread(incidents: IncidentStore, change: Change) -> bool:
-    """Return whether an alert is firing in the thread in which the change was requested."""
-    firing_incidents = incidents.list(states=["firing"], limit=_MAX_INCIDENTS) if change.conversation else []
-    return any(incident.conversation == change.conversation for incident in firing_incidents)
+def describe_firing_alert(incidents: IncidentStore, change: Change, fix_objects: Sequence[ObjectRef]) -> str:
+    """Name a firing alert of the change's thread that concerns the fix, or return ''.
+
+    An alert concerns the fix if it is about one of `fix_objects`. If no alert is, the incident's first one does.
+    """
+    incident_id = incidents.find_id_by_conversation(change.conversation) if change.conversation else None
+    if incident_id is None:
+        return ""
+    incident = incidents.get(incident_id)
+    fix_alerts = [alert for alert in incident.alerts if is_alert_about_objects(alert, fix_objects)]
+    if not fix_alerts:
+        fix_alerts = [
+            alert for alert in incident.alerts if format_incident_title(alert.to_alert()) == incident.title
+        ]
+    alert = next((alert for alert in fix_alerts if alert.status == "firing"), None)
+    if alert is None:
+        return ""
+    if alert.namespace not in ("", change.namespace):  # a reader of the change may not see that namespace
+        return "an alert of another namespace"
+    name = truncate_with_ellipsis(" ".join(alert.name.split()), _MAX_ALERT_NAME_LENGTH)
+    return f"the alert {name}".rstrip()
 
 
 def record_change_outcome_on_incident(

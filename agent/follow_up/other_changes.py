@@ -121,6 +121,21 @@ def find_other_change(
     return OtherChangeSearch(None, coverage)
 
 
+def find_change_before_fix(
+    tool_runner: ToolRunner,
+    namespace: str,
+    executions: Sequence[Execution],
+    *,
+    seen_at: datetime,
+    began_at: datetime,
+) -> OtherChangeSearch:
+    """Look for a change between the last sight of a symptom and the beginning of its fix."""
+    end = began_at - _CLOCK_TOLERANCE
+    if seen_at >= end:
+        return OtherChangeSearch(None, "whole")
+    return find_other_change(tool_runner, namespace, executions, start=seen_at, end=end)
+
+
 def _is_reload(change: Change) -> bool:
     """Return whether a rollout only makes pods read their settings again, and no person's restart caused it."""
     return change.kind == "rollout" and bool(change.fields) and all(map(_is_reload_marker, change.fields))

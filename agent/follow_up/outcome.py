@@ -45,7 +45,7 @@ NO_DOUBT = Doubt()
 def evaluate_change_outcome(
     progress: Progress,
     observation: SymptomObservation,
-    is_alert_firing: bool,
+    firing_alert: str,
     recovery_text: str,
     timeouts: SymptomTimeouts,
     now: datetime,
@@ -56,7 +56,7 @@ def evaluate_change_outcome(
     """Return the progress of a change after one more check of its symptom.
 
     `progress` must have reached `applied` or `synced`. `observation` is the result of the diagnosis at the
-    time `now`. `is_alert_firing` tells whether an alert of the change's incident is firing. `recovery_text`
+    time `now`. `firing_alert` names an alert about the fix that still fires, or is empty. `recovery_text`
     describes the state in which the symptom is gone. `timeouts` limits how long to wait.
     `doubt` says why the end of the symptom may not be due to this change.
     `awaited_change_id` is a change of the same conversation that waits for its approval. It may complete the
@@ -64,8 +64,10 @@ def evaluate_change_outcome(
     """
     deadline = (progress.judged_since or now) + timeouts.grace_period
     gone_at = progress.gone_at
-    progress = _record_observation(progress, observation, is_alert_firing, now)
-    if observation.state == "gone" and not is_alert_firing:
+    progress = _record_observation(progress, observation, firing_alert, now)
+    if observation.state == "gone" and not firing_alert:
+        if gone_at:
+            deadline = gone_at + timeouts.watch_period
         if doubt.is_temporary and now < deadline:
             return progress.copy_with_waiting_text(
                 f"The symptom is gone, but {doubt.reason}. I try until {format_time_of_day(deadline, now)}."
@@ -86,7 +88,7 @@ def evaluate_change_outcome(
         "there": f"the {observation.method} {'again' if gone_at else 'still'} finds {observation.description}",
         "unread": observation.description,
         "better": observation.description,
-        "gone": f"the {observation.method} finds no problem, but the alert {'fires again' if gone_at else 'still fires'}",
+        "gone": f"the {observation.method} finds no problem, but {firing_alert} {'fires again' if gone_at else 'still fires'}",
     }[observation.state]
     if now < deadline and not gone_at:
         return progress.copy_with_waiting_text(
@@ -104,11 +106,11 @@ def evaluate_change_outcome(
 
 
 def record_check_after_verdict(
-    progress: Progress, observation: SymptomObservation, is_alert_firing: bool, now: datetime
+    progress: Progress, observation: SymptomObservation, firing_alert: str, now: datetime
 ) -> Progress:
     """Return the progress of a change with a bad verdict after one more check. The verdict stays."""
-    progress = _record_observation(progress, observation, is_alert_firing, now)
-    if observation.state != "gone" or is_alert_firing:
+    progress = _record_observation(progress, observation, firing_alert, now)
+    if observation.state != "gone" or firing_alert:
         return progress
     if progress.clean_since is None:
         return progress.model_copy(update={"clean_since": now})
@@ -117,12 +119,15 @@ def record_check_after_verdict(
 
 
 def _record_observation(
-    progress: Progress, observation: SymptomObservation, is_alert_firing: bool, now: datetime
+    progress: Progress, observation: SymptomObservation, firing_alert: str, now: datetime
 ) -> Progress:
-    updates: dict[str, object] = {"last_state": observation.state}
-    if observation.state != "gone" or is_alert_firing:
+    updates: dict[str, object] = {
+        "last_state": observation.state,
+        "is_last_check_clean": observation.state == "gone",
+    }
+    if observation.state != "gone" or firing_alert:
         updates["clean_since"] = None
-    if observation.state in ("there", "better") or is_alert_firing:
+    if observation.state in ("there", "better") or firing_alert:
         updates["is_symptom_gone"] = False
     if observation.state == "there":
         updates["last_present_at"] = now

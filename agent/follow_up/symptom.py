@@ -58,6 +58,8 @@ class SymptomObservation:
     state: SymptomState
     description: str = ""
     method: Literal["diagnosis", "measurement"] = "diagnosis"
+    kind: str = ""
+    """The kind of problem that a diagnosis found."""
 
 
 @dataclass(frozen=True)
@@ -140,7 +142,7 @@ def check_symptom(
     sample_texts = []
     for subject in filter(None, map(parse_object_ref, symptom.subjects)):
         diagnosis = _diagnose_subject(tool_runner, subject)
-        name = _mask_name_outside_namespace(subject, namespace)
+        name = mask_name_outside_namespace(subject, namespace)
         observation = classify_symptom_state(diagnosis.problems, name, changed_at, tool_runner.clock.now())
         if observation.state == "there":
             return observation
@@ -171,7 +173,8 @@ def classify_symptom_state(
         for problem in unexpired_problems
         if problem.last_logged is None or problem.last_logged > halfway
     ]:
-        return SymptomObservation("there", f"{describe_symptom_kind(active_problems[0].symptom)} in {name}")
+        kind = active_problems[0].symptom
+        return SymptomObservation("there", f"{describe_symptom_kind(kind)} in {name}", kind=kind.value)
     if unexpired_problems:
         return SymptomObservation(
             "unread", f"the errors of {name} have paused, but they had such pauses before"
@@ -192,7 +195,7 @@ def is_same_fault(symptom: SymptomToEnd, other_symptom: SymptomToEnd) -> bool:
 def describe_symptom_recovery(symptom: SymptomToEnd, namespace: str) -> str:
     """Describe the state in which a symptom is gone, such as `no more crashes in db, and no errors in web`."""
     names = [
-        _mask_name_outside_namespace(ref, namespace) for ref in map(parse_object_ref, symptom.subjects) if ref
+        mask_name_outside_namespace(ref, namespace) for ref in map(parse_object_ref, symptom.subjects) if ref
     ]
     others_text = f", and no errors in {format_name_list([*dict.fromkeys(names[1:])])}" if names[1:] else ""
     return f"no more {describe_symptom_kind(symptom.kind)} in {''.join(names[:1])}{others_text}"
@@ -206,7 +209,7 @@ def describe_symptom_kind(kind: str) -> str:
     )
 
 
-def _mask_name_outside_namespace(subject: ObjectRef, namespace: str) -> str:
+def mask_name_outside_namespace(subject: ObjectRef, namespace: str) -> str:
     """Return the name of the object, or a placeholder if it is in another namespace.
 
     A user who can read the change may have access only to the change's namespace.

@@ -46,6 +46,12 @@ class ThreadChanges:
     def list_effective_changes(self) -> list[Change]:
         return [other for other in self.others if _is_in_effect(other)]
 
+    def list_fix_targets(self, progress: Progress) -> list[ObjectRef]:
+        """Return the known objects that the changes of the fix wrote."""
+        fix_changes = [self.change, *self.list_partners(progress)]
+        targets = [target for fix_change in fix_changes for target in list_step_targets(fix_change)]
+        return list(dict.fromkeys(filter(None, targets)))
+
     def list_partners(self, progress: Progress) -> list[Change]:
         """Return the other changes of the same fix. Either of two changes may have noticed the other."""
         partners = []

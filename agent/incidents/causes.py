@@ -93,10 +93,23 @@ def collect_roots(alerts: Iterable[IncidentAlert]) -> set[str]:
     return {root for alert in alerts if alert.cause for root in alert.cause.roots}
 
 
+def is_alert_about_objects(alert: IncidentAlert, refs: Sequence[ObjectRef]) -> bool:
+    """Return whether an alert names one of the objects, or names a workload that fails because of one."""
+    if _measure_name_match(build_alert_scope(alert), refs):
+        return True
+    # The cause of an alert that names no workload is only a guess from its start time.
+    roots = collect_roots([alert]) if get_alert_subject(alert) else set()
+    return any(_format_root(ref) in roots for ref in refs)
+
+
 def _measure_match(scope: Scope, problem: Problem) -> int:
-    """Return the length of the longest name in a problem that the alert names, or 0."""
+    return _measure_name_match(scope, (problem.subject, *problem.affects))
+
+
+def _measure_name_match(scope: Scope, refs: Sequence[ObjectRef]) -> int:
+    """Return the length of the longest name of the objects that the alert names, or 0."""
     lengths = [0]
-    for ref in (problem.subject, *problem.affects):
+    for ref in refs:
         for kind, names in scope.names_by_kind.items() if ref.namespace in scope.namespaces else ():
             prefix = f"{ref.name}-"
             if ref.name in names or (

@@ -22,7 +22,7 @@ from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.interfaces import HasApprovals, HasConversations, HasStore
 from interlock.agent.offers.corrections import add_corrected_proposals
 from interlock.agent.visibility.audience import VisibilityServices, can_see_answer
-from interlock.approvals.state.follow_ups import SymptomToEnd
+from interlock.approvals.state.follow_ups import FollowUp, SymptomToEnd
 from interlock.approvals.state.states import OPEN_STATES
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import BadInput, NotFound, NotServed, PolicyDenied
@@ -90,7 +90,9 @@ def request_offered_change(
         co_requester_ids=participant_ids,
         alias_ids=alias_ids,
     )
-    symptom = SymptomToEnd(kind=offer.symptom, subjects=offer.subjects, measured=offer.measured)
+    symptom = SymptomToEnd(
+        kind=offer.symptom, subjects=offer.subjects, measured=offer.measured, seen_at=parse_time(turn.at)
+    )
     start_change_follow_up(runtime.store, change.id, symptom if symptom.is_checkable else None)
     return change, True
 
@@ -113,7 +115,8 @@ def request_undo(
     ):
         return existing_change, False
     reason = f"undoes {change_id}"
-    if change.follow_up and (change.follow_up.is_symptom_gone or change.follow_up.stage in ("gone", "held")):
+    follow_up = change.follow_up or FollowUp()
+    if follow_up.is_symptom_gone or follow_up.is_last_check_clean or follow_up.stage in ("gone", "held"):
         reason += ". Warning: the symptom was gone after that change, so the fault may return."
     undo_change = client.request_undo(
         principal,

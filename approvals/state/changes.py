@@ -102,7 +102,7 @@ class Change:
         """Whether to suggest undoing the change.
 
         True if it changed something and can be undone, and it either failed or its follow-up found that it
-        did not help or could not tell. False once the symptom is gone, because the undo could bring it back.
+        did not help or could not tell. False while no symptom is found, because the undo could bring it back.
         """
         if self._is_undo_outdated:
             return False
@@ -112,9 +112,10 @@ class Change:
 
     @property
     def _is_undo_outdated(self) -> bool:
-        return self.follow_up is not None and (
-            self.follow_up.is_symptom_gone or bool(self.follow_up.replaced_by)
-        )
+        follow_up = self.follow_up
+        if follow_up is None:
+            return False
+        return follow_up.is_symptom_gone or follow_up.is_last_check_clean or bool(follow_up.replaced_by)
 
     def format_outcome_lines(self) -> list[str]:
         """Return what a short message must show: a failure, a task's output, or the result of each step."""

@@ -51,6 +51,8 @@ class FollowUp(StrictModel):
     """A later change of the conversation that overwrote this one or took its place."""
     is_symptom_gone: bool = Field(default=False, exclude_if=lambda is_gone: not is_gone)
     """Whether the symptom was gone when it was last read, whatever ended it."""
+    is_last_check_clean: bool = Field(default=False, exclude_if=lambda is_clean: not is_clean)
+    """Whether the last check found no symptom, even if an alert still fires or no second check confirms it."""
 
     @property
     def stage(self) -> Stage | None:
@@ -107,6 +109,8 @@ class SymptomToEnd(StrictModel):
     kind: str = ""
     subjects: tuple[str, ...] = ()
     measured: MeasuredSymptom | None = Field(default=None, exclude_if=lambda measured: measured is None)
+    seen_at: datetime | None = Field(default=None, exclude_if=lambda at: at is None)
+    """The time of the diagnosis that found it."""
 
     @property
     def is_checkable(self) -> bool:
@@ -123,6 +127,10 @@ class Progress(FollowUp):
     """The time of the first poll in the current series of polls that found no problem."""
     last_present_at: datetime | None = None
     """The time of the last poll after the change that found the symptom."""
+    seen_at: datetime | None = Field(default=None, exclude_if=lambda at: at is None)
+    """The time of the last diagnosis that found the original symptom, before or after the change."""
+    absent_since: datetime | None = Field(default=None, exclude_if=lambda at: at is None)
+    """The time of the first diagnosis after `seen_at` that found no symptom while the change waited."""
     last_state: SymptomState = Field(default="unread", exclude_if=lambda state: state == "unread")
     """What the last poll found."""
     known_change_ids: tuple[str, ...] | None = Field(default=None, exclude_if=lambda ids: ids is None)

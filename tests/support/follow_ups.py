@@ -9,6 +9,7 @@ from typing import Any
 from interlock.agent.follow_up.worker import FollowUpWorker
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
+from interlock.approvals.state.follow_ups import SymptomToEnd
 from interlock.approvals.state.store import ChangeStore
 from interlock.core.clock import FixedClock, SystemClock
 from tests.fakes.changing import BO
@@ -57,6 +58,11 @@ def record_execution(runtime: Runtime, id: str, **outcome: Any) -> None:
             actor="executor",
             outcome={"changed": True, "verified": True, "evidence": "", **outcome},
         )
+
+
+def build_seen_symptom(kind: str = "crash") -> SymptomToEnd:
+    """Return a symptom that a diagnosis has just found in a workload that the demo shows as healthy."""
+    return SymptomToEnd(kind=kind, subjects=("Deployment checkout/ledger-api",), seen_at=datetime.now(UTC))
 
 
 def list_stages(change: Change) -> list[str]:

@@ -33,10 +33,9 @@ from tests.fakes.changing import ANA, bundle, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.http_service import Reply, served
 from tests.fakes.slack_rules import shown
-from tests.support.follow_ups import PULL, FollowUpClock, list_stages, record_execution
+from tests.support.follow_ups import PULL, FollowUpClock, build_seen_symptom, list_stages, record_execution
 
 LEDGER = {"cluster": "replay", "kind": "Deployment", "namespace": "checkout", "name": "ledger-api"}
-HEALED = SymptomToEnd(kind="crash", subjects=("Deployment checkout/ledger-api",))
 
 
 @pytest.fixture
@@ -110,7 +109,7 @@ def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
     )
     (incident,) = incidents.receive_alerts([alert], Principal(ANA)).incidents
     change, time = scaled(runtime, conversation="cv_1"), FollowUpClock(runtime)
-    start_change_follow_up(runtime.store, change.id, HEALED)
+    start_change_follow_up(runtime.store, change.id, build_seen_symptom())
     record_execution(runtime, change.id)
     time.passes(0.1, change.id)
     assert list_stages(time.passes(1, change.id)) == ["applied", "gone"]
@@ -127,7 +126,11 @@ def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
 def test_a_note_is_proposed_once_for_each_fault(runtime: Runtime) -> None:
     time = FollowUpClock(runtime)
     turn_counts = []
-    for replicas, symptom in ((3, HEALED), (4, HEALED), (5, HEALED.model_copy(update={"kind": "oom"}))):
+    for replicas, symptom in (
+        (3, build_seen_symptom()),
+        (4, build_seen_symptom()),
+        (5, build_seen_symptom("oom")),
+    ):
         change = scaled(runtime, replicas, conversation=f"cv_{replicas}")
         start_change_follow_up(runtime.store, change.id, symptom)
         record_execution(runtime, change.id)
@@ -153,7 +156,7 @@ def test_a_change_that_one_replica_holds_is_left_to_it_until_its_lease_ends(runt
 
 def test_a_pull_request_that_cannot_be_read_is_not_called_merged(runtime: Runtime) -> None:
     change, time = scaled(runtime), FollowUpClock(runtime)
-    start_change_follow_up(runtime.store, change.id, HEALED)
+    start_change_follow_up(runtime.store, change.id, build_seen_symptom())
     record_execution(runtime, change.id, pull_request=PULL)
     waiting = time.passes(30, change.id)
     assert list_stages(waiting) == ["opened"]

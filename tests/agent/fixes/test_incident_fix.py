@@ -16,7 +16,7 @@ from interlock.agent.incidents.recall import describe_past_incident
 from interlock.agent.offers.requests import request_offered_change, request_undo
 from interlock.agent.runtime import Runtime
 from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
-from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
+from interlock.approvals.state.follow_ups import FollowUpStore, Progress
 from interlock.approvals.state.store import ChangeStore, serialize_write_intent
 from interlock.core.clock import SystemClock
 from interlock.core.formats.canonical_json import Digest
@@ -29,7 +29,7 @@ from interlock.surfaces.postmortem import render_postmortem_markdown
 from tests.agent.fixes.conftest import opened, settings_in
 from tests.agent.incidents.conftest import alert
 from tests.fakes.changing import ANA
-from tests.support.follow_ups import FollowUpClock, record_execution
+from tests.support.follow_ups import FollowUpClock, build_seen_symptom, record_execution
 from tests.support.incidents import BEGAN, OVER, triage_alerts
 
 DEPLOYMENT = {"cluster": "replay", "kind": "Deployment", "namespace": "checkout"}
@@ -54,7 +54,7 @@ def scale_deployment(runtime: Runtime, name: str, conversation: str, namespace: 
 
 
 def hold_change(runtime: Runtime, change_id: str) -> None:
-    symptom = SymptomToEnd(kind="crash", subjects=("Deployment checkout/ledger-api",))
+    symptom = build_seen_symptom()
     start_change_follow_up(runtime.store, change_id, symptom)
     clock = FollowUpClock(runtime)
     for minutes in (0.1, 1, 10):

@@ -19,10 +19,10 @@ from tests.fakes.small_cluster import SmallCluster, pod_name
 
 START, MINUTE = datetime(2026, 3, 2, 12, tzinfo=UTC), timedelta(minutes=1)
 LOOKS = {
-    "x": (SymptomObservation("there", "crashes in web"), False),
-    ".": (SymptomObservation("gone"), False),
-    "?": (SymptomObservation("unread", "web could not be diagnosed"), False),
-    "!": (SymptomObservation("gone"), True),
+    "x": (SymptomObservation("there", "crashes in web"), ""),
+    ".": (SymptomObservation("gone"), ""),
+    "?": (SymptomObservation("unread", "web could not be diagnosed"), ""),
+    "!": (SymptomObservation("gone"), "the alert WebDown"),
 }
 """A problem, none, a look that failed, and no problem while the alert fires."""
 
@@ -38,7 +38,7 @@ LOOKS = {
         (".?.?", "", "could not be diagnosed"),
         ("..???", "gone", "look again"),
         ("..????????", "gone unknown", "cannot tell whether it stayed gone"),
-        ("!!!!!!", "unknown", "the alert still fires"),
+        ("!!!!!!", "unknown", "the alert WebDown still fires"),
         ("!!..", "gone", "I watch until 12:06 UTC"),
     ],
 )

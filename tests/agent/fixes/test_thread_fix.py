@@ -12,8 +12,10 @@ from typing import Any
 
 import pytest
 
+from interlock.agent.alerts.alert import Alert
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.follow_up.report import list_follow_up_turns
+from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import SymptomToEnd
@@ -27,7 +29,7 @@ from interlock.surfaces.slack.changes import build_change_message
 from tests.agent.fixes.conftest import opened
 from tests.fakes.changing import ANA, bundle, sections
 from tests.fakes.http_service import served
-from tests.fakes.small_cluster import SmallCluster, ago
+from tests.fakes.small_cluster import SmallCluster, ago, pod_name
 from tests.support.follow_ups import FollowUpClock, list_stages
 from tests.support.measured_fixes import SYMPTOM, Shop
 from tests.tools.diagnose.dump import NOW
@@ -65,6 +67,8 @@ def build_cluster(restart_minute: float = -600, annotation: str = RESTARTED_AT) 
     )
     newest_replicaset = cluster.objects["shop", "replicasets"][-1]
     newest_replicaset["spec"]["template"]["metadata"]["annotations"] = {annotation: "now"}
+    for number in range(2):
+        cluster.log("shop", pod_name("web", number), (1, "INFO served"))
     return cluster.recorded("shop", "events", "horizontalpodautoscalers")
 
 
@@ -75,6 +79,8 @@ class Thread:
     runtime: Runtime
     shop: Shop
     clock: FollowUpClock
+    symptom: SymptomToEnd | None = None
+    query: str = SYMPTOM["query"]
 
     def request(self, request: Request, conversation: str = "cv_1") -> str:
         action, args = request
@@ -87,9 +93,12 @@ class Thread:
         )
         baseline = SymptomSample(at=choose_start_time(), value=BROKEN)
         measured = MeasuredSymptom(
-            probe=SymptomProbe(**SYMPTOM), cluster="toy", window_seconds=60, baseline=baseline
+            probe=SymptomProbe(**SYMPTOM | {"query": self.query}),
+            cluster="toy",
+            window_seconds=60,
+            baseline=baseline,
         )
-        symptom = SymptomToEnd(measured=measured)
+        symptom = self.symptom or SymptomToEnd(measured=measured)
         start_change_follow_up(self.runtime.store, change.id, symptom, FixedClock(self.clock.now))
         return change.id
 
@@ -129,15 +138,17 @@ OpenThread = Callable[..., Thread]
 def open_thread(tmp_path: Path, cache: Path) -> Iterator[OpenThread]:
     with ExitStack() as stack:
 
-        def open_on_cluster(cluster: SmallCluster, extra_policy: str = "") -> Thread:
+        def open_on_cluster(
+            cluster: SmallCluster, extra_policy: str = "", has_metrics: bool = True
+        ) -> Thread:
             shop = Shop()
             server = stack.enter_context(
                 create_replay_server(Replay.load(cluster.write(tmp_path / "cluster")))
             )
             metrics = {"sources": {"main": {"url": stack.enter_context(served(shop.answer_query))}}}
-            settings = sections(server.url, bundle(tmp_path, extra=extra_policy), split=True) | {
-                "metrics": metrics
-            }
+            settings = sections(server.url, bundle(tmp_path, extra=extra_policy), split=True)
+            if has_metrics:
+                settings["metrics"] = metrics
             runtime = stack.enter_context(opened(tmp_path, cache, settings, replay=None))
             return Thread(runtime, shop, FollowUpClock(runtime, choose_start_time()))
 
@@ -243,7 +254,7 @@ def test_a_controllers_reload_is_part_of_an_edit_but_a_persons_restart_is_not(
 def test_a_failed_rollback_is_judged_again_after_its_pod_is_replaced(
     open_thread: OpenThread, backlog: float, stage: str
 ) -> None:
-    thread = open_thread(build_cluster())
+    thread = open_thread(build_cluster().stateful("db", "shop"))
     rollback_id = thread.execute(
         ("rollout-undo", {"kind": "StatefulSet", "name": "db", "revision": 1}), "fail"
     )
@@ -302,3 +313,88 @@ def test_a_bad_verdict_stays_unless_the_symptom_was_seen_before_the_next_change(
     assert get_last_text(edit) == "The symptom is gone now. I cannot tell what ended it."
     assert not edit.should_offer_undo
     assert set(edit.to_json()["follow_up"]) == {"milestones", "waiting"}
+
+
+def build_diagnosed_symptom(*names: str, seen_minute: float = 0) -> SymptomToEnd:
+    subjects = tuple(f"Deployment shop/{name}" for name in names)
+    seen_at = choose_start_time() + timedelta(minutes=seen_minute)
+    return SymptomToEnd(kind="crash", subjects=subjects, seen_at=seen_at)
+
+
+@pytest.mark.parametrize(
+    ("seen_minute", "edit_minute", "verdict"),
+    [(-1, -2, "The symptom is gone: "), (-1, -0.5, "another change"), (-30, -40, "no check shows")],
+)
+def test_a_diagnosis_credits_a_change_only_if_the_symptom_was_there_when_it_ran(
+    open_thread: OpenThread, seen_minute: float, edit_minute: float, verdict: str
+) -> None:
+    cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(edit_minute))
+    thread = open_thread(cluster, has_metrics=False)
+    thread.symptom = build_diagnosed_symptom("web", seen_minute=seen_minute)
+    change_id = thread.execute(RESTART)
+    thread.wait(None, 1)
+    assert verdict in "".join(thread.read(change_id).follow_up.format_lines())
+    assert not thread.read(change_id).should_offer_undo
+
+
+def test_a_symptom_that_ends_while_the_change_waits_is_not_fixed_by_it(open_thread: OpenThread) -> None:
+    thread = open_thread(build_cluster(), has_metrics=False)
+    thread.symptom = build_diagnosed_symptom("web")
+    change_id = thread.request(RESTART)
+    thread.wait(None, 0.5)
+    thread.clock.now += timedelta(seconds=5)
+    thread.move(change_id, "propose", "approve", "claim", "succeed")
+    thread.wait(None, 0.5, 1)
+    assert "it had ended before the change" in get_last_text(thread.read(change_id))
+    assert not thread.read(change_id).should_offer_undo
+
+
+@pytest.mark.parametrize(
+    ("subject_names", "query", "stage"),
+    [
+        (["batch"], "", "unknown"),
+        (["batch", "web"], "", "gone"),
+        ([], 'orders_waiting{pod=~"batch-.*"}', "unknown"),
+        ([], "orders_waiting", "unknown"),
+        ([], 'orders_waiting{app="web"}', "gone"),
+    ],
+)
+def test_stopping_a_workload_is_a_fix_only_for_the_symptom_of_another(
+    open_thread: OpenThread, subject_names: list[str], query: str, stage: str
+) -> None:
+    thread = open_thread(build_cluster().workload("batch", "shop", pods=0), has_metrics=bool(query))
+    thread.symptom = build_diagnosed_symptom(*subject_names) if subject_names else None
+    thread.query = query or thread.query
+    change_id = thread.execute(("scale", {"kind": "Deployment", "name": "batch", "replicas": 0}))
+    thread.wait(HEALTHY, 2, 11)
+    change = thread.read(change_id)
+    assert list_stages(change)[1] == stage
+    assert stage == "gone" or "batch is scaled to zero" in get_last_text(change)
+
+
+def build_alert(name: str, status: str, **labels: str) -> Alert:
+    return Alert(
+        name=name, status=status, labels={"alertname": name, "namespace": "shop", **labels}, fingerprint=name
+    )
+
+
+@pytest.mark.parametrize(("web_status", "stage"), [("resolved", "gone"), ("firing", "unknown")])
+def test_only_an_alert_about_the_fix_holds_back_its_verdict_and_none_brings_an_undo(
+    open_thread: OpenThread, web_status: str, stage: str
+) -> None:
+    thread = open_thread(build_cluster())
+    client = IncidentClient(thread.runtime)
+    alerts = [
+        build_alert("CertificateExpiresSoon", "firing"),
+        build_alert("WebDown", "firing", deployment="web"),
+    ]
+    (incident_id,) = set(client.receive_alerts(alerts, Principal(ANA)).incidents)
+    client.receive_alerts([build_alert("WebDown", web_status, deployment="web")], Principal(ANA))
+    with thread.runtime.store.write() as connection:
+        client.incidents.update_fields(connection, incident_id, conversation="cv_1")
+    change_id = thread.execute(RESTART)
+    thread.wait(HEALTHY, 2, 11)
+    change = thread.read(change_id)
+    assert list_stages(change) == ["applied", stage]
+    assert ("the alert WebDown still fires" in get_last_text(change)) is (web_status == "firing")
+    assert not change.should_offer_undo

@@ -1,0 +1,77 @@
+"""Keeps the evidence that a diagnosed symptom was still there when its change ran.
+
+Without that evidence, the change gets no credit for the end of the symptom.
+"""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from interlock.agent.follow_up.symptom import SymptomObservation, check_symptom
+from interlock.approvals.state.changes import Change
+from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
+from interlock.core.clock import Clock
+from interlock.tools.diagnose.problem import Symptom
+from interlock.tools.registry import ToolRunner
+
+_MIN_CHECK_INTERVAL = timedelta(seconds=15)
+_MAX_INTERVAL_BEFORE_APPROVAL = timedelta(minutes=2)
+_MAX_INTERVAL_BEFORE_MERGE = timedelta(minutes=15)
+_MAX_CHECK_DELAY = timedelta(minutes=2)
+_LOG_ERROR_LOOKBACK = timedelta(days=1)
+"""Before a change, every log error that the diagnosis calls ongoing counts."""
+_ROLLOUT_SYMPTOMS = (Symptom.STARTING, Symptom.NOT_READY)
+"""A change causes these itself when it replaces pods."""
+
+
+def compute_check_interval(change: Change, moment: datetime) -> timedelta:
+    """Return the pause between two checks of a waiting change. It grows with the wait."""
+    is_pull_request = bool(change.outcome and change.outcome.pull_request)
+    max_interval = _MAX_INTERVAL_BEFORE_MERGE if is_pull_request else _MAX_INTERVAL_BEFORE_APPROVAL
+    return min(max((moment - change.requested_at) / 10, _MIN_CHECK_INTERVAL), max_interval)
+
+
+def check_before_change(
+    progress: Progress, symptom: SymptomToEnd, namespace: str, tool_runner: ToolRunner, clock: Clock
+) -> Progress:
+    """Return the progress after one more diagnosis while the change waits."""
+    began_at = clock.now()
+    observation = check_symptom(tool_runner, symptom, namespace, began_at - _LOG_ERROR_LOOKBACK)
+    progress = progress.model_copy(update={"sampled_at": began_at})
+    if observation.state == "there":
+        return _record_presence(progress, began_at)
+    if observation.state == "gone" and progress.absent_since is None:
+        # The end of the check counts, because the change may have begun during it.
+        return progress.model_copy(update={"absent_since": clock.now()})
+    return progress
+
+
+def record_presence_after_change(
+    progress: Progress, symptom: SymptomToEnd, observation: SymptomObservation, now: datetime
+) -> Progress:
+    """Count a check after the change as evidence if it finds the original symptom."""
+    is_original = observation.state == "there" and observation.kind == symptom.kind
+    if is_original and observation.kind not in _ROLLOUT_SYMPTOMS:
+        return _record_presence(progress, now)
+    return progress
+
+
+def get_last_seen_time(progress: Progress, symptom: SymptomToEnd) -> datetime | None:
+    return progress.seen_at or symptom.seen_at
+
+
+def describe_missing_presence(
+    change: Change, progress: Progress, symptom: SymptomToEnd, began_at: datetime
+) -> str:
+    """Say why the symptom may have been over when the change began at `began_at`, or return ''."""
+    if progress.absent_since and progress.absent_since < began_at:
+        return "it had ended before the change"
+    seen_at = get_last_seen_time(progress, symptom)
+    max_age = compute_check_interval(change, began_at) + _MAX_CHECK_DELAY
+    if seen_at is None or began_at - seen_at > max_age:
+        return "no check shows that it was still there when the change ran"
+    return ""
+
+
+def _record_presence(progress: Progress, seen_at: datetime) -> Progress:
+    return progress.model_copy(update={"seen_at": seen_at, "absent_since": None})
