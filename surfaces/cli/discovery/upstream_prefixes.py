@@ -18,6 +18,8 @@ from interlock.tools.upstream.usage import can_name_packages, list_missing_prefi
 
 _MAIN_REVISIONS = ("origin/HEAD", "origin/main", "origin/master", "main", "master")
 _MAX_FILE_BYTES = 500_000
+_OWN_DEMO_FILE = "replay/demo/history.yaml"
+"""Marks Interlock's own checkout, in which a team runs `init --team`. Its examples name hosts that are not the team's."""
 
 
 def propose_upstream_prefixes(folders: Iterable[Path], *, is_interactive: bool) -> tuple[str, ...]:
@@ -47,6 +49,8 @@ def _list_main_branch_prefixes(folder: Path) -> list[str]:
         _find_main_commit(repository),
         is_wanted=lambda path, size: size <= _MAX_FILE_BYTES and can_name_packages(path),
     )
+    if _OWN_DEMO_FILE in files:
+        return []
     clone = find_local_clone(folder)
     return list_missing_prefixes(
         files, UpstreamSettings.model_validate({}), [clone.remote_url] if clone else []

@@ -56,3 +56,8 @@ def test_init_proposes_only_what_the_main_branch_uses(tmp_path):
         run_git("add", ".")
         run_git("commit", "-m", "Add a source")
     assert propose_upstream_prefixes([tmp_path], is_interactive=False) == ("main.test",)
+
+
+@pytest.mark.sandbox
+def test_init_proposes_nothing_from_the_examples_in_interlocks_own_checkout(repo_root):
+    assert propose_upstream_prefixes([repo_root], is_interactive=False) == ()
