@@ -12,6 +12,7 @@ from datetime import datetime
 
 from interlock.agent.answers.offers import unwrap_pull_request_action
 from interlock.agent.follow_up.pull_request import resolve_change_target
+from interlock.agent.follow_up.written_fields import WrittenField, list_written_fields
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import Progress
@@ -19,15 +20,6 @@ from interlock.core.clusters.objects import ObjectRef
 
 _RESTART_ACTIONS = ("rollout-restart", "restart-statefulset-pod", "delete-pod", "evict-pod", "cronjob-run")
 """These actions leave no setting behind that a later change could complete or overwrite."""
-_WHOLE_OBJECT = ""
-_PART_BY_ACTION = {
-    "scale": "replicas",
-    "set-image": "image",
-    "set-resources": "resources",
-    "annotate": "annotations",
-    "label": "labels",
-    **dict.fromkeys(("rollout-pause", "rollout-resume", "cronjob-suspend", "cronjob-resume"), "pause"),
-}
 
 
 @dataclass(frozen=True)
@@ -85,7 +77,7 @@ def list_step_targets(change: Change) -> list[ObjectRef | None]:
 
 def _join_change(progress: Progress, change: Change, later_change: Change, now: datetime) -> Progress:
     if _overwrites_change(later_change, change):
-        return _record_replacement(progress, later_change, "changed the same object again", now)
+        return _record_replacement(progress, later_change, "changed the same field again", now)
     if progress.stage == "gone":
         return progress
     if _is_restart(change) and progress.last_state == "there":
@@ -118,18 +110,18 @@ def _is_restart(change: Change) -> bool:
 
 def _overwrites_change(later_change: Change, change: Change) -> bool:
     return any(
-        target == later_target and (part == later_part or _WHOLE_OBJECT in (part, later_part))
+        target == later_target and later_part.overwrites_field(part)
         for target, part in _list_written_parts(change)
         for later_target, later_part in _list_written_parts(later_change)
     )
 
 
-def _list_written_parts(change: Change) -> list[tuple[ObjectRef, str]]:
-    parts = []
+def _list_written_parts(change: Change) -> list[tuple[ObjectRef, WrittenField]]:
+    parts: list[tuple[ObjectRef, WrittenField]] = []
     steps = list_request_steps(change.action, change.args)
     for step, target in zip(steps, list_step_targets(change), strict=True):
         action, args = unwrap_pull_request_action(*step)
         named_object = ObjectRef(args.get_text("kind"), args.get_text("namespace"), args.get_text("name"))
         if named_object.name and action not in _RESTART_ACTIONS:
-            parts.append((target or named_object, _PART_BY_ACTION.get(action, _WHOLE_OBJECT)))
+            parts += [(target or named_object, field) for field in list_written_fields(action, args)]
     return parts

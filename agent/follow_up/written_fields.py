@@ -1,0 +1,82 @@
+"""Tells from their requests whether a later change overwrites what an earlier one wrote.
+
+An action whose fields are not known counts as a write of the whole object.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from pydantic import JsonValue
+
+from interlock.approvals.framework.field_merge import DIRECTIVE, find_entry_key, index_entries
+from interlock.core.formats.json_view import JsonView
+
+_WHOLE_OBJECT = ""
+_PATH_BY_ACTION = {
+    "scale": "spec.replicas.",
+    "rollout-undo": "spec.template.",
+    **dict.fromkeys(("rollout-pause", "rollout-resume"), "spec.paused."),
+    **dict.fromkeys(("cronjob-suspend", "cronjob-resume"), "spec.suspend."),
+}
+_METADATA_FIELD_BY_ACTION = {"label": "labels", "annotate": "annotations"}
+_PATH_BY_SCALER_ARG = {"min_replicas": "spec.minReplicas.", "max_replicas": "spec.maxReplicas."}
+
+
+@dataclass(frozen=True)
+class WrittenField:
+    """A field and all below it. Each part of `path` ends with a dot. `old_text` is set if only a piece changes."""
+
+    path: str
+    old_text: str = ""
+    new_text: str = ""
+
+    def overwrites_field(self, earlier: WrittenField) -> bool:
+        if not (self.path.startswith(earlier.path) or earlier.path.startswith(self.path)):
+            return False
+        if self.old_text and earlier.old_text:
+            return self.old_text in earlier.new_text or earlier.new_text in self.old_text
+        return True
+
+
+def list_written_fields(action: str, args: JsonView) -> list[WrittenField]:
+    """Return the fields of its object that one action writes."""
+    fields = [WrittenField(path) for path in _list_written_paths(action, args)]
+    for replacement in args.get_children("replace_text"):
+        path = f"{replacement.get_text('field')}."
+        fields.append(WrittenField(path, replacement.get_string("old"), replacement.get_string("new")))
+    return fields or [WrittenField(_WHOLE_OBJECT)]
+
+
+def _list_written_paths(action: str, args: JsonView) -> list[str]:
+    container_path = f"spec.template.spec.containers.{args.get_text('container')}."
+    if action == "patch-object" and args.get_value("fields"):
+        return list(_iter_leaf_paths(args.get_value("fields"), path=""))
+    if action == "set-image":
+        return [f"{container_path}image."]
+    if action == "set-resources":
+        return [
+            f"{container_path}resources.{group}.{resource}."
+            for group in ("requests", "limits")
+            for resource in args.get_child(group).raw
+        ]
+    if action == "hpa-limits":
+        return [path for name, path in _PATH_BY_SCALER_ARG.items() if args.get_int(name)]
+    if metadata_field := _METADATA_FIELD_BY_ACTION.get(action):
+        return [f"metadata.{metadata_field}.{key}." for key in args.get_child(metadata_field).raw]
+    return [_PATH_BY_ACTION[action]] if action in _PATH_BY_ACTION else []
+
+
+def _iter_leaf_paths(value: JsonValue, path: str, name: str = "") -> Iterator[str]:
+    """Yield the paths that a merge patch sets. An entry of a list is addressed by its key."""
+    if isinstance(value, dict) and value and DIRECTIVE not in value:
+        for child_name, child in value.items():
+            yield from _iter_leaf_paths(child, f"{path}{child_name}.", child_name)
+    elif isinstance(value, list) and value and (key := find_entry_key(name, value)):
+        for identity, entry in index_entries(value, key).items():
+            entry_fields: JsonValue = {field: entry[field] for field in entry if field != key}
+            # A variable's value and its source replace each other.
+            yield from _iter_leaf_paths(None if name == "env" else entry_fields, f"{path}{identity}.")
+    else:
+        yield path
