@@ -6,10 +6,12 @@ Its brief (the short summary from its triage) is shown with one sentence per lin
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import datetime
 
 from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.incident import Incident, IncidentAlert, IncidentEvent
+from interlock.agent.incidents.intake import format_incident_title
 from interlock.core.clock import format_short_age
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import truncate_with_ellipsis
@@ -19,6 +21,7 @@ MAX_MESSAGE_LINES, MAX_MESSAGE_CHARACTERS = 10, 900
 MAX_LISTED_ALERTS = 10
 _MAX_LINE_WIDTH = 160
 _MAX_FIX_LENGTH = 300
+_MAX_OTHER_NAMES_LENGTH = 80
 
 
 def format_incident_opening_message(incident: Incident, *, has_page_link: bool = False) -> str:
@@ -66,14 +69,42 @@ def format_incident_status_reply(incident: Incident, event: IncidentEvent) -> st
 def format_incident_headline(incident: Incident) -> str:
     """Format one line with the incident's state, title, severity and start time.
 
-    A resolved incident also shows its end time. A firing one shows how many alerts fire, if several do.
+    A resolved incident also shows its end time. A firing one names the alerts that fire now.
     """
-    severity = f" ({_truncate_to_one_line(incident.severity, 20)})" if incident.severity else ""
     if incident.state == "resolved":
+        severity = _format_severity_suffix(incident.severity)
         ended_at = incident.ended_at or incident.joined_at
         return f"Resolved: {_truncate_to_one_line(incident.title, 120)}{severity}, {_format_time_range(incident.began_at, ended_at)}"
-    alert_count_suffix = f"; {incident.firing} alerts" if incident.firing > 1 else ""
-    return f"Firing: {_truncate_to_one_line(incident.title, 120)}{severity} since {_format_utc_time(incident.began_at, incident.opened_at)}{alert_count_suffix}"
+    incident = _retitle_after_firing_alerts(incident)
+    title = _truncate_to_one_line(incident.title, 120)
+    severity = _format_severity_suffix(incident.severity)
+    start_time = _format_utc_time(incident.began_at, incident.opened_at)
+    return f"Firing: {title}{severity} since {start_time}{_format_other_alerts_suffix(incident)}"
+
+
+def _retitle_after_firing_alerts(incident: Incident) -> Incident:
+    """Leave out the resolved alerts if the one that gave the incident its title is among them."""
+    firing_alerts = tuple(alert for alert in incident.alerts if alert.status == "firing")
+    titles = [format_incident_title(alert.to_alert()) for alert in firing_alerts]
+    if not titles or incident.title in titles:
+        return incident
+    return replace(incident, title=titles[0], severity=firing_alerts[0].severity, alerts=firing_alerts)
+
+
+def _format_severity_suffix(severity: str) -> str:
+    return f" ({_truncate_to_one_line(severity, 20)})" if severity else ""
+
+
+def _format_other_alerts_suffix(incident: Incident) -> str:
+    if incident.firing < 2:
+        return ""
+    firing_alerts = [alert for alert in incident.alerts if alert.status == "firing"]
+    titled_names = {
+        alert.name for alert in firing_alerts if format_incident_title(alert.to_alert()) == incident.title
+    }
+    other_names = dict.fromkeys(alert.name for alert in firing_alerts if alert.name not in titled_names)
+    names_text = _truncate_to_one_line(", ".join(other_names), _MAX_OTHER_NAMES_LENGTH)
+    return f"; {incident.firing} alerts, also {names_text}" if names_text else f"; {incident.firing} alerts"
 
 
 def format_incident_list_row(incident: Incident) -> str:

@@ -109,6 +109,10 @@ def record_change_outcome_on_incident(
         if new_fix:
             principal = str(new_fix["principal"])
             incidents.add_timeline_event(connection, incident.id, "fixed", describe_fix(new_fix), principal)
-    JobQueue(incidents.store, incidents.clock, "").schedule_job(
-        connection, f"{INCIDENT_JOB_KIND}:{incident.id}", incidents.clock.now()
-    )
+    schedule_incident_update(connection, incidents, incident.id)
+
+
+def schedule_incident_update(connection: Connection, incidents: IncidentStore, incident_id: str) -> None:
+    """Have the incident's first message brought up to date."""
+    jobs = JobQueue(incidents.store, incidents.clock, "")
+    jobs.schedule_job(connection, f"{INCIDENT_JOB_KIND}:{incident_id}", incidents.clock.now())

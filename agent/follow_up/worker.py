@@ -16,6 +16,7 @@ from interlock.agent.follow_up.incident_link import (
     IncidentFix,
     list_incident_fixes,
     record_change_outcome_on_incident,
+    schedule_incident_update,
 )
 from interlock.agent.follow_up.jobs import FOLLOW_UP_JOB_KIND, start_change_follow_up
 from interlock.agent.follow_up.second_look import SECOND_LOOK_JOB_KIND, RecoveryServices, investigate_again
@@ -139,6 +140,15 @@ class FollowUpWorker:
             self._follow_ups.save_symptom(connection, change.id, symptom, replace=False)
         return symptom
 
+    def _find_outdated_incident(
+        self, change: Change, previous_progress: Progress, step: StepResult
+    ) -> str | None:
+        """Return the incident whose first message may still offer a change that has just been made."""
+        is_first_news = not previous_progress.milestones and (step.progress.milestones or step.pause is None)
+        if is_first_news and change.conversation and change.outcome and change.outcome.changed:
+            return self._incidents.find_id_by_conversation(change.conversation)
+        return None
+
     def _store_step_result(
         self, job: Job, jobs: JobQueue, change: Change, previous_progress: Progress, step: StepResult
     ) -> None:
@@ -151,6 +161,7 @@ class FollowUpWorker:
         ):
             requester = self._follower.resolve_requester_principal(change)
             incident_fixes = list_incident_fixes(self._runtime, self._incidents, change, requester)
+        outdated_incident_id = self._find_outdated_incident(change, previous_progress, step)
         with self._runtime.store.write() as connection:
             if not jobs.has_lease(connection, job):
                 return
@@ -162,6 +173,8 @@ class FollowUpWorker:
                     jobs.schedule_job(connection, f"{SECOND_LOOK_JOB_KIND}:{change.id}", self._clock.now())
             for incident_fix in incident_fixes:
                 record_change_outcome_on_incident(connection, self._incidents, incident_fix, change)
+            if outdated_incident_id:
+                schedule_incident_update(connection, self._incidents, outdated_incident_id)
             if step.pause is not None:
                 jobs.schedule_job(connection, job.name, self._clock.now() + step.pause)
         for milestone in new_milestones:

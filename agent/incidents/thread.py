@@ -33,6 +33,7 @@ class IncidentThread:
     the alert is posted. `find_offer_turn` returns the number of the triage turn if that turn offers a change,
     and 0 otherwise. `find_triage_turn` returns that number in any case. While the incident fires, a language
     model's whole answer is shown above the text of `render_footer`, because its summary lacks the fix.
+    `list_made_offers` returns the indexes of the triage's offers that need no button any more.
     """
 
     incidents: IncidentStore
@@ -44,6 +45,7 @@ class IncidentThread:
     find_triage_turn: Callable[[Incident], int] = lambda _: 0
     build_page_url: Callable[[Incident], str] = lambda _: ""
     render_footer: Callable[[Incident], str] = lambda _: ""
+    list_made_offers: Callable[[Incident], tuple[int, ...]] = lambda _: ()
 
     def update_chat_thread(self, incident_id: str) -> None:
         """Bring the chat thread of an incident up to date.
@@ -72,6 +74,7 @@ class IncidentThread:
             if visible_incident is incident and incident.state == "firing"
             else 0
         )
+        made_offers = self.list_made_offers(incident) if offer_turn else ()
         findings_turn = self.find_triage_turn(incident) if visible_incident is incident else 0
         message = ThreadMessage(
             self.render_first_message(visible_incident),
@@ -79,11 +82,12 @@ class IncidentThread:
             link=self.build_page_url(incident),
             link_text="Open the incident",
             offers_turn_id=offer_turn,
+            made_offer_indexes=made_offers,
             findings_turn_id=findings_turn,
             answer_footer=self.render_footer(visible_incident) if incident.state == "firing" else "",
         )
         digest = sha256(
-            f"{message.conversation}{offer_turn or ''}/{findings_turn}\n{message.text}".encode()
+            f"{message.conversation}{offer_turn or ''}{made_offers or ''}/{findings_turn}\n{message.text}".encode()
         ).hexdigest()
         reply_events = [event for event in incident.events if event.kind in _REPLY_EVENT_KINDS]
         if incident.message is None:

@@ -149,15 +149,10 @@ def _find_identical_pending_change(
 
     Return None if there is none.
     """
-    # An undo that an earlier release stored is bound to its object only when it is requested.
-    added_names = ("replaces",) if "bound_to" in args else ("replaces", "bound_to")
     for change in _require_change_client(runtime).list_visible_changes(
         principal, states=(*OPEN_STATES, "CLAIMED", "SUCCEEDED")
     ):
         is_pending_in_git = change.follow_up is not None and change.follow_up.stage in ("opened", "merged")
-        offered_args = {name: value for name, value in change.args.items() if name not in added_names}
-        if (change.action, offered_args) == (action, args) and (
-            change.state != "SUCCEEDED" or is_pending_in_git
-        ):
+        if change.matches_request(action, args) and (change.state != "SUCCEEDED" or is_pending_in_git):
             return change
     return None

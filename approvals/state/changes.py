@@ -117,6 +117,13 @@ class Change:
             return False
         return follow_up.is_symptom_gone or follow_up.is_last_check_clean or bool(follow_up.replaced_by)
 
+    def matches_request(self, action: str, args: Mapping[str, JsonValue]) -> bool:
+        """Return whether this is that request, apart from the arguments that requesting adds."""
+        # An undo that an earlier release stored is bound to its object only when it is requested.
+        added_names = ("replaces",) if "bound_to" in args else ("replaces", "bound_to")
+        requested_args = {name: value for name, value in self.args.items() if name not in added_names}
+        return (self.action, requested_args) == (action, args)
+
     def format_outcome_lines(self) -> list[str]:
         """Return what a short message must show: a failure, a task's output, or the result of each step."""
         if self.outcome and (self.state == "FAILED" or self.action in ("run-task", "steps")):

@@ -49,7 +49,7 @@ class ThreadMessage:
     button.
     `incident` is an incident that has ended. A button opens its postmortem.
     `offers_turn_id` is the number of a turn (one question and its answer) whose suggested next steps become
-    buttons.
+    buttons. Those in `made_offer_indexes` were already made, and get none.
     `findings_turn_id` is the number of the turn that the text reports. Its chart and its time are shown.
     `answer_footer` asks for that turn's whole answer, if a language model wrote it. The answer then stands
     between the first line of `text` and this footer, and `text` serves for notifications.
@@ -63,6 +63,7 @@ class ThreadMessage:
     offers_turn_id: int = 0
     findings_turn_id: int = 0
     answer_footer: str = ""
+    made_offer_indexes: tuple[int, ...] = ()
 
 
 class ThreadPoster(Protocol):

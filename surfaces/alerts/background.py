@@ -8,9 +8,11 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.agent.answers.offers import parse_answer_offers
 from interlock.agent.incidents.answers import load_triage_answer, load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.correlation import AlertCorrelator
+from interlock.agent.incidents.fix import list_incident_changes
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.triage import IncidentTriage
@@ -55,6 +57,16 @@ def create_incident_worker(
         turn = load_triage_turn(runtime, incident, client.settings.principal)
         return turn.number if turn and turn.answer.get("offers") else 0
 
+    def list_made_offers(incident: Incident) -> tuple[int, ...]:
+        offers = parse_answer_offers(load_triage_answer(runtime, incident, client.settings.principal))
+        changes = list_incident_changes(runtime, incident, triage.principal)
+        made_changes = [change for change in changes if change.outcome and change.outcome.changed]
+        return tuple(
+            index
+            for index, offer in enumerate(offers)
+            if any(change.matches_request(offer.action, offer.args) for change in made_changes)
+        )
+
     def find_triage_turn(incident: Incident) -> int:
         turn = load_triage_turn(runtime, incident, client.settings.principal)
         return turn.number if turn else 0
@@ -75,6 +87,7 @@ def create_incident_worker(
             find_triage_turn=find_triage_turn,
             render_footer=partial(format_incident_footer, has_page_link=bool(public_url)),
             build_page_url=build_page_url,
+            list_made_offers=list_made_offers,
         )
         if poster
         else None

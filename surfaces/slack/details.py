@@ -60,7 +60,7 @@ def _format_text_parts(answer: Answer) -> dict[str, str]:
     return {name: text for name, text in parts.items() if text.strip()}
 
 
-def build_offer_buttons(turn: Turn) -> Sequence[Button]:
+def build_offer_buttons(turn: Turn, skipped_indexes: Sequence[int] = ()) -> Sequence[Button]:
     """Build one request button for each offer, which is a change that the answer suggests.
 
     The labels reveal part of the answer, so show them only to users who may see it.
@@ -74,6 +74,7 @@ def build_offer_buttons(turn: Turn) -> Sequence[Button]:
             is_secondary=index > 0,
         )
         for index, offer in enumerate(parse_answer_offers(turn.answer))
+        if index not in skipped_indexes
     ]
 
 

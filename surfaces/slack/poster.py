@@ -228,7 +228,7 @@ class SlackPoster:
         if thread_message.offers_turn_id and (
             turn := self._runtime.conversations.find_turn_by_number(thread_message.offers_turn_id)
         ):
-            buttons = [*build_offer_buttons(turn), *buttons]
+            buttons = [*build_offer_buttons(turn, thread_message.made_offer_indexes), *buttons]
         if thread_message.link:
             buttons = [Button(thread_message.link_text or "Open", "open", url=thread_message.link), *buttons]
         if thread_message.incident:

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from sqlalchemy import delete
 
+from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
@@ -25,9 +26,10 @@ from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store import tables
 from interlock.core.store.conversations import Turn
+from interlock.surfaces.incidents import format_incident_headline
 from interlock.surfaces.postmortem import render_postmortem_markdown
 from tests.agent.fixes.conftest import opened, settings_in
-from tests.agent.incidents.conftest import alert
+from tests.agent.incidents.conftest import alert, webhook
 from tests.fakes.changing import ANA
 from tests.support.follow_ups import FollowUpClock, build_seen_symptom, record_execution
 from tests.support.incidents import BEGAN, OVER, triage_alerts
@@ -90,6 +92,23 @@ def test_an_unrelated_change_alone_only_coincides_with_the_end(runtime: Runtime)
     assert describe_past_incident(incident).endswith(
         f"changed before it ended: scale ledger-api to 5 ({change_id})"
     )
+
+
+def test_the_headline_names_the_alerts_that_fire_now(runtime: Runtime) -> None:
+    client = IncidentClient(runtime)
+
+    def receive_and_format_headline(*alerts: dict) -> str:
+        (group,) = extract_alerts(webhook(*alerts))
+        client.receive_alerts(group.members, Principal(ANA))
+        (incident,) = client.incidents.list(limit=5)
+        return format_incident_headline(client.incidents.get(incident.id))
+
+    warning = alert("CertificateExpiresSoon", labels={"severity": "warning"})
+    headline = receive_and_format_headline(alert("WebDown", **BEGAN), warning)
+    assert headline.startswith("Firing: WebDown") and headline.endswith("also CertificateExpiresSoon")
+    headline = receive_and_format_headline(warning, alert("WebDown", **OVER))
+    assert headline.startswith("Firing: CertificateExpiresSoon in checkout (warning)")
+    assert "WebDown" not in headline
 
 
 def test_only_the_undo_of_a_change_that_ended_its_symptom_warns(runtime: Runtime) -> None:

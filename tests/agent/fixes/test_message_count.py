@@ -5,7 +5,10 @@ from __future__ import annotations
 import pytest
 
 from evals.scripted import ScriptedModel
+from interlock.agent.incidents.client import IncidentClient
 from interlock.core.identity import Principal
+from interlock.surfaces.alerts.background import create_incident_worker
+from interlock.surfaces.slack.poster import open_slack_poster
 from interlock.surfaces.slack.service import open_slack_service
 from tests.agent.fixes.conftest import TRIAGE_READS, opened
 from tests.agent.incidents.conftest import alert
@@ -16,6 +19,7 @@ from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import running_slack
 from tests.fakes.slack_workspace import TEAM
 from tests.support.follow_ups import FollowUpClock, record_execution
+from tests.support.incidents import make_due
 from tests.support.measured_fixes import STEP, SYMPTOM, Shop
 from tests.support.slack_incidents import CHANNEL, post_alerts
 from tests.surfaces.slack.conftest import Served, furnished, settings_for
@@ -79,6 +83,12 @@ def test_a_fix_that_works_stays_within_three_messages(workspace, shop, beginning
     clock = FollowUpClock(runtime)
     clock.passes(1, change.id)
     wait_for_text(slack, "I look until")
+    if beginning == "alert":
+        client = IncidentClient(runtime)
+        make_due(client)
+        worker = create_incident_worker(runtime, client, open_slack_poster(runtime))
+        assert worker.run_next_due_job()
+        assert "Request: Annotate web" not in shown(list_bot_messages(slack)[0])
     shop.backlog = 2
     if beginning == "alert":
         post_alerts(runtime, alert(labels=LABELS, status="resolved", endsAt="2026-11-19T03:20:00Z"))
