@@ -16,6 +16,8 @@ _SETBACK_BY_STATE: Mapping[State, str] = {
     "OUTCOME_UNKNOWN": "was sent, and its outcome is not known yet",
     "STALE": "was not made, because its preview is outdated",
     "EXPIRED": "expired, and was not made",
+    "DENIED": "was denied",
+    "REVOKED": "was cancelled, and was not made",
 }
 
 
@@ -39,9 +41,12 @@ def format_waiting_lines(change: Change, *, hidden: bool) -> list[str]:
 def describe_setback(change: Change, *, hidden: bool) -> str:
     """Return the text of a reply about a change that went wrong, or ''. It names no object."""
     setback = _SETBACK_BY_STATE.get(change.state, "")
-    if not setback and not hidden and change.follow_up:
+    if not setback and change.follow_up:
         setback = _describe_bad_verdict(change.follow_up)
-    return f"The change {change.id} {setback}. Its message above says more." if setback else ""
+    if not setback:
+        return ""
+    place = "Its page" if hidden else "Its message above"
+    return f"The change {change.id} {setback}. {place} says more."
 
 
 def _describe_bad_verdict(follow_up: FollowUp) -> str:

@@ -145,6 +145,8 @@ class SlackChangeNotifier:
                 self._poster.replace_message_content(posted, content)
             else:
                 self._poster.post_content_once(thread, content, key=key, claim_duration=MAX_CALL_DURATION)
+                if change.state == "DENIED":  # a request that was refused at once: the new message says so
+                    return
             self._post_setback(thread, change, setback_turns, hidden=not is_visible)
 
     def _list_visible_turns(self, change: Change, readers: Sequence[Principal] | None) -> list[Turn]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import pytest
 
@@ -17,6 +17,7 @@ from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.outbox import Outbox
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.surfaces.slack.api import SlackApi
+from interlock.surfaces.slack.change_status import describe_setback
 from interlock.surfaces.slack.changes import SlackChangeNotifier
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.poster import SlackPoster
@@ -105,12 +106,23 @@ def test_a_fix_that_does_not_help_gets_one_reply(thread):
     assert message.startswith("This did not help") and "It did not help" in reply
 
 
-def test_a_change_that_expires_gets_one_reply(thread):
+@pytest.mark.parametrize(
+    ("event", "setback"), [("expire", "expired"), ("deny", "was denied"), ("revoke", "was cancelled")]
+)
+def test_a_change_that_will_not_run_gets_one_reply(thread, event, setback):
     change, runtime = thread.request_fix(), thread.shop.runtime
+    thread.read_replies()
     with ChangeStore(runtime.store, runtime.audit, SystemClock()).open_transaction(change.id) as transaction:
-        transaction.apply_transition("expire", actor="system")
+        transaction.apply_transition(event, actor="system")
     _, reply = thread.read_replies()
-    assert reply.startswith(f"The change {change.id} expired")
+    assert reply.startswith(f"The change {change.id} {setback}")
+
+
+def test_a_channel_that_may_not_see_a_change_hears_only_that_it_did_not_help(thread):
+    change = thread.request_fix()
+    follow_up = Progress().copy_with_milestone("not_helped", SystemClock().now(), "web still crashes")
+    reply = describe_setback(replace(change, state="SUCCEEDED", follow_up=follow_up), hidden=True)
+    assert reply == f"The change {change.id} did not help. Its page says more."
 
 
 def test_an_open_card_gets_the_warning_when_another_change_uses_up_the_cap(thread):

@@ -63,5 +63,6 @@ def test_one_card_is_posted_and_the_one_that_lives_rewrites_it(
         )
         slack.until(lambda: "is DENIED" in card["text"], 60)
         slack.until(lambda: [m for m in slack.messages if "no longer waits" in shown(m)], 60)
+        slack.until(lambda: "was denied" in shown(slack.thread("COPS", root)[-1]), 60)
     assert [m["channel"] for m in slack.messages].count("DUBO") == 1
-    assert len(slack.thread("COPS", root)) == 1
+    assert len(slack.thread("COPS", root)) == 2
