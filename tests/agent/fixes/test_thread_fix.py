@@ -28,8 +28,9 @@ from interlock.replay.server import create_replay_server
 from interlock.surfaces.slack.changes import build_change_message
 from tests.agent.fixes.conftest import opened
 from tests.fakes.changing import ANA, bundle, sections
+from tests.fakes.faulty_network import forward_request
 from tests.fakes.http_service import served
-from tests.fakes.small_cluster import SmallCluster, ago, pod_name
+from tests.fakes.small_cluster import SmallCluster, ago, crashing, pod_name
 from tests.support.follow_ups import FollowUpClock, list_stages
 from tests.support.measured_fixes import SYMPTOM, Shop
 from tests.tools.diagnose.dump import NOW
@@ -398,3 +399,34 @@ def test_only_an_alert_about_the_fix_holds_back_its_verdict_and_none_brings_an_u
     assert list_stages(change) == ["applied", stage]
     assert ("the alert WebDown still fires" in get_last_text(change)) is (web_status == "firing")
     assert not change.should_offer_undo
+
+
+def test_edits_of_two_keys_of_one_object_are_one_fix(open_thread: OpenThread) -> None:
+    thread = open_thread(build_cluster())
+    first_id = thread.execute(EDIT_SETTINGS)
+    thread.wait(BROKEN, 3)
+    second_id = thread.execute(("patch-object", EDIT_SETTINGS[1] | {"fields": {"data": {"TIMEOUT": "5"}}}))
+    thread.wait(HEALTHY, 0.5, 2, 1)
+    assert f"together with {second_id}" in get_last_text(thread.read(first_id))
+
+
+def test_a_fix_that_is_approved_minutes_after_its_request_holds(tmp_path: Path, cache: Path) -> None:
+    broken_cluster = SmallCluster().node("node-a").workload("web", "shop", **crashing())
+    with ExitStack() as stack:
+        cluster_urls = []
+        for name, cluster in (("healthy", build_cluster()), ("broken", broken_cluster)):
+            replay = Replay.load(cluster.write(tmp_path / name))
+            cluster_urls.append(stack.enter_context(create_replay_server(replay)).url)
+        url = stack.enter_context(served(lambda request: forward_request(cluster_urls[-1], request)))
+        settings = sections(url, bundle(tmp_path), split=True)
+        runtime = stack.enter_context(opened(tmp_path, cache, settings, replay=None))
+        thread = Thread(
+            runtime, Shop(), FollowUpClock(runtime, choose_start_time()), build_diagnosed_symptom("web")
+        )
+        change_id = thread.request(RESTART)
+        thread.wait(None, 8)
+        thread.clock.now += timedelta(seconds=30)
+        thread.move(change_id, "propose", "approve", "claim", "succeed")
+        cluster_urls.pop()
+        thread.wait(None, 0.5, 1, 11)
+        assert list_stages(thread.read(change_id)) == ["applied", "gone", "held"]
