@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pydantic import JsonValue
+
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.changes import Change
@@ -37,7 +39,7 @@ def list_rolled_back_workloads(
 
 
 def _list_release_workloads(tool_runner: ToolRunner, release: ObjectRef) -> list[ObjectRef]:
-    query = {
+    query: dict[str, JsonValue] = {
         "kind": "workloads",
         "namespace": release.namespace,
         "labels": "app.kubernetes.io/managed-by=Helm",

@@ -25,7 +25,7 @@ class _ManifestLoader(yaml.SafeLoader):
 
 
 for _tag in ("timestamp", "value"):
-    _ManifestLoader.add_constructor(f"tag:yaml.org,2002:{_tag}", yaml.SafeLoader.construct_yaml_str)
+    _ManifestLoader.add_constructor(f"tag:yaml.org,2002:{_tag}", lambda _, node: node.value)
 
 
 @dataclass(frozen=True)
@@ -39,7 +39,7 @@ class Revision:
 
     def list_objects(self) -> list[Manifest]:
         """Return the objects that the chart rendered, without its hooks."""
-        manifests = []
+        manifests: list[Manifest] = []
         for document in filter(None, yaml.load_all(self._unpack().get("manifest", ""), _ManifestLoader)):
             is_list = document["kind"].endswith("List") and "items" in document
             manifests += (document["items"] or []) if is_list else [document]
