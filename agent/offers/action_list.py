@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, Literal, get_args, get_origin
+
+from pydantic.fields import FieldInfo
 
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.pull_requests import PullRequestAction
@@ -47,8 +49,15 @@ def _describe_edit(action: Action[Any], settings: ApprovalsSettings) -> Iterator
 
 def _format_signature(action: Action[Any]) -> str:
     names = [
-        f"{name}*" if field.is_required() else name
+        _format_argument(name, field)
         for name, field in action.args.model_fields.items()
         if name not in ("cluster", "bound_to", "seen_at", *action.history_args)
     ]
     return f"- {action.name}({', '.join(names)})"
+
+
+def _format_argument(name: str, field: FieldInfo) -> str:
+    marked_name = f"{name}*" if field.is_required() else name
+    if get_origin(field.annotation) is not Literal:
+        return marked_name
+    return f"{marked_name}={'|'.join(map(str, get_args(field.annotation)))}"

@@ -45,3 +45,7 @@ def test_a_later_answer_does_not_repeat_the_button_of_an_earlier_one(tmp_path, c
     assert first_turn.answer["offers"][0]["label"] == "Restart ledger-api"
     assert second_turn.number != first_turn.number
     assert "offers" not in second_turn.answer
+
+
+def test_the_model_is_told_the_values_that_an_argument_allows():
+    assert "kind*=Deployment|StatefulSet," in describe_enabled_actions(ApprovalsSettings(), "prod")
