@@ -9,7 +9,7 @@ that is not known to have the same cause, up to three triages in total.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Protocol
 
@@ -73,6 +73,7 @@ class IncidentTriage:
     runtime: TriageServices
     incidents: IncidentStore
     settings: AlertsSettings
+    _running_ids: set[str] = field(default_factory=set, compare=False, repr=False)
 
     @property
     def principal(self) -> Principal:
@@ -96,6 +97,7 @@ class IncidentTriage:
         """
         started_at = self.incidents.clock.now()
         recent_triage_count = self.incidents.count_triages_since(started_at - timedelta(hours=1))
+        recent_triage_count += len(self._running_ids)
         if recent_triage_count >= self.settings.triages_per_hour:
             reason = format_unread(
                 f"{recent_triage_count} triages in the last hour (alerts.triages_per_hour)"
@@ -103,12 +105,15 @@ class IncidentTriage:
             self._store_triage_failure(incident, holds_lease, reason)
             return
         conversation = incident.conversation or generate_conversation_id()
+        self._running_ids.add(incident.id)
         try:
             answer = self._ask_triage_question(incident, conversation, on_progress)
         except InterlockError as error:
             hint = f"; {error.hint}" if error.hint else ""
             self._store_triage_failure(incident, holds_lease, format_unread(f"{error.message}{hint}"))
             raise
+        finally:
+            self._running_ids.discard(incident.id)
         self._store_triage_result(incident, holds_lease, conversation, answer, started_at)
 
     def find_and_store_fix(self, incident: Incident, holds_lease: LeaseCheck) -> None:

@@ -18,8 +18,11 @@ from interlock.agent.incidents.thread import IncidentThread
 from interlock.agent.incidents.triage import IncidentTriage, LeaseLost
 from interlock.core.errors import InterlockError, NotFound, StoreFailed, Unreachable
 from interlock.core.messaging.leased_jobs import Job, JobLoop, JobQueue
+from interlock.core.slots import SlotPool
 
-WORKER_THREADS = 2
+WORK_SLOTS = 2
+WORKER_THREADS = 12
+"""A triage gives up its slot while it waits for a model, so that a slow model delays no other incident."""
 LEASE_DURATION = timedelta(seconds=20)
 POLL_SECONDS = 2.0
 MAX_ATTEMPTS = 6
@@ -48,6 +51,7 @@ class IncidentWorker:
         self._thread = thread
         self._correlator = correlator
         self._progress_notice_seconds = progress_notice_seconds
+        self._work_slots = SlotPool(WORK_SLOTS)
         self._loop = JobLoop(
             "incidents", self.run_next_due_job, thread_count=WORKER_THREADS, pause_seconds=POLL_SECONDS
         )
@@ -73,7 +77,7 @@ class IncidentWorker:
 
         def run_incident_job() -> None:
             # another process took over, or the incident was merged or removed by retention.
-            with suppress(LeaseLost, NotFound):
+            with suppress(LeaseLost, NotFound), self._work_slots.hold_slot():
                 self._process_incident_job(job, jobs)
 
         jobs.run_leased_job(job, run_incident_job, LEASE_DURATION, self._loop.stop_signal)

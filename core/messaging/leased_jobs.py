@@ -262,7 +262,7 @@ class JobQueue:
 class JobLoop:
     """Threads that poll for jobs until they are stopped.
 
-    They pause while there is no job or the store is down.
+    They pause while there is no job or the store is down. Idle threads take turns, so their number adds no queries.
 
     `run_job` receives the worker id to use for the lease, and returns whether it found a job.
     """
@@ -274,6 +274,7 @@ class JobLoop:
         self._pause_seconds = pause_seconds
         self._wake_condition = threading.Condition()
         self._wake_count = 0
+        self._pause_turn = threading.Lock()
         self.is_stopping = False
         self.stop_signal = Stop()
         """For `JobQueue.run_leased_job`: it interrupts the jobs that are running when the loop is stopped."""
@@ -311,7 +312,7 @@ class JobLoop:
         with suppress(StoreFailed):
             if self._run_job(worker_id):
                 return
-        with self._wake_condition:
+        with self._pause_turn, self._wake_condition:
             self._wake_condition.wait_for(
                 lambda: self.is_stopping or self._wake_count != previous_wake_count, self._pause_seconds
             )

@@ -37,7 +37,7 @@ _INIT_OPTIONS = (
 _LAB_SETTINGS = {
     "alerts": {"channel": CHANNEL},
     # Players are slow, and all questions share one machine with the servers.
-    "agent": {"max_seconds": LONGEST_SECONDS, "source_seconds": 30},
+    "agent": {"max_seconds": LONGEST_SECONDS, "context_seconds": 120, "source_seconds": 30},
 }
 
 

@@ -1,0 +1,52 @@
+"""Incidents do not wait for each other while a model thinks."""
+
+from __future__ import annotations
+
+import threading
+from queue import Queue
+
+import pytest
+
+from evals.scripted import Says, ScriptedModel
+from interlock.agent.alerts.alert import extract_alerts
+from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.triage import IncidentTriage
+from interlock.agent.incidents.worker import WORK_SLOTS, IncidentWorker
+from tests.agent.fixes.conftest import opened
+from tests.agent.incidents.conftest import alert, webhook
+from tests.support.incidents import SENDER
+
+
+@pytest.mark.system
+def test_more_triages_than_slots_wait_for_the_model_and_count_toward_the_hourly_limit(tmp_path, indexed):
+    allowed_count = WORK_SLOTS + 1
+    requests, release = Queue(), threading.Event()
+
+    def answer_late(_messages, _tools):
+        requests.put(None)
+        release.wait(120)
+        return Says("I cannot tell.")
+
+    settings = {"alerts": {"group_by_cause": False, "triages_per_hour": allowed_count}}
+    with opened(tmp_path, indexed, settings, model=lambda: ScriptedModel(script=answer_late)) as runtime:
+        client = IncidentClient(runtime)
+        triage = IncidentTriage(runtime, client.incidents, client.settings)
+        worker = IncidentWorker(client.incidents, triage, None)
+        worker.start()
+        try:
+            for number in range(allowed_count):
+                send_alert(client, number)
+                worker.wake_up()
+                requests.get(timeout=60)
+            last_id = send_alert(client, allowed_count)
+            triage.run(client.incidents.get(last_id), lambda _: True, lambda: None)
+        finally:
+            release.set()
+            worker.stop()
+        assert "alerts.triages_per_hour" in client.incidents.get(last_id).problem
+
+
+def send_alert(client, number):
+    payload = webhook(alert(f"Errors{number}", labels={"namespace": f"team-{number}"}))
+    [incident_id] = client.receive_alerts(extract_alerts(payload)[0].members, SENDER).incidents
+    return incident_id
