@@ -2,23 +2,33 @@
 
 If a result was truncated, its full text is stored too and can be read page by page under an id called a
 handle. Only the owner may read either back.
+
+The column `compressed` holds both as one JSON document under zlib. Rows from before that column have them in
+`body` and `full_text`.
 """
 
 from __future__ import annotations
 
+import json
+import zlib
 from dataclasses import replace
-from typing import Any
+from typing import TypedDict
 
-from pydantic import TypeAdapter
-from sqlalchemy import ColumnElement, Connection, Row, insert, select
+from pydantic import JsonValue, TypeAdapter
+from sqlalchemy import ColumnElement, Connection, insert, select
 
-from interlock.core.errors import Forbidden, NotFound
+from interlock.core.errors import Forbidden, NotFound, StoreFailed
 from interlock.core.evidence.model import Evidence
 from interlock.core.principal import Principal
 from interlock.core.store import Store
 from interlock.core.store.tables import evidence as table
 
 _EVIDENCE_ADAPTER = TypeAdapter(Evidence)
+
+
+class _Content(TypedDict):
+    body: JsonValue
+    full_text: str | None
 
 
 class EvidenceStore:
@@ -37,6 +47,9 @@ class EvidenceStore:
         stored_evidence = (
             replace(evidence, handle=f"more_{evidence.id}") if full_text is not None else evidence
         )
+        content = _Content(
+            body=_EVIDENCE_ADAPTER.dump_python(stored_evidence, mode="json"), full_text=full_text
+        )
         connection.execute(
             insert(table),
             {
@@ -44,9 +57,9 @@ class EvidenceStore:
                 "principal": stored_evidence.principal,
                 "tool": stored_evidence.tool,
                 "taken_at": stored_evidence.taken_at.isoformat(),
-                "body": _EVIDENCE_ADAPTER.dump_python(stored_evidence, mode="json"),
+                "body": {},
                 "handle": stored_evidence.handle,
-                "full_text": full_text,
+                "compressed": zlib.compress(json.dumps(content, separators=(",", ":")).encode()),
             },
         )
         return stored_evidence
@@ -56,9 +69,8 @@ class EvidenceStore:
 
         Raises NotFound if it does not exist, and Forbidden if it belongs to another principal.
         """
-        return _EVIDENCE_ADAPTER.validate_python(
-            self._fetch_row_owned_by_reader(table.c.id == evidence_id, evidence_id, reader).body
-        )
+        content = self._fetch_content_owned_by_reader(table.c.id == evidence_id, evidence_id, reader)
+        return _EVIDENCE_ADAPTER.validate_python(content["body"])
 
     def read_full_text_page(
         self, handle: str, reader: Principal, *, offset: int = 0, limit: int = 16_000
@@ -68,7 +80,8 @@ class EvidenceStore:
         Reading starts at `offset`. The next offset is None at the end. Raises NotFound if the handle is
         unknown, and Forbidden if the evidence belongs to another principal.
         """
-        full_text = self._fetch_row_owned_by_reader(table.c.handle == handle, handle, reader).full_text or ""
+        content = self._fetch_content_owned_by_reader(table.c.handle == handle, handle, reader)
+        full_text = content["full_text"] or ""
         end = offset + limit
         return full_text[offset:end], end if end < len(full_text) else None
 
@@ -83,13 +96,19 @@ class EvidenceStore:
         with self._store.read() as connection:
             return [(row.id, row.tool) for row in connection.execute(query)]
 
-    def _fetch_row_owned_by_reader(
+    def _fetch_content_owned_by_reader(
         self, condition: ColumnElement[bool], id_or_handle: str, reader: Principal
-    ) -> Row[Any]:
+    ) -> _Content:
         with self._store.read() as connection:
             row = connection.execute(select(table).where(condition)).first()
         if row is None:
             raise NotFound(f"no evidence {id_or_handle!r}", hint="it may have passed its retention")
         if row.principal != reader.id:
             raise Forbidden(f"evidence {id_or_handle!r} belongs to another principal")
-        return row
+        if row.compressed is None:
+            return _Content(body=row.body, full_text=row.full_text)
+        try:
+            content: _Content = json.loads(zlib.decompress(row.compressed))
+        except zlib.error:
+            raise StoreFailed(f"the stored evidence {id_or_handle!r} is damaged") from None
+        return content

@@ -19,7 +19,7 @@ from sqlalchemy import (
     UniqueConstraint,
 )
 
-HEAD_REVISION = "r0023"
+HEAD_REVISION = "r0024"
 metadata = MetaData()
 
 evidence = Table(
@@ -32,6 +32,7 @@ evidence = Table(
     Column("body", JSON, nullable=False),
     Column("handle", String(40), unique=True),
     Column("full_text", Text),
+    Column("compressed", LargeBinary),
 )
 audit = Table(
     "audit",

@@ -40,6 +40,7 @@ from interlock.tools.terraform.run.inputs import build_tar_archive
 from interlock.tools.terraform.run.providers import load_verified_providers
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
+from tests.support.database.stored_bytes import read_stored_folder
 
 ROOT = Path(__file__).resolve().parents[2]
 HOST = "aws.localhost"
@@ -169,7 +170,7 @@ def _drift(cloud: Cloud, place: Path) -> Iterator[Figure]:
     records = _interlock(environment, "audit", "tail", "-n", "200", "--json").stdout
     connections = records.count("tool.connected")
     yield Figure("connections on record", connections, "connections", ">= 1", "", connections > 0)
-    held = b"".join(path.read_bytes() for path in (place / "state").rglob("*") if path.is_file())
+    held = read_stored_folder(place / "state")
     leaks = sum((answer + records).count(key) + held.count(key.encode()) for key in KEYS.values())
     yield Figure("credentials in answer, record", leaks, "copies", "0", "", not leaks)
     for way in (signal.SIGINT, signal.SIGKILL):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from pathlib import Path
 
 import pytest
 
@@ -11,6 +12,7 @@ from interlock.core.evidence.model import ObjectLocator
 from interlock.core.store import Store
 from tests.fakes.kube_api import KubeApi
 from tests.fakes.replays import Make, MakeCalls, Serve, Tree
+from tests.support.database.stored_bytes import read_stored_file
 
 
 def test_an_object_comes_as_its_name_and_one_line_a_field(
@@ -101,8 +103,8 @@ def test_of_a_secret_only_type_and_key_names_are_seen(served: Serve, calls: Make
     many = door.call_tool("kubernetes_list", {"kind": "secrets", "namespace": "shop"})
     assert one.text == "Secret shop/db\ntype: Opaque\nkeys[0]: password\nkeys[1]: user"
     assert "password,user" in many.text
-    with store.read() as connection:
-        dumped = "\n".join(connection.connection.driver_connection.iterdump())
+    dumped = read_stored_file(Path(store.engine.url.database)).decode(errors="replace")
+    assert "keys[0]: password" in dumped
     for hidden in (value, "super-secret-value", "admin-of-shop"):
         assert hidden not in dumped
         assert hidden not in repr((one, many))

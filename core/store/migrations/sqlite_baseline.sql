@@ -1,7 +1,7 @@
--- The schema that the migrations up to r0023 create on SQLite, one statement per line.
+-- The schema that the migrations up to r0024 create on SQLite, one statement per line.
 -- A new database starts from it. Add each new migration here too, or every first start loads Alembic.
 CREATE TABLE alembic_version ( version_num VARCHAR(32) NOT NULL, CONSTRAINT alembic_version_pkc PRIMARY KEY (version_num) );
-CREATE TABLE evidence ( id VARCHAR(32) NOT NULL, principal VARCHAR(256) NOT NULL, tool VARCHAR(128) NOT NULL, taken_at VARCHAR(40) NOT NULL, body JSON NOT NULL, handle VARCHAR(40), full_text TEXT, PRIMARY KEY (id), UNIQUE (handle) );
+CREATE TABLE evidence ( id VARCHAR(32) NOT NULL, principal VARCHAR(256) NOT NULL, tool VARCHAR(128) NOT NULL, taken_at VARCHAR(40) NOT NULL, body JSON NOT NULL, handle VARCHAR(40), full_text TEXT, compressed BLOB, PRIMARY KEY (id), UNIQUE (handle) );
 CREATE TABLE audit ( seq INTEGER NOT NULL, at VARCHAR(40) NOT NULL, kind VARCHAR(64) NOT NULL, body BLOB NOT NULL, previous VARCHAR(64) NOT NULL, hash VARCHAR(64) NOT NULL, PRIMARY KEY (seq), UNIQUE (hash) );
 CREATE TABLE outbox ( id INTEGER NOT NULL, conversation VARCHAR(40) NOT NULL, at VARCHAR(40) NOT NULL, event JSON NOT NULL, PRIMARY KEY (id) );
 CREATE INDEX outbox_conversation ON outbox (conversation, id);
@@ -62,4 +62,4 @@ CREATE TABLE signin_name ( principal VARCHAR(256) NOT NULL, name VARCHAR(320) NO
 CREATE INDEX signin_name_name ON signin_name (name);
 CREATE TABLE firing_alert ( fingerprint VARCHAR(64) NOT NULL, cluster TEXT NOT NULL, namespace TEXT NOT NULL, name TEXT NOT NULL, received_at VARCHAR(40) NOT NULL, PRIMARY KEY (fingerprint) );
 CREATE TABLE night_approval ( change VARCHAR(32) NOT NULL, principal VARCHAR(256) NOT NULL, alias VARCHAR(256) NOT NULL, at VARCHAR(40) NOT NULL, review_due_at VARCHAR(40) NOT NULL, review JSON, PRIMARY KEY (change) );
-INSERT INTO alembic_version VALUES ('r0023');
+INSERT INTO alembic_version VALUES ('r0024');

@@ -13,6 +13,7 @@ from interlock.surfaces.cli.piped_input import MAX_INPUT_BYTES, read_question_in
 from tests.fakes.model_protocols import Answer, nodes
 from tests.fakes.model_providers import KEY, standing_in
 from tests.support.browser.served import serving as serving_pages
+from tests.support.database.stored_bytes import read_stored_folder
 from tests.support.model_settings import build_agent_section
 
 pytestmark = pytest.mark.system
@@ -53,7 +54,7 @@ def test_a_picture_is_sent_once_in_the_documented_shape_and_not_stored(provider,
     assert "read from a picture" in later_text and "A terminal: cannot reach" in later_text
     assert DATA not in later_text and "Zq8vLm2xWp9" not in later_text
     assert answer["notices"][0].startswith("Read from a picture")
-    state = b"".join(file.read_bytes() for file in (tmp_path / "state").rglob("*") if file.is_file())
+    state = read_stored_folder(tmp_path / "state")
     assert b"A terminal: cannot reach" in state
     assert not any(content in state for content in (PNG, DATA.encode(), b"Zq8vLm2xWp9"))
 

@@ -11,6 +11,7 @@ from interlock.surfaces.cli.chat.pastes import Pastes
 from interlock.surfaces.cli.chat.session import ChatSession
 from interlock.surfaces.cli.options import open_replay_folder
 from tests.support.database.migrated import migrated
+from tests.support.database.stored_bytes import read_stored_folder
 
 SECRET = "hunter2abc9xyz"
 
@@ -73,9 +74,7 @@ def test_the_history_has_earlier_questions_without_their_secrets(enter, runtime)
     enter(f"how many pods are in checkout? password={SECRET}")
     newest_question = ChatSession(runtime).list_earlier_questions()[0]
     assert newest_question.startswith("how many pods are in checkout?") and SECRET not in newest_question
-    assert not any(
-        SECRET.encode() in path.read_bytes() for path in runtime.state_dir.rglob("*") if path.is_file()
-    )
+    assert SECRET.encode() not in read_stored_folder(runtime.state_dir)
 
 
 def test_a_misspelt_command_names_the_right_one(enter):

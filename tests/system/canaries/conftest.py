@@ -17,6 +17,7 @@ import pytest
 import interlock
 from interlock.core.redaction import Cleaned, JsonValue, Redactor
 from interlock.core.text.untrusted import CleanText, Untrusted
+from tests.support.database.stored_bytes import read_stored_file
 
 SOURCE = Path(interlock.__file__).parent / "replay" / "incidents" / "session_lookups"
 MARK = "Zq9Canary7Kx"
@@ -274,6 +275,6 @@ def files_under() -> Callable[[Path], Iterator[tuple[str, bytes]]]:
         for path in sorted(folder.rglob("*")):
             yield f"name of {path.name}", path.name.encode()
             if path.is_file():
-                yield str(path.relative_to(folder)), path.read_bytes()
+                yield str(path.relative_to(folder)), read_stored_file(path)
 
     return walk

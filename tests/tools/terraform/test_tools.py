@@ -14,6 +14,7 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzDecision, AuthzRequest
 from interlock.core.store import Store
 from interlock.tools.terraform.terraform_plan import NOT_REFRESHED_NOTE
+from tests.support.database.stored_bytes import read_stored_folder
 from tests.tools.terraform.conftest import MakeRunner
 from tests.tools.terraform.planned import change
 from tests.tools.terraform.runs import configuration, terraform, workspaces
@@ -96,7 +97,7 @@ def test_planted_secrets_reach_neither_evidence_nor_record(
     assert "terraform_data.old" in evidence.text
     assert "planted-" not in f"{evidence}"
     store.close()
-    database = b"".join(path.read_bytes() for path in (tmp_path / "state").rglob("*") if path.is_file())
+    database = read_stored_folder(tmp_path / "state")
     assert b"terraform_data.old" in database
     assert b"planted-" not in database
 
