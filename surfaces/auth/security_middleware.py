@@ -65,7 +65,9 @@ class SecurityMiddleware:
         if refusal:
             await _send_refusal(send, *refusal)
             return
-        body_limiter = _BodySizeLimiter(self._get_max_body_bytes(scope))
+        body_limiter = _BodySizeLimiter(
+            self._get_max_body_bytes(scope), self._build_body_too_large_refusal(scope)
+        )
         await self._app(
             scope,
             body_limiter.wrap_receive(receive),
@@ -98,11 +100,16 @@ class SecurityMiddleware:
             return 403, "a page of another origin may not ask this"
         content_length = headers.get(b"content-length", b"0")
         if not content_length.isdigit() or int(content_length) > self._get_max_body_bytes(scope):
-            return _build_body_too_large_refusal(self._get_max_body_bytes(scope))
+            return self._build_body_too_large_refusal(scope)
         return None
 
     def _get_max_body_bytes(self, scope: Scope) -> int:
         return MAX_PLAN_BYTES if scope["path"].startswith(PLANS_PATH) else self._max_body_bytes
+
+    def _build_body_too_large_refusal(self, scope: Scope) -> tuple[int, str]:
+        if scope["path"].startswith(PLANS_PATH):
+            return 413, f"a request may have {MAX_PLAN_BYTES} bytes"
+        return 413, f"a request may have {self._max_body_bytes} bytes; the setting is serve.max_body_bytes"
 
     def _is_same_origin(self, origin: bytes, host: str) -> bool:
         # A port-forward bypasses the proxy's TLS.
@@ -131,8 +138,9 @@ class _BodySizeLimiter:
     Once the body is too large, the app receives no more of it, and the app's response is not sent.
     """
 
-    def __init__(self, max_bytes: int) -> None:
+    def __init__(self, max_bytes: int, refusal: tuple[int, str]) -> None:
         self._max_bytes = max_bytes
+        self._refusal = refusal
         self._received_bytes = 0
         self._refused = False
 
@@ -155,13 +163,9 @@ class _BodySizeLimiter:
                     await send(message)
                 return
             self._refused = True
-            await _send_refusal(send, *_build_body_too_large_refusal(self._max_bytes))
+            await _send_refusal(send, *self._refusal)
 
         return send_unless_body_too_large
-
-
-def _build_body_too_large_refusal(max_bytes: int) -> tuple[int, str]:
-    return 413, f"a request may have {max_bytes} bytes"
 
 
 def _strip_port(host: str) -> str:

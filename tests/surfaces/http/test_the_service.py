@@ -103,7 +103,9 @@ def test_our_own_page_may_ask(running: Any) -> None:
 def test_a_huge_body_is_refused_however_it_is_sent(serve: Serve) -> None:
     with serve({"max_body_bytes": 2_000}) as service, service.client() as client:
         big = json.dumps({"question": "x" * 5_000}).encode()
-        assert client.post(ASK, content=big).status_code == 413
+        refusal = client.post(ASK, content=big)
+        assert refusal.status_code == 413
+        assert "serve.max_body_bytes" in refusal.json()["error"]
 
         def pieces() -> Any:
             for start in range(0, len(big), 500):
