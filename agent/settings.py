@@ -10,6 +10,8 @@ from interlock.core.strict_model import LazyModel
 
 BUILT_IN_MODEL = "built-in"
 DEFAULT_READ_SECONDS = 120.0
+CACHED_TOKEN_WEIGHT = 0.1
+"""Most providers bill a token from their cache at a tenth of its price."""
 
 
 class Price(LazyModel):
@@ -105,11 +107,19 @@ class AgentSettings(LazyModel):
     )
     models: dict[str, ModelSettings] = Field(default_factory=dict)
     retries: int = Field(
-        default=2, ge=0, le=10, description="retries of a call that a busy provider rejected"
+        default=2,
+        ge=0,
+        le=10,
+        description="retries of a call that a busy provider rejected; unset: the last model's rate limit is "
+        "retried for a minute",
     )
-    max_model_calls: int = Field(default=12, ge=1, le=100)
+    max_model_calls: int = Field(default=20, ge=1, le=100)
     max_tool_calls: int = Field(default=60, ge=1, le=200)
-    max_tokens: int = Field(default=200_000, ge=1_000)
+    max_tokens: int = Field(
+        default=200_000,
+        ge=1_000,
+        description="input and output tokens of all calls; unset: a token from the provider's cache counts a tenth",
+    )
     max_cost_usd: float | None = Field(default=None, gt=0)
     max_seconds: float = Field(default=600, gt=0, le=3600)
     call_seconds: float = Field(
@@ -139,6 +149,11 @@ class AgentSettings(LazyModel):
     )
     context_tokens: int = Field(default=32_768, ge=2_048)
     prices: dict[str, Price] = Field(default_factory=dict)
+
+    @property
+    def cached_token_weight(self) -> float:
+        """How much a cached token counts toward `max_tokens`. In a limit that the user has set, it counts fully."""
+        return 1.0 if "max_tokens" in self.model_fields_set else CACHED_TOKEN_WEIGHT
 
     @property
     def call_timeout(self) -> float:

@@ -42,7 +42,8 @@ class Spend:
         self._started_at = timer()
         self._lock = threading.Lock()
         self._model_calls = self._tool_calls = self._input_tokens = self._output_tokens = 0
-        self._cached_tokens = self._last_tokens = 0
+        self._cached_tokens = 0
+        self._counted_tokens = self._last_tokens = 0.0
         self._last_cost = 0.0
         self._tokens_estimated = False
         self._cost_usd: float | None = 0.0
@@ -91,9 +92,10 @@ class Spend:
         return self._describe_exceeded_limit(include_tool_calls=False) or timeout_reason
 
     def find_final_call_reason(self, call_seconds: float, needed_calls: int = 3) -> str:
-        """Return why the budget does not cover `needed_calls` more calls of `call_seconds` each, or ''.
+        """Return why the budget does not cover `needed_calls` more calls, or ''.
 
-        Another round of tools needs three calls: its own, the answer and the check.
+        Another round of tools needs three calls: its own, the answer and the check. One of them may take
+        `call_seconds`, and the others as long as an average round, so that one long pause ends nothing.
         """
         limits, usage = self._limits, self.get_usage()
         if reason := self.stop_reason or self._describe_exceeded_limit():
@@ -102,14 +104,15 @@ class Spend:
             return ""
         if usage.model_calls + needed_calls > limits.max_model_calls:
             return f"{limits.max_model_calls} model calls were used up"
-        if usage.input_tokens + usage.output_tokens + needed_calls * self._last_tokens >= limits.max_tokens:
+        if self._counted_tokens + needed_calls * self._last_tokens >= limits.max_tokens:
             return f"{limits.max_tokens} tokens were nearly used up"
         if (
             limits.max_cost_usd
             and (usage.cost_usd or 0) + needed_calls * self._last_cost >= limits.max_cost_usd
         ):
             return f"{limits.max_cost_usd:g} US dollars were nearly used up"
-        if self.get_remaining_model_seconds() <= needed_calls * call_seconds:
+        usual_seconds = min(call_seconds, usage.seconds / usage.model_calls)
+        if self.get_remaining_model_seconds() <= call_seconds + (needed_calls - 1) * usual_seconds:
             return f"{limits.max_seconds:g} seconds were nearly used up"
         return ""
 
@@ -144,13 +147,16 @@ class Spend:
         `tokens_in` includes the tokens read from and written to the cache.
         """
         cost = _calculate_call_cost(price, tokens_in, tokens_out, cache_read_tokens, cache_write_tokens)
+        discount = cache_read_tokens * (1 - self._limits.cached_token_weight)
         with self._lock:
             self._model_calls += 1
             self._input_tokens += tokens_in
             self._output_tokens += tokens_out
             self._tokens_estimated = self._tokens_estimated or estimated
             self._cached_tokens += cache_read_tokens
-            self._last_tokens, self._last_cost = tokens_in + tokens_out, cost or 0.0
+            self._last_tokens = tokens_in + tokens_out - discount
+            self._counted_tokens += self._last_tokens
+            self._last_cost = cost or 0.0
             self._cost_usd = None if self._cost_usd is None or cost is None else self._cost_usd + cost
 
     def get_usage(self) -> Usage:
@@ -173,7 +179,7 @@ class Spend:
             return f"{limits.max_model_calls} model calls were used up"
         if include_tool_calls and usage.tool_calls >= limits.max_tool_calls:
             return f"{limits.max_tool_calls} tool calls were used up"
-        if usage.input_tokens + usage.output_tokens >= limits.max_tokens:
+        if self._counted_tokens >= limits.max_tokens:
             return f"{limits.max_tokens} tokens were used up"
         if limits.max_cost_usd is not None and (usage.cost_usd or 0) >= limits.max_cost_usd:
             return f"{limits.max_cost_usd:g} US dollars were used up"

@@ -65,7 +65,7 @@ def check_model_health(
         runtime.budgets,
         limits,
     )
-    model_calls = ModelCalls(ModelFallbacks([model]), context)
+    model_calls = ModelCalls(ModelFallbacks([model]), context, is_probe=True)
     try:
         problem = _run_tool_calling_test(model_calls)
     except PolicyDenied as error:

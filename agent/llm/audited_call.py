@@ -19,6 +19,7 @@ from langchain_core.tools import BaseTool
 from interlock.agent.llm.failures import (
     Failure,
     ModelFailed,
+    has_malformed_call,
     is_output_truncated,
     raise_if_filtered_or_refused,
 )
@@ -155,6 +156,8 @@ def _estimate_billed_size(messages: Sequence[BaseMessage], size: int) -> int:
 
 def _require_usable_response(message: AIMessage) -> AIMessage:
     raise_if_filtered_or_refused(message)
+    if has_malformed_call(message):
+        raise ModelFailed(Failure.MALFORMED)
     tool_calls = message.tool_calls or message.invalid_tool_calls
     if is_output_truncated(message) and (tool_calls or not extract_answer_text(message)):
         # LangChain completes truncated JSON, so a truncated call would run with arguments that the model did

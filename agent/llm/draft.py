@@ -33,6 +33,11 @@ class Draft:
         self._complete_length = self._min_emit_length = 0
         self._is_plan_emitted = False
 
+    @property
+    def is_shown(self) -> bool:
+        """Whether any text has been emitted."""
+        return bool(self._emitted_text)
+
     def append_chunk(self, chunk: str) -> None:
         """Append a chunk of the stream, and emit the text that is now complete."""
         self._text += chunk

@@ -20,6 +20,7 @@ class Failure(Enum):
     LOGIN = ("its login was refused", "check its key or login, and that it may use this model")
     NOT_FOUND = ("the provider knows no such model or address", "check the model's name and its `url`")
     RATE_LIMIT = ("its rate limit or quota is used up", "raise the quota, or name a fallback")
+    NO_CREDIT = ("its rate limit or quota is used up", "add credit to its account, or name a fallback")
     BUSY = ("the provider is overloaded or failing", "try again later, or name a fallback")
     TIMEOUT = (
         "its time ran out",
@@ -35,6 +36,7 @@ class Failure(Enum):
         "it reached its limit of output before it answered",
         "raise `max_output_tokens`, or lower `effort`",
     )
+    MALFORMED = ("it wrote a malformed tool call", "ask again, or name a fallback")
     EMPTY = ("it declined or sent no text", "ask in other words, or name a fallback")
     REJECTED = (
         "the provider rejected the request",
@@ -66,6 +68,14 @@ _CONTEXT_OVERFLOW_PATTERN = re.compile(
 _CONTENT_FILTER_PATTERN = re.compile(r"content_filter|content_policy_violation|ResponsibleAIPolicyViolation")
 # Gemini reports an invalid key with HTTP 400.
 _INVALID_KEY_PATTERN = re.compile(r"API_KEY_INVALID|API key not valid")
+# OpenAI reports an empty account with HTTP 429, but waiting does not help.
+_NO_CREDIT_PATTERN = re.compile(r"insufficient_quota")
+_MALFORMED_CALL_PATTERN = re.compile(r"invalid sequence as part of ToolUse")
+_RETRY_DELAY_PATTERN = re.compile(
+    r"(?:retryDelay\W{1,6}|(?:retry|try again) (?:after|in) )(\d{1,9}(?:\.\d{1,9})?) ?s", re.IGNORECASE
+)
+"""Matches the wait that Gemini, Azure and OpenAI name in the text of an error."""
+_RESPONSE_HEADERS_KEY = "interlock_response_headers"
 _FAILURE_BY_HTTP_STATUS = {
     401: Failure.LOGIN,
     403: Failure.LOGIN,
@@ -75,11 +85,12 @@ _FAILURE_BY_HTTP_STATUS = {
     429: Failure.RATE_LIMIT,
 }
 _FAILURE_BY_STREAM_ERROR = (
-    (re.compile(r"throttlingException|rate_limit_error|rate_limit_exceeded"), Failure.RATE_LIMIT),
+    (re.compile(r"throttlingException|rate[ _]limit|too_many_requests", re.IGNORECASE), Failure.RATE_LIMIT),
     (re.compile(r"serviceUnavailableException|internalServerException|overloaded_error"), Failure.BUSY),
+    (re.compile(r"server_error|\bapi_error|no_capacity|Response \S{1,200} failed"), Failure.BUSY),
     (re.compile(r"validationException"), Failure.REJECTED),
 )
-"""The error events that Bedrock, Anthropic and OpenAI send inside a stream that began with HTTP 200."""
+"""The error events that Bedrock, Anthropic, OpenAI and Azure send inside a stream that began with HTTP 200."""
 _FAILURE_BY_EXCEPTION_NAME = (
     (re.compile(r"Credential|Authentication|Token|RefreshError"), Failure.LOGIN),
     (re.compile(r"ConnectTimeout"), Failure.UNREACHABLE),
@@ -91,6 +102,9 @@ _FILTERED_FINISH_REASONS = frozenset(
     {"content_filter", "content_filtered", "guardrail_intervened"}
     | {"safety", "prohibited_content", "blocklist", "spii", "recitation"}
 )
+_MALFORMED_FINISH_REASONS = frozenset(
+    {"malformed_function_call", "unexpected_tool_call", "malformed_tool_use", "malformed_model_output"}
+)
 _TRUNCATED_FINISH_REASONS = frozenset(
     {"length", "max_tokens", "max_output_tokens", "model_context_window_exceeded"}
 )
@@ -101,10 +115,23 @@ def classify_provider_error(error: BaseException) -> Failure:
     if isinstance(error, ModelFailed):
         return error.failure
     causes, status = list(_iter_exception_chain(error)), extract_http_status(error)
-    text = " ".join(map(str, causes))
+    text = _join_error_texts(causes)
+    if _NO_CREDIT_PATTERN.search(text):
+        return Failure.NO_CREDIT
+    if _MALFORMED_CALL_PATTERN.search(text):
+        return Failure.MALFORMED
+    return _classify_by_status_and_text(causes, status, text)
+
+
+def _join_error_texts(causes: list[BaseException]) -> str:
+    # OpenAI's library keeps the code of an error from a stream only in its body.
+    return " ".join(f"{cause} {getattr(cause, 'body', '')}" for cause in causes)
+
+
+def _classify_by_status_and_text(causes: list[BaseException], status: int, text: str) -> Failure:
     if status in _FAILURE_BY_HTTP_STATUS:
         return _FAILURE_BY_HTTP_STATUS[status]
-    if isinstance(error, ContextOverflowError) or _CONTEXT_OVERFLOW_PATTERN.search(text):
+    if isinstance(causes[0], ContextOverflowError) or _CONTEXT_OVERFLOW_PATTERN.search(text):
         return Failure.OVERFLOW
     if _CONTENT_FILTER_PATTERN.search(text):
         return Failure.FILTERED
@@ -112,12 +139,13 @@ def classify_provider_error(error: BaseException) -> Failure:
         return Failure.BUSY
     if status >= 400:
         return Failure.LOGIN if _INVALID_KEY_PATTERN.search(text) else Failure.REJECTED
-    return _classify_stream_or_connection_error(causes, status)
+    return _classify_stream_or_connection_error(causes, status, text)
 
 
-def _classify_stream_or_connection_error(causes: list[BaseException], status: int) -> Failure:
-    text = " ".join(map(str, causes))
-    # The stream started successfully and failed later.
+def _classify_stream_or_connection_error(causes: list[BaseException], status: int, text: str) -> Failure:
+    # The stream started successfully and failed later. Azure may show a rate limit only by this header.
+    if "retry-after" in vars(causes[0]).get(_RESPONSE_HEADERS_KEY, ()):
+        return Failure.RATE_LIMIT
     for pattern, stream_failure in _FAILURE_BY_STREAM_ERROR:
         if pattern.search(text):
             return stream_failure
@@ -146,20 +174,29 @@ def extract_http_status(error: BaseException) -> int:
     return 0
 
 
-def parse_retry_after_header(error: BaseException) -> float | None:
+def attach_response_headers(error: BaseException, headers: Mapping[str, str]) -> None:
+    """Keep the headers of a response with its error. The libraries drop them once a stream has begun."""
+    vars(error)[_RESPONSE_HEADERS_KEY] = headers
+
+
+def parse_retry_delay(error: BaseException) -> float | None:
     """Return the number of seconds that the provider asks the client to wait.
 
-    Return None if neither `retry-after-ms` nor `retry-after` holds a number.
+    Return None if neither `retry-after-ms`, `retry-after` nor the error's text holds a number.
     """
-    for cause in _iter_exception_chain(error):
-        headers = getattr(
-            getattr(cause, "response", None), "headers", _read_aws_response_metadata(cause).get("HTTPHeaders")
+    causes = list(_iter_exception_chain(error))
+    for cause in causes:
+        headers = (
+            vars(cause).get(_RESPONSE_HEADERS_KEY)
+            or getattr(getattr(cause, "response", None), "headers", None)
+            or _read_aws_response_metadata(cause).get("HTTPHeaders")
         )
         for name, seconds_per_unit in (("retry-after-ms", 0.001), ("retry-after", 1.0)):
             value = str(headers.get(name, "")) if isinstance(headers, Mapping) else ""
             if re.fullmatch(r"\d{1,9}(?:\.\d{1,9})?", value):
                 return float(value) * seconds_per_unit
-    return None
+    delay_match = _RETRY_DELAY_PATTERN.search(_join_error_texts(causes))
+    return float(delay_match[1]) if delay_match else None
 
 
 def read_finish_reason(message: AIMessage) -> str:
@@ -177,6 +214,11 @@ def read_finish_reason(message: AIMessage) -> str:
 def is_output_truncated(message: AIMessage) -> bool:
     """Return whether the model stopped because it reached its output limit."""
     return read_finish_reason(message) in _TRUNCATED_FINISH_REASONS
+
+
+def has_malformed_call(message: AIMessage) -> bool:
+    """Return whether the provider dropped a tool call that it could not parse."""
+    return read_finish_reason(message) in _MALFORMED_FINISH_REASONS
 
 
 def raise_if_filtered_or_refused(message: AIMessage) -> None:

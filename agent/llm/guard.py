@@ -21,6 +21,7 @@ from langgraph.types import Command
 from pydantic import JsonValue
 
 from interlock.agent.answers.evidence_list import summarize_evidence
+from interlock.agent.llm.schemas import decode_json_text
 from interlock.agent.llm.tools import ToolArtifact
 from interlock.agent.spend import Spend
 from interlock.core.errors import InterlockError
@@ -82,9 +83,10 @@ class ToolCallGuard(AgentMiddleware):
         Emit an event before and after a call that runs. A refusal or an InterlockError is returned to the
         model as an error message.
         """
+        key = identify_tool_call(request.tool_call)
+        request = _decode_json_arguments(request)
         call = request.tool_call
         name, args, call_id = call["name"], call["args"], str(call["id"])
-        key = identify_tool_call(call)
         refusal = self._refuse_repeated_or_over_budget_call(key)
         if refusal:
             return ToolMessage(refusal, name=name, tool_call_id=call_id, status="error")
@@ -134,6 +136,15 @@ class ToolCallGuard(AgentMiddleware):
 def identify_tool_call(call: ToolCall) -> str:
     """Return a key that is the same for calls with the same tool and arguments."""
     return json.dumps([call["name"], call["args"]], sort_keys=True, default=str)
+
+
+def _decode_json_arguments(request: ToolCallRequest) -> ToolCallRequest:
+    schema = request.tool.args_schema if request.tool else None
+    if not isinstance(schema, dict):
+        return request
+    call = request.tool_call.copy()
+    call["args"] = decode_json_text(call["args"], schema)
+    return request.override(tool_call=call)
 
 
 def _build_invalid_json_reply(call: InvalidToolCall) -> ToolMessage:

@@ -11,34 +11,33 @@ from langchain_core.messages import AIMessage, AnyMessage
 from langchain_core.tools import BaseTool
 
 from interlock.agent.llm.audited_call import PolicyAndAudit
+from interlock.agent.llm.corrections import Correction
 from interlock.agent.llm.failures import (
     Failure,
     classify_provider_error,
-    parse_retry_after_header,
+    parse_retry_delay,
 )
 from interlock.agent.llm.messages import (
     MIN_EVIDENCE_CHARS,
-    add_prompt_cache_markers,
     measure_longest_evidence,
     remove_reasoning,
     trim_history_and_evidence,
 )
 from interlock.agent.llm.model_calls import ModelCalls
+from interlock.agent.llm.provider_options import ProviderOptions
 from interlock.agent.llm.refused_defaults import note_refused_default
 from interlock.agent.llm.streaming import ModelHandler
-from interlock.core.cancellation import Stopped, sleep_unless_stopped
+from interlock.agent.llm.waiting import RetrySchedule, wait_for_retry
+from interlock.core.cancellation import Stopped
 from interlock.core.errors import InterlockError
-from interlock.core.messaging.events import StatusEvent
-from interlock.core.slots import release_slots_while_waiting
 
-FIRST_RETRY_DELAY_SECONDS = 0.5
 _AUTHOR_KEY = "interlock_model"
 """The key in a reply's metadata that names the model that wrote it."""
 
 
 def build_call_middleware(calls: ModelCalls) -> list[AgentMiddleware]:
     """Return the middleware for calls of the current model, outermost first."""
-    outer_middleware = [Retry(calls), ContextFitting(calls), *calls.context.middleware]
+    outer_middleware = [Retry(calls), ContextFitting(calls), Correction(calls), *calls.context.middleware]
     return [*outer_middleware, ProviderOptions(calls), PolicyAndAudit(calls)]
 
 
@@ -62,6 +61,8 @@ class Fallback(AgentMiddleware):
 
     def wrap_model_call(self, request: ModelRequest, handler: ModelHandler) -> ModelResponse:
         """Return the first response. Raises NoModelAnswered if every model fails."""
+        if self.calls.context.spend.find_final_call_reason(self.calls.slowest_call_seconds):
+            request = request.override(tool_choice="none")  # the closing call of the investigation
         return self.calls.try_models_in_order(lambda: handler(request), request.runtime.stream_writer)
 
 
@@ -74,9 +75,8 @@ class Retry(AgentMiddleware):
     def wrap_model_call(self, request: ModelRequest, handler: ModelHandler) -> ModelResponse:
         """Call the current model until it answers, or until the retries or the time are used up."""
         calls = self.calls
-        limits = calls.context.limits
         name = calls.fallbacks.name
-        retries = 0
+        schedule = RetrySchedule(calls.context.limits.retries, calls.outlasts_throttling)
         while True:
             model = calls.open_current_model()
             try:
@@ -88,19 +88,10 @@ class Retry(AgentMiddleware):
                     del calls.opened_models[name]
                     continue
                 failure = classify_provider_error(error)
-                wait_seconds = parse_retry_after_header(error)
-                if wait_seconds is None:
-                    wait_seconds = FIRST_RETRY_DELAY_SECONDS * 2**retries
-                if (
-                    not failure.is_transient
-                    or retries >= limits.retries
-                    or wait_seconds >= calls.max_wait_seconds
-                ):
+                wait_seconds = schedule.plan_next_wait(failure, parse_retry_delay(error))
+                if wait_seconds is None or wait_seconds >= calls.max_wait_seconds:
                     raise
-            retries += 1
-            request.runtime.stream_writer(StatusEvent(text=f"asking {name} again: {failure.reason}"))
-            with release_slots_while_waiting():
-                sleep_unless_stopped(wait_seconds)
+            wait_for_retry(wait_seconds, name, failure, request.runtime.stream_writer)
 
 
 @dataclass(eq=False)
@@ -145,19 +136,3 @@ class ContextFitting(AgentMiddleware):
                 if limit not in fallbacks.limits:
                     fallbacks.limits.append(limit)
         return messages
-
-
-@dataclass(eq=False)
-class ProviderOptions(AgentMiddleware):
-    """Adds what a provider needs in a request with tools. Other requests are too rarely repeated to cache."""
-
-    calls: ModelCalls
-
-    def wrap_model_call(self, request: ModelRequest, handler: ModelHandler) -> ModelResponse:
-        """Turn prompt caching on and strict schemas off."""
-        if request.tools and self.calls.context.limits.get_model_settings(self.calls.fallbacks.name).cache:
-            request = add_prompt_cache_markers(request)
-        if request.tools and getattr(request.model, "use_responses_api", False):
-            # This API makes schemas strict by default, and a strict schema requires every argument.
-            request = request.override(model_settings={**request.model_settings, "strict": False})
-        return handler(request)

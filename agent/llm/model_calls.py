@@ -102,6 +102,8 @@ class ModelCalls:
     slowest_call_seconds: float = 0.0
     fallback_seconds: float = 0.0
     """The end of the question's time, which a silent or failing model must leave to the next one."""
+    is_probe: bool = False
+    """A probe reports a rate limit, and does not wait for its end."""
     opened_models: dict[str, BaseChatModel] = field(default_factory=dict)
     max_evidence_chars: dict[str, int] = field(default_factory=dict)
 
@@ -110,6 +112,12 @@ class ModelCalls:
         """How long the current model may take to start its reply."""
         remaining_seconds = self.context.spend.get_remaining_model_seconds() - self.fallback_seconds
         return min(self.context.limits.call_timeout, remaining_seconds)
+
+    @property
+    def outlasts_throttling(self) -> bool:
+        """Whether to wait out a rate limit: no other model is left, and the user has not counted the retries."""
+        is_last_model = self.fallbacks.at + 1 == len(self.fallbacks.models)
+        return is_last_model and not self.is_probe and "retries" not in self.context.limits.model_fields_set
 
     def open_current_model(self) -> BaseChatModel:
         """Return the current model, which is opened on first use."""

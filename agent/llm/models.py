@@ -19,7 +19,8 @@ from interlock.agent.llm.access import (
 )
 from interlock.agent.llm.logins import build_entra_token_provider, build_tls_context
 from interlock.agent.llm.options import build_chat_model_options, is_recent_claude
-from interlock.agent.llm.refused_defaults import DEFAULT_OUTPUT_TOKENS
+from interlock.agent.llm.refused_defaults import CLAUDE_OUTPUT_TOKENS
+from interlock.agent.llm.response_watch import add_response_hook
 from interlock.agent.settings import AgentSettings
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.extensions.extras import build_missing_extra_error, format_install_command
@@ -96,7 +97,8 @@ def open_chat_model(name: str, settings: AgentSettings, environment: Mapping[str
             _replace_anthropic_client(model, access, environment)
             knows_output_limit = "max_tokens" in options or (model.profile or {}).get("max_output_tokens")
             if not knows_output_limit and is_recent_claude(access):
-                vars(model)["max_tokens"] = DEFAULT_OUTPUT_TOKENS
+                vars(model)["max_tokens"] = CLAUDE_OUTPUT_TOKENS
+        add_response_hook(model, access.module)
     except ImportError as error:
         raise build_missing_extra_error(error) or BadInput(
             f"the model {name} needs the Python package {error.name}",

@@ -27,6 +27,7 @@ _RESPONSES_API_MODEL_PATTERN = re.compile(r"^gpt-6|^gpt-5(?:\.\d+)?-(?:pro|sol)|
 """Matches the OpenAI models that are available, or can call tools, only through the Responses API."""
 _FOUNDRY_PATH_PATTERN = re.compile(r"/(?:models(?:/chat/completions)?|api/projects/[^/]+)/$")
 _FIRST_AZURE_RESPONSES_VERSION = "2025-03-01"
+_BEDROCK_EAGER_ARGUMENTS_BETA = "fine-grained-tool-streaming-2025-05-14"
 _RECENT_CLAUDE_PATTERN = re.compile(r"claude-(?!3|2|v2|instant)")
 
 
@@ -162,8 +163,15 @@ def _build_azure_options(access: ModelAccess, token_provider: Callable[[], str] 
     }
 
 
+def _select_claude_defaults(access: ModelAccess) -> dict[Default, str]:
+    """Ask for tool arguments as they are written. Otherwise Claude sends nothing of a draft until its end."""
+    is_streaming_claude = is_recent_claude(access) and access.settings.stream
+    return select_unrefused_defaults(access, ["eager_arguments"] if is_streaming_claude else [])
+
+
 def _build_anthropic_options(access: ModelAccess, settings: AgentSettings, _: Mapping[str, str]) -> Options:
     return {
+        "metadata": _select_claude_defaults(access),
         "base_url": access.url.removesuffix("/v1/messages"),
         "api_key": access.key or PLACEHOLDER_API_KEY,
         "default_headers": dict(access.headers),
@@ -185,7 +193,13 @@ def _build_bedrock_options(
     )
     auth_header = {"Authorization": f"Bearer {access.key}"} if access.key else {}
     is_arn = access.model.startswith("arn:")
+    defaults = _select_claude_defaults(access)
+    model_options = _build_bedrock_effort_options(base_model, access.settings.effort)
+    if "eager_arguments" in defaults:
+        request_fields = model_options.setdefault("additional_model_request_fields", {})
+        request_fields["anthropic_beta"] = [_BEDROCK_EAGER_ARGUMENTS_BETA]
     return {
+        "metadata": defaults,
         "client": client,
         # The library uses this client only to look up the model behind an ARN, which is already known.
         # Without it, the library would create a client with a separate login.
@@ -195,7 +209,7 @@ def _build_bedrock_options(
         if is_arn
         else None,
         "default_headers": {**auth_header, **access.headers},
-        **_build_bedrock_effort_options(base_model, access.settings.effort),
+        **model_options,
         "max_tokens": access.settings.max_output_tokens
         or (DEFAULT_OUTPUT_TOKENS if is_recent_claude(access) else None),
     }
@@ -212,7 +226,7 @@ def _build_bedrock_effort_options(base_model: str, effort: str) -> Options:
         base_model = base_model.partition(".")[2]
     fields = reasoning_effort_additional_fields(base_model, effort)
     if fields and not _get_default_model_profile(base_model):
-        return {"additional_model_request_fields": fields}
+        return {"additional_model_request_fields": dict(fields)}
     return {"reasoning_effort": effort}
 
 

@@ -1,7 +1,8 @@
 """Remembers the defaults that a server has refused, so that its model is opened without them from then on.
 
 A deployment has a name of the operator's choice. Only a refusal tells that its model takes tools only through
-the Responses API, or has no room for our output limit. A setting that the operator made is never changed.
+the Responses API, has no room for our output limit, or cannot stream tool arguments as they are written.
+A setting that the operator made is never changed.
 """
 
 from __future__ import annotations
@@ -14,12 +15,17 @@ if TYPE_CHECKING:
 
     from interlock.agent.llm.access import ModelAccess
 
-Default = Literal["chat_api", "output_limit"]
+Default = Literal["chat_api", "output_limit", "eager_arguments"]
 DEFAULT_OUTPUT_TOKENS = 16_384
-"""The output limit where a server may have none, or where Claude would get 4,096, which thinking can fill."""
+"""The output limit where a server may have none. Claude gets it on Bedrock, which reserves it from the quota."""
+CLAUDE_OUTPUT_TOKENS = 32_000
+"""What every Claude since 4 accepts. The library gives an unknown one 4,096, which thinking can fill."""
 _REFUSAL_PATTERNS: dict[Default, re.Pattern[str]] = {
     "chat_api": re.compile(r"v1/responses|responses (?:api|endpoint)", re.IGNORECASE),
     "output_limit": re.compile(rf"max_\w*tokens|\b{DEFAULT_OUTPUT_TOKENS}\b"),
+    "eager_arguments": re.compile(
+        r"eager_input_streaming|fine-grained-tool-streaming|anthropic_beta|beta flag"
+    ),
 }
 _refusals: set[tuple[Default, str]] = set()
 

@@ -5,11 +5,15 @@ The tool registry still validates arguments against the full schema.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any
 
 Schema = dict[str, Any]
 _COPIED_KEYWORDS = ("type", "description", "required", "minimum", "maximum", "minItems", "maxItems")
+_CONTAINER_TYPES: dict[str, type] = {"object": dict, "array": list}
+_OLLAMA_KEYWORDS = ("type", "items", "description", "enum")
 _MAX_DEPTH = 8
 """The maximum depth to which a schema is expanded, so that a recursive schema ends."""
 
@@ -22,6 +26,69 @@ def to_portable_schema(schema: Mapping[str, Any]) -> Schema:
     return {"type": "object", "properties": {}} | _simplify_schema_node(
         schema, schema.get("$defs", {}), _MAX_DEPTH
     )
+
+
+def to_gemini_schema(schema: Mapping[str, Any]) -> Schema:
+    """Return a portable schema in the form that keeps its meaning in Google's library.
+
+    The library sends no defaults and no free-form objects. It also requires each field of an inner object that
+    has no default.
+    """
+    required_names = schema.get("required", ())
+    properties = {
+        name: _adapt_gemini_argument(argument, is_required=name in required_names)
+        for name, argument in schema.get("properties", {}).items()
+    }
+    return {**schema, "properties": properties}
+
+
+def _adapt_gemini_argument(argument: Mapping[str, Any], *, is_required: bool = True) -> Schema:
+    schema = dict(argument)
+    notes = [schema.get("description", "")]
+    if schema.get("properties"):
+        schema = to_gemini_schema(schema)
+    elif schema.get("type") == "object":
+        schema["type"] = "string"
+        notes.append("(a JSON object, as text)")
+    elif "items" in schema:
+        schema["items"] = _adapt_gemini_argument(schema["items"])
+    elif "anyOf" in schema:
+        schema["anyOf"] = [_adapt_gemini_argument(option) for option in schema["anyOf"]]
+    if "default" in schema:
+        notes.append(f"(default: {json.dumps(schema['default'])})")
+    if description := " ".join(filter(None, notes)):
+        schema["description"] = description
+    if not is_required:
+        schema.setdefault("default", None)
+    return schema
+
+
+def to_ollama_schema(schema: Mapping[str, Any]) -> Schema:
+    """Move the keywords that Ollama's library drops, such as an inner object's fields, into the descriptions."""
+    properties = {}
+    for name, argument in schema.get("properties", {}).items():
+        properties[name] = dict(argument)
+        if dropped := {key: value for key, value in argument.items() if key not in _OLLAMA_KEYWORDS}:
+            note = f"Schema: {json.dumps(dropped, separators=(',', ':'))}"
+            properties[name]["description"] = f"{argument.get('description', '')} {note}".lstrip()
+    return {**schema, "properties": properties}
+
+
+def decode_json_text(value: Any, schema: Mapping[str, Any]) -> Any:  # noqa: ANN401 - whatever the model sent
+    """Return a value with its JSON text decoded wherever the schema has an object or an array.
+
+    Other text is left for the registry to refuse.
+    """
+    expected_type = _CONTAINER_TYPES.get(str(schema.get("type")))
+    if expected_type and isinstance(value, str):
+        with suppress(ValueError, RecursionError):
+            decoded = json.loads(value)
+            value = decoded if isinstance(decoded, expected_type) else value
+    if isinstance(value, list) and "items" in schema:
+        return [decode_json_text(element, schema["items"]) for element in value]
+    if isinstance(value, dict) and (properties := schema.get("properties")):
+        return {name: decode_json_text(field, properties.get(name, {})) for name, field in value.items()}
+    return value
 
 
 def _simplify_schema_node(node: object, definitions: Mapping[str, Any], remaining_depth: int) -> Schema:

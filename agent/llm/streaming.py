@@ -1,13 +1,13 @@
 """Waits for one model call, and forwards its text as it arrives.
 
 The call runs in a thread, so that the wait can end at a deadline or a cancellation. The thread then ends at
-its next chunk or at the library's timeout.
+its next bytes or at the library's timeout.
 """
 
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from contextvars import copy_context
 from queue import Empty, SimpleQueue
@@ -20,9 +20,12 @@ from langchain_core.runnables import RunnableLambda
 from langchain_core.runnables.config import ensure_config, merge_configs
 
 from interlock.agent.llm.draft import Draft
-from interlock.agent.llm.failures import Failure, ModelFailed, read_finish_reason
+from interlock.agent.llm.failures import Failure, ModelFailed, attach_response_headers, read_finish_reason
 from interlock.agent.llm.model_calls import ModelCalls, strip_model_reasoning
+from interlock.agent.llm.response_watch import CURRENT_WATCHER
+from interlock.agent.llm.waiting import STATUS_INTERVAL_SECONDS, format_time_after
 from interlock.core.cancellation import raise_if_stopped
+from interlock.core.messaging.events import StatusEvent
 from interlock.core.slots import release_slots_while_waiting
 
 _THINK_OPEN_TAG = "<think>"
@@ -31,19 +34,30 @@ ModelHandler = Callable[[ModelRequest], ModelResponse]
 
 
 class _BackgroundCall(BaseCallbackHandler):
-    """A model call that queues its chunks, and then its response or its error."""
+    """A model call that queues its chunks, and then its response or its error. None is a sign of life."""
 
     def __init__(self) -> None:
-        self.queue: SimpleQueue[AIMessageChunk | ModelResponse | BaseException] = SimpleQueue()
+        self.queue: SimpleQueue[AIMessageChunk | ModelResponse | BaseException | None] = SimpleQueue()
+        self._headers: Mapping[str, str] = {}
         self.is_abandoned = False
 
     def call_model(self, request: ModelRequest, handler: ModelHandler) -> None:
+        CURRENT_WATCHER.set(self)
         try:
             config = merge_configs(ensure_config(), {"callbacks": [self]})
             self.queue.put(RunnableLambda(handler).invoke(request, config))
         except BaseException as error:
             if not self.is_abandoned:  # A queued traceback would keep the connection open.
+                attach_response_headers(error, self._headers)
                 self.queue.put(error)
+
+    def note_headers(self, headers: Mapping[str, str]) -> None:
+        self._headers = headers
+
+    def note_bytes(self) -> None:
+        if self.is_abandoned:
+            raise GeneratorExit
+        self.queue.put(None)
 
     def on_llm_new_token(self, token: object, **kwargs: Any) -> None:  # noqa: ANN401 - LangChain's signature
         if self.is_abandoned:
@@ -76,8 +90,15 @@ def stream_model_reply(calls: ModelCalls, request: ModelRequest, handler: ModelH
             draft.append_chunk(visible_text[len(forwarded_text) :])
             forwarded_text = visible_text
 
+    def announce_wait(remaining_seconds: float) -> None:
+        if not draft.is_shown:  # After a status, the surfaces would drop the text so far.
+            status = (
+                f"waiting for {calls.fallbacks.name}, at most until {format_time_after(remaining_seconds)}"
+            )
+            request.runtime.stream_writer(StatusEvent(text=status))
+
     with release_slots_while_waiting():
-        message = _wait_for_response(calls, request, handler, forward_chunk).result[0]
+        message = _wait_for_response(calls, request, handler, forward_chunk, announce_wait).result[0]
     assert isinstance(message, AIMessage)
     # Databricks and some gateways repeat the usage so far in every chunk, and LangChain adds the chunks up.
     usages = [
@@ -99,37 +120,59 @@ def stream_model_reply(calls: ModelCalls, request: ModelRequest, handler: ModelH
     return message
 
 
+class _CallDeadline:
+    """The time at which a call is given up, in seconds since the question began. Signs of life move it."""
+
+    def __init__(self, calls: ModelCalls) -> None:
+        spend = calls.context.spend
+        max_call_seconds = calls.context.limits.max_call_seconds
+        remaining_seconds = spend.get_remaining_model_seconds()
+        self.started_at = spend.get_elapsed_seconds()
+        self._silence_seconds = calls.max_wait_seconds
+        self.expires_at = self.started_at + self._silence_seconds
+        self.latest_at = self.started_at + min(max_call_seconds, remaining_seconds)
+        # A stream that only pings may be stuck, so it must leave time for the next model.
+        self._latest_ping_at = min(
+            self.latest_at, self.started_at + remaining_seconds - calls.fallback_seconds
+        )
+
+    def extend(self, now: float, *, has_output: bool) -> None:
+        limit = self.latest_at if has_output else self._latest_ping_at
+        self.expires_at = max(self.expires_at, min(now + self._silence_seconds, limit))
+
+
 def _wait_for_response(
     calls: ModelCalls,
     request: ModelRequest,
     handler: ModelHandler,
     on_chunk: Callable[[AIMessageChunk], None],
+    on_long_wait: Callable[[float], None],
 ) -> ModelResponse:
-    spend = calls.context.spend
-    limits = calls.context.limits
-    started_at = spend.get_elapsed_seconds()
-    silence_seconds = calls.max_wait_seconds
-    deadline = started_at + silence_seconds
-    last_deadline = started_at + min(limits.max_call_seconds, spend.get_remaining_model_seconds())
-    if deadline <= started_at:
+    get_time = calls.context.spend.get_elapsed_seconds
+    deadline = _CallDeadline(calls)
+    if deadline.expires_at <= deadline.started_at:
         raise ModelFailed(Failure.TIMEOUT)
+    next_status_at = deadline.started_at + STATUS_INTERVAL_SECONDS
     call = _BackgroundCall()
     threading.Thread(target=copy_context().run, args=(call.call_model, request, handler), daemon=True).start()
     try:
-        while (remaining_seconds := deadline - spend.get_elapsed_seconds()) > 0:
+        while (now := get_time()) < deadline.expires_at:
             raise_if_stopped()
+            if now >= next_status_at:
+                next_status_at = now + STATUS_INTERVAL_SECONDS
+                on_long_wait(deadline.latest_at - now)
             with suppress(Empty):
-                output = call.queue.get(timeout=min(remaining_seconds, _POLL_SECONDS))
-                now = spend.get_elapsed_seconds()
+                output = call.queue.get(timeout=min(deadline.expires_at - now, _POLL_SECONDS))
                 if isinstance(output, BaseException):
                     raise output
                 if isinstance(output, ModelResponse):
-                    calls.slowest_call_seconds = max(calls.slowest_call_seconds, now - started_at)
+                    call_seconds = get_time() - deadline.started_at
+                    calls.slowest_call_seconds = max(calls.slowest_call_seconds, call_seconds)
                     return output
-                deadline = min(now + silence_seconds, last_deadline)
-                on_chunk(output)
-        raise ModelFailed(
-            Failure.TIMEOUT, f"no whole answer after {round(deadline - started_at, 1):g} seconds"
-        )
+                deadline.extend(get_time(), has_output=output is not None)
+                if output is not None:
+                    on_chunk(output)
+        waited_seconds = round(deadline.expires_at - deadline.started_at, 1)
+        raise ModelFailed(Failure.TIMEOUT, f"no whole answer after {waited_seconds:g} seconds")
     finally:
         call.is_abandoned = True

@@ -11,6 +11,7 @@ import re
 import tempfile
 import threading
 import traceback
+from collections import defaultdict
 from collections.abc import Collection
 from contextlib import ExitStack, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -31,6 +32,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView
 from interlock.core.settings import Settings
 from interlock.core.settings.load import resolve_cache_dir
+from tests.fakes.model_billing import Meter
 
 MODEL = "openai:relay"
 LONGEST_SECONDS = 3600
@@ -57,6 +59,8 @@ class Relay(ThreadingHTTPServer):
     ) -> None:
         super().__init__(("127.0.0.1", 0), _Completions)
         self.seats: dict[int, Seat] = {}
+        self.meters: defaultdict[str, Meter] = defaultdict(Meter)
+        """By the path of a job, so that no job reads from the cache of another."""
         self._folder, self._players, self._commit, self._holmes = folder, players, commit, holmes
         self._kinds, self._live = kinds, live
         self._opening, self._stopping = threading.Lock(), threading.Event()
@@ -204,7 +208,9 @@ class _Completions(BaseHTTPRequestHandler):
             self.send_error(404)
             return
         with suppress(ConnectionError):
-            message = seat.ask(json.loads(body))
+            request = json.loads(body)
+            message = seat.ask(request)
+            usage = self.server.meters[self.path].bill_call(request, json.dumps(message))
             finish_reason = "tool_calls" if "tool_calls" in message else "stop"
             choice = {"index": 0, "message": message, "finish_reason": finish_reason}
             completion = {
@@ -213,6 +219,7 @@ class _Completions(BaseHTTPRequestHandler):
                 "created": 0,
                 "model": "relay",
                 "choices": [choice],
+                "usage": usage.format_for_chat_api(),
             }
             self.send_response(200)
             self.send_header("content-type", "application/json")

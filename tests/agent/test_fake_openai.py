@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from openai.types.chat import ChatCompletion, ChatCompletionChunk
 
+from tests.fakes.model_billing import Meter
 from tests.fakes.openai_server import Reply, ToolCall, checked, chunks, completion, serving
 
 Json = dict[str, Any]
@@ -65,11 +66,12 @@ def test_a_whole_history_with_tools_is_accepted() -> None:
 
 @pytest.mark.parametrize("reply", [Reply("two words"), Reply(calls=(ToolCall.of("look", at="it"),))])
 def test_answers_are_what_the_openai_package_expects(reply: Reply) -> None:
-    whole = ChatCompletion.model_validate(completion(REQUEST, reply, 1), strict=True)
+    usage = Meter().bill_call(REQUEST, reply.text).format_for_chat_api()
+    whole = ChatCompletion.model_validate(completion(REQUEST, reply, 1, usage), strict=True)
     assert whole.usage is not None
     pieces = [
         ChatCompletionChunk.model_validate(chunk, strict=True)
-        for chunk in chunks({**REQUEST, "stream_options": {"include_usage": True}}, reply, 1)
+        for chunk in chunks({**REQUEST, "stream_options": {"include_usage": True}}, reply, 1, usage)
     ]
     assert pieces[-1].usage == whole.usage
     assert "".join(c.delta.content or "" for p in pieces for c in p.choices) == reply.text

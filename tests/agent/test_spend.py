@@ -65,3 +65,23 @@ def test_tool_calls_are_counted_right_from_many_threads() -> None:
         thread.join()
     assert sum(taken) == 50
     assert spend.get_usage().tool_calls == 50
+
+
+def test_cached_tokens_count_a_tenth_unless_the_user_has_set_the_limit() -> None:
+    default_spend = Spend(AgentSettings())
+    limited_spend = Spend(AgentSettings(max_tokens=200_000))
+    for spend in (default_spend, limited_spend):
+        for _ in range(12):
+            spend.record_model_call(50_000, 500, None, cache_read_tokens=46_000)
+    assert default_spend.find_final_call_reason(0) == ""
+    assert default_spend.get_usage().input_tokens == 600_000
+    assert limited_spend.find_final_call_reason(0) == "200000 tokens were used up"
+
+
+def test_one_long_pause_among_quick_calls_leaves_time_for_more_reads() -> None:
+    timer = Timer()
+    spend = Spend(AgentSettings(), timer=timer)
+    for _ in range(4):
+        spend.record_model_call(10, 10, None)
+    timer.now += 200
+    assert spend.find_final_call_reason(180) == ""

@@ -7,27 +7,64 @@ import re
 import struct
 import zlib
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from tests.fakes import openai_server
+from tests.fakes.model_billing import BYTES_PER_TOKEN, Usage, count_tokens
 
 Json = dict[str, Any]
-INPUT, CACHED, OUTPUT = 1_000, 800, 10
-"""The usage of every answer; the cached tokens are part of the input."""
+MODEL_OUTPUT_TOKENS = 32_768
+"""The model's own output limit, which holds if a request names none."""
+_OUTPUT_LIMIT_KEYS = (
+    "max_tokens",
+    "max_completion_tokens",
+    "max_output_tokens",
+    "maxTokens",
+    "maxOutputTokens",
+    "num_predict",
+)
 
 
 @dataclass(frozen=True)
 class Answer:
-    """What the model does. `ending` is stop, cut or filter; `fault` is a status, overflow, hang, drip or broken."""
+    """What the model does. `ending` is stop, cut, filter or malformed; `fault` is a status, overflow, hang, drip or broken.
+
+    The model sends only pings for `pause_seconds`. With `exhausts_quota`, this request and all others of the next
+    minute are throttled. The arguments of `call` may be text, so that they can be broken.
+    """
 
     text: str = ""
-    call: tuple[str, Json] | None = None
+    call: tuple[str, Json | str] | None = None
     ending: str = "stop"
     fault: int | str = ""
-    retry_after: str = "0"
+    retry_after: str | None = None
+    """The header of a refusal or a stream. None gives a refusal 0, so that no test waits."""
     thinking: str = ""
     stream_error: str = ""
+    pause_seconds: float = 0
+    exhausts_quota: bool = False
+
+    @property
+    def arguments(self) -> str:
+        arguments = self.call[1] if self.call else ""
+        return arguments if isinstance(arguments, str) else json.dumps(arguments)
+
+    def cut_at_output_limit(self, body: Json) -> Answer:
+        """Return as much of the answer as the request's output limit allows."""
+        options = (
+            body
+            | body.get("inferenceConfig", {})
+            | body.get("generationConfig", {})
+            | body.get("options", {})
+        )
+        limit = next(filter(None, map(options.get, _OUTPUT_LIMIT_KEYS)), MODEL_OUTPUT_TOKENS)
+        if count_tokens(self.thinking + self.text + self.arguments) <= limit:
+            return self
+        room = max(int(limit * BYTES_PER_TOKEN) - len(self.thinking), 0)
+        arguments = self.arguments[: max(room - len(self.text), 0)]
+        call = (self.call[0], arguments) if self.call and arguments else None
+        return replace(self, text=self.text[:room], call=call, ending="cut")
 
     @property
     def pieces(self) -> list[str]:
@@ -46,6 +83,23 @@ def _sse(data: Json, *, named: bool = False) -> bytes:
     return ((f"event: {data['type']}\n" if named else "") + f"data: {json.dumps(data)}\n\n").encode()
 
 
+def _encode_aws_event(kind: str, **fields: Any) -> bytes:
+    frame_type = "exception" if kind.endswith("Exception") else "event"
+    names = {
+        f":{frame_type}-type": kind,
+        ":content-type": "application/json",
+        ":message-type": frame_type,
+    }
+    headers = b"".join(
+        bytes([len(name)]) + name.encode() + struct.pack(">BH", 7, len(value)) + value.encode()
+        for name, value in names.items()
+    )
+    payload = json.dumps(fields).encode()
+    prelude = struct.pack(">II", 16 + len(headers) + len(payload), len(headers))
+    message = prelude + struct.pack(">I", zlib.crc32(prelude)) + headers + payload
+    return message + struct.pack(">I", zlib.crc32(message))
+
+
 class ChatCompletions:
     """OpenAI's Chat Completions, which Azure, Databricks and gateways speak too."""
 
@@ -55,6 +109,9 @@ class ChatCompletions:
     )
     last_frames = 3
     """The frames that end a stream; a broken one lacks them."""
+    needs_cache_markers = False
+    ping = b": keep-alive\n\n"
+    sends_retry_after = True
 
     def problem(self, body: Json) -> str:
         return openai_server.checked("/v1/chat/completions", "Bearer x", json.dumps(body).encode())[0]
@@ -65,15 +122,23 @@ class ChatCompletions:
     def error(self, status: int, message: str) -> tuple[Json, dict[str, str]]:
         return openai_server.error(message), {}
 
-    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+    def build_throttled_answer(self, seconds: int) -> Answer:
+        """Return the refusal of a request while the minute's quota is used up for `seconds` more."""
+        return Answer(
+            "Too many tokens.", fault=429, retry_after=str(seconds) if self.sends_retry_after else ""
+        )
+
+    def frames(self, answer: Answer, number: int, tokens: Usage) -> Iterator[bytes]:
         def chunk(delta: Json, finish: str | None = None) -> bytes:
             return _sse({**frame, "choices": [{"index": 0, "delta": delta, "finish_reason": finish}]})
 
         frame = {"id": f"chatcmpl-{number}", "object": "chat.completion.chunk", "created": 1, "model": "m"}
         yield chunk({"role": "assistant", "content": ""})
+        if answer.stream_error:
+            yield _sse({"error": {"type": answer.stream_error, "code": None, "message": "Try later"}})
         yield from (chunk({"content": piece}) for piece in answer.pieces)
         if answer.call:
-            function = {"name": answer.call[0], "arguments": json.dumps(answer.call[1])}
+            function = {"name": answer.call[0], "arguments": answer.arguments}
             yield chunk(
                 {
                     "tool_calls": [
@@ -83,10 +148,7 @@ class ChatCompletions:
             )
         endings = {"cut": "length", "filter": "content_filter"}
         yield chunk({}, endings.get(answer.ending, "tool_calls" if answer.call else "stop"))
-        usage = {"prompt_tokens": INPUT, "completion_tokens": OUTPUT, "total_tokens": INPUT + OUTPUT}
-        yield _sse(
-            {**frame, "choices": [], "usage": {**usage, "prompt_tokens_details": {"cached_tokens": CACHED}}}
-        )
+        yield _sse({**frame, "choices": [], "usage": tokens.format_for_chat_api()})
         yield b"data: [DONE]\n\n"
 
 
@@ -104,9 +166,9 @@ class DatabricksChat(ChatCompletions):
         }
         return f"Invalid JSON schema: {keywords}" if keywords else super().problem(body)
 
-    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+    def frames(self, answer: Answer, number: int, tokens: Usage) -> Iterator[bytes]:
         """Every chunk repeats the usage."""
-        *chunks, usage_chunk, done = super().frames(answer, number)
+        *chunks, usage_chunk, done = super().frames(answer, number, tokens)
         usage = json.loads(usage_chunk.removeprefix(b"data: "))["usage"]
         yield from (_sse({**json.loads(chunk.removeprefix(b"data: ")), "usage": usage}) for chunk in chunks)
         yield from (usage_chunk, done)
@@ -130,13 +192,20 @@ class Responses(ChatCompletions):
     def results(self, body: Json) -> list[str]:
         return [item["output"] for item in body["input"] if item.get("type") == "function_call_output"]
 
-    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+    def frames(self, answer: Answer, number: int, tokens: Usage) -> Iterator[bytes]:
         def event(kind: str, **fields: Any) -> bytes:
             return _sse({"type": f"response.{kind}", "sequence_number": 0, **fields}, named=True)
 
         response = {"id": f"resp_{number}", "object": "response", "created_at": 1, "model": "m", "output": []}
         response |= {"parallel_tool_calls": True, "tool_choice": "auto", "tools": []}
         yield event("created", response={**response, "status": "in_progress"})
+        if answer.stream_error == "failed":
+            yield event("failed", response={**response, "status": "failed", "error": None})
+        elif answer.stream_error == "nested":
+            error = {"type": "too_many_requests", "code": None, "message": "Try later"}
+            yield _sse({"type": "error", "error": error}, named=True)
+        elif answer.stream_error:
+            yield _sse({"type": "error", "code": answer.stream_error, "message": "Try later"}, named=True)
         place = {"item_id": f"item_{number}", "output_index": 0}
         item: Json = {"id": place["item_id"], "status": "completed"}
         if answer.call:
@@ -147,7 +216,7 @@ class Responses(ChatCompletions):
                 "arguments": "",
             }
             yield event("output_item.added", output_index=0, item=item)
-            item["arguments"] = json.dumps(answer.call[1])
+            item["arguments"] = answer.arguments
             yield event("function_call_arguments.delta", **place, delta=item["arguments"])
         else:
             item |= {"type": "message", "role": "assistant", "content": []}
@@ -155,9 +224,13 @@ class Responses(ChatCompletions):
             for piece in answer.pieces:
                 yield event("output_text.delta", **place, content_index=0, delta=piece, logprobs=[])
             item["content"] = [{"type": "output_text", "text": answer.text, "annotations": []}]
-        usage = {"input_tokens": INPUT, "output_tokens": OUTPUT, "total_tokens": INPUT + OUTPUT}
+        usage = {
+            "input_tokens": tokens.input,
+            "output_tokens": tokens.output,
+            "total_tokens": tokens.input + tokens.output,
+        }
         details = {
-            "input_tokens_details": {"cached_tokens": CACHED},
+            "input_tokens_details": {"cached_tokens": tokens.cached},
             "output_tokens_details": {"reasoning_tokens": 0},
         }
         reason = {"cut": "max_output_tokens", "filter": "content_filter"}.get(answer.ending)
@@ -168,10 +241,19 @@ class Responses(ChatCompletions):
         )
 
 
+class AzureResponses(Responses):
+    """Azure throttles inside a stream with status 200. Its first event about that may name no reason."""
+
+    def build_throttled_answer(self, seconds: int) -> Answer:
+        return Answer(stream_error="failed", retry_after=str(seconds))
+
+
 class Messages(ChatCompletions):
     """Anthropic's Messages API."""
 
     overflow = "prompt is too long: 210000 tokens > 200000 maximum"
+    needs_cache_markers = True
+    ping = _sse({"type": "ping"}, named=True)
     last_frames = 3
 
     def problem(self, body: Json) -> str:
@@ -201,11 +283,16 @@ class Messages(ChatCompletions):
             "error": {"type": kinds.get(status, "invalid_request_error"), "message": message},
         }, {}
 
-    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+    def frames(self, answer: Answer, number: int, tokens: Usage) -> Iterator[bytes]:
         def event(kind: str, **fields: Any) -> bytes:
             return _sse({"type": kind, **fields}, named=True)
 
-        usage = {"input_tokens": INPUT - CACHED, "cache_read_input_tokens": CACHED, "output_tokens": OUTPUT}
+        usage = {
+            "input_tokens": tokens.input - tokens.cached - tokens.written,
+            "cache_read_input_tokens": tokens.cached,
+            "cache_creation_input_tokens": tokens.written,
+            "output_tokens": tokens.output,
+        }
         message = {"id": f"msg_{number}", "type": "message", "role": "assistant", "model": "m", "content": []}
         yield event("message_start", message={**message, "usage": usage})
         if answer.stream_error:
@@ -224,7 +311,7 @@ class Messages(ChatCompletions):
             yield event("content_block_stop", index=0)
         if answer.call:
             block = {"type": "tool_use", "id": f"toolu_{number}", "name": answer.call[0], "input": {}}
-            deltas = [{"type": "input_json_delta", "partial_json": json.dumps(answer.call[1])}]
+            deltas = [{"type": "input_json_delta", "partial_json": answer.arguments}]
         else:
             block, deltas = (
                 {"type": "text", "text": ""},
@@ -245,6 +332,10 @@ class Converse(ChatCompletions):
 
     content_type = "application/vnd.amazon.eventstream"
     overflow = "Input is too long for requested model."
+    needs_cache_markers = True
+    ping = _encode_aws_event("ping")
+    """Bedrock documents no ping. This is an event that its library drops."""
+    sends_retry_after = False
     last_frames = 3
 
     def problem(self, body: Json) -> str:
@@ -270,23 +361,8 @@ class Converse(ChatCompletions):
             "x-amzn-ErrorType": f"{kinds.get(status, 'ServiceUnavailable')}Exception"
         }
 
-    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
-        def event(kind: str, **fields: Any) -> bytes:
-            frame_type = "exception" if kind.endswith("Exception") else "event"
-            names = {
-                f":{frame_type}-type": kind,
-                ":content-type": "application/json",
-                ":message-type": frame_type,
-            }
-            headers = b"".join(
-                bytes([len(name)]) + name.encode() + struct.pack(">BH", 7, len(value)) + value.encode()
-                for name, value in names.items()
-            )
-            payload = json.dumps(fields).encode()
-            prelude = struct.pack(">II", 16 + len(headers) + len(payload), len(headers))
-            message = prelude + struct.pack(">I", zlib.crc32(prelude)) + headers + payload
-            return message + struct.pack(">I", zlib.crc32(message))
-
+    def frames(self, answer: Answer, number: int, tokens: Usage) -> Iterator[bytes]:
+        event = _encode_aws_event
         yield event("messageStart", role="assistant")
         if answer.stream_error:
             yield event(answer.stream_error, message="Try later")
@@ -300,21 +376,30 @@ class Converse(ChatCompletions):
         if answer.call:
             start = {"toolUse": {"toolUseId": f"tooluse_{number}", "name": answer.call[0]}}
             yield event("contentBlockStart", contentBlockIndex=index, start=start)
-            delta = {"toolUse": {"input": json.dumps(answer.call[1])}}
+            delta = {"toolUse": {"input": answer.arguments}}
             yield event("contentBlockDelta", contentBlockIndex=index, delta=delta)
         yield event("contentBlockStop", contentBlockIndex=index)
-        endings = {"cut": "max_tokens", "filter": "guardrail_intervened"}
+        endings = {"cut": "max_tokens", "filter": "guardrail_intervened", "malformed": "malformed_tool_use"}
         yield event(
             "messageStop", stopReason=endings.get(answer.ending, "tool_use" if answer.call else "end_turn")
         )
-        usage = {"inputTokens": INPUT - CACHED, "cacheReadInputTokens": CACHED, "outputTokens": OUTPUT}
-        yield event("metadata", usage={**usage, "totalTokens": INPUT + OUTPUT}, metrics={"latencyMs": 1})
+        usage = {
+            "inputTokens": tokens.input - tokens.cached - tokens.written,
+            "cacheReadInputTokens": tokens.cached,
+            "cacheWriteInputTokens": tokens.written,
+            "outputTokens": tokens.output,
+        }
+        yield event(
+            "metadata", usage={**usage, "totalTokens": tokens.input + tokens.output}, metrics={"latencyMs": 1}
+        )
 
 
 class Gemini(ChatCompletions):
     """Google's streamGenerateContent, of the Gemini API and of Vertex AI."""
 
     overflow = "The input token count (1200000) exceeds the maximum number of tokens allowed (1048576)."
+    ping = b"\r\n"
+    """Gemini documents no ping. Its library skips an empty line."""
     last_frames = 1
 
     def problem(self, body: Json) -> str:
@@ -333,19 +418,30 @@ class Gemini(ChatCompletions):
         kinds = {400: "INVALID_ARGUMENT", 401: "UNAUTHENTICATED", 429: "RESOURCE_EXHAUSTED"}
         return {"error": {"code": status, "message": message, "status": kinds.get(status, "UNAVAILABLE")}}, {}
 
-    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+    def build_throttled_answer(self, seconds: int) -> Answer:
+        return Answer(
+            f"You exceeded your current quota. Please retry in {seconds}s.", fault=429, retry_after=""
+        )
+
+    def frames(self, answer: Answer, number: int, tokens: Usage) -> Iterator[bytes]:
         def chunk(part: Json, **fields: Any) -> Json:
             return {"candidates": [{"content": {"role": "model", "parts": [part]}, "index": 0, **fields}]}
 
         yield from (_sse(chunk({"text": piece})) for piece in answer.pieces)
-        if answer.call:
+        if answer.call and answer.ending == "stop":  # Gemini sends a call whole or not at all.
             call = {"name": answer.call[0], "args": answer.call[1]}
             yield _sse(chunk({"functionCall": call, "thoughtSignature": "c2lnbmVk"}))
-        usage = {"promptTokenCount": INPUT, "cachedContentTokenCount": CACHED, "candidatesTokenCount": OUTPUT}
-        reason = {"cut": "MAX_TOKENS", "filter": "SAFETY"}.get(answer.ending, "STOP")
+        usage = {
+            "promptTokenCount": tokens.input,
+            "cachedContentTokenCount": tokens.cached,
+            "candidatesTokenCount": tokens.output,
+        }
+        reason = {"cut": "MAX_TOKENS", "filter": "SAFETY", "malformed": "MALFORMED_FUNCTION_CALL"}.get(
+            answer.ending, "STOP"
+        )
         yield _sse(
             chunk({"text": ""}, finishReason=reason)
-            | {"usageMetadata": {**usage, "totalTokenCount": INPUT + OUTPUT}}
+            | {"usageMetadata": {**usage, "totalTokenCount": tokens.input + tokens.output}}
         )
 
 
@@ -354,6 +450,7 @@ class OllamaChat(ChatCompletions):
 
     content_type = "application/x-ndjson"
     overflow = "the input length exceeds the context length"
+    ping = b""
     last_frames = 1
 
     def problem(self, body: Json) -> str:
@@ -362,7 +459,7 @@ class OllamaChat(ChatCompletions):
     def error(self, status: int, message: str) -> tuple[Json, dict[str, str]]:
         return {"error": message}, {}
 
-    def frames(self, answer: Answer, number: int) -> Iterator[bytes]:
+    def frames(self, answer: Answer, number: int, tokens: Usage) -> Iterator[bytes]:
         def line(message: Json, **fields: Any) -> bytes:
             whole = {
                 "model": "m",
@@ -373,7 +470,9 @@ class OllamaChat(ChatCompletions):
             return json.dumps(whole).encode() + b"\n"
 
         yield from (line({"content": piece}) for piece in answer.pieces)
-        if answer.call:
+        if answer.call and answer.ending == "stop":
             yield line({"tool_calls": [{"function": {"name": answer.call[0], "arguments": answer.call[1]}}]})
         reason = "length" if answer.ending == "cut" else "stop"
-        yield line({}, done=True, done_reason=reason, prompt_eval_count=INPUT, eval_count=OUTPUT)
+        yield line(
+            {}, done=True, done_reason=reason, prompt_eval_count=tokens.input, eval_count=tokens.output
+        )

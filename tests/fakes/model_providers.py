@@ -1,19 +1,26 @@
-"""A stand-in for every model provider on one loopback port. The path chooses the protocol and the header of the login."""
+"""A stand-in for every model provider on one loopback port. The path chooses the protocol and the header of the login.
+
+It bills by size, caches prefixes, and cuts an answer at the output limit. A script can make it pause or throttle.
+"""
 
 from __future__ import annotations
 
 import json
+import math
 import re
 import ssl
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, unquote
 
+from tests.fakes.model_billing import Meter, Usage
 from tests.fakes.model_protocols import (
     Answer,
+    AzureResponses,
     ChatCompletions,
     Converse,
     DatabricksChat,
@@ -25,6 +32,8 @@ from tests.fakes.model_protocols import (
 )
 
 KEY, ENTRA_TOKEN, AWS_KEY_ID = "stand-in-key-0123456789", "stand-in-entra-token", "AKIASTANDIN000000000"
+PING_SECONDS = 5
+QUOTA_SECONDS = 60
 _BEARER = rf"authorization: Bearer ({KEY}|{ENTRA_TOKEN})$"
 _AZURE = rf"api-key: {KEY}$|authorization: Bearer {ENTRA_TOKEN}$"
 _SIGNED = rf"authorization: AWS4-HMAC-SHA256 Credential={AWS_KEY_ID}/\d+/eu-west-1/bedrock/aws4_request"
@@ -32,7 +41,7 @@ ROUTES = (
     (r"/v1/chat/completions", ChatCompletions(), _BEARER),
     (r"/v1/responses", Responses(), _BEARER),
     (r"/openai/v1/chat/completions", ChatCompletions(), _AZURE),
-    (r"/openai/v1/responses", Responses(), _AZURE),
+    (r"/openai/v1/responses", AzureResponses(), _AZURE),
     (
         r"/openai/deployments/[\w.-]+/chat/completions\?api-version=[\d-]+(preview)?",
         ChatCompletions(),
@@ -68,10 +77,23 @@ class StandIn:
     refused: list[str] = field(default_factory=list)
     logins: list[dict[str, list[str]]] = field(default_factory=list)
     closing: threading.Event = field(default_factory=threading.Event)
+    meter: Meter = field(default_factory=Meter)
+    usages: list[Usage] = field(default_factory=list)
+    throttled_until: float = 0.0
+
+    def choose_answer(self, protocol: ChatCompletions, request: Request) -> Answer:
+        """Return the script's answer, or the provider's refusal while the quota is used up."""
+        if time.monotonic() >= self.throttled_until:
+            answer = self.script(request)
+            if not answer.exhausts_quota:
+                return answer
+            self.throttled_until = time.monotonic() + QUOTA_SECONDS
+        return protocol.build_throttled_answer(math.ceil(self.throttled_until - time.monotonic()))
 
 
 class _Handler(BaseHTTPRequestHandler):
     fake: StandIn
+    disable_nagle_algorithm = True
 
     def do_GET(self) -> None:
         """Entra's discovery document."""
@@ -97,26 +119,48 @@ class _Handler(BaseHTTPRequestHandler):
             return self._refuse(protocol, 401, "the login is wrong")
         if problem := protocol.problem(body):
             return self._refuse(protocol, 400, problem)
-        fake.requests.append(Request(unquote(self.path), headers, body, protocol.results(body)))
-        return self._answer(protocol, fake.script(fake.requests[-1]))
+        request = Request(unquote(self.path), headers, body, protocol.results(body))
+        fake.requests.append(request)
+        return self._answer(protocol, body, fake.choose_answer(protocol, request))
 
-    def _answer(self, protocol: ChatCompletions, answer: Answer) -> None:
+    def _answer(self, protocol: ChatCompletions, body: Json, answer: Answer) -> None:
         if answer.fault == "overflow":
             return self._json(400, *protocol.error(400, protocol.overflow))
         if isinstance(answer.fault, int):
             document, headers = protocol.error(answer.fault, answer.text or "the script says so")
-            return self._json(answer.fault, document, {**headers, "retry-after": answer.retry_after})
+            if answer.retry_after != "":
+                headers["retry-after"] = answer.retry_after or "0"
+            return self._json(answer.fault, document, headers)
         if answer.fault == "hang":
             self.fake.closing.wait()
             return None
-        frames = list(protocol.frames(answer, len(self.fake.requests)))
+        return self._stream_answer(protocol, body, answer.cut_at_output_limit(body))
+
+    def _stream_answer(self, protocol: ChatCompletions, body: Json, answer: Answer) -> None:
+        fake = self.fake
+        output = answer.thinking + answer.text + answer.arguments
+        usage = fake.meter.bill_call(body, output, needs_markers=protocol.needs_cache_markers)
+        fake.usages.append(usage)
+        frames = list(protocol.frames(answer, len(fake.requests), usage))
+        self.protocol_version = "HTTP/1.1"  # for chunks, which a client reads one by one
         self.send_response(200)
         self.send_header("content-type", protocol.content_type)
+        self.send_header("transfer-encoding", "chunked")
+        self.send_header("connection", "close")
+        if answer.retry_after:
+            self.send_header("retry-after", answer.retry_after)
         self.end_headers()
-        self.wfile.write(b"".join(frames[: -protocol.last_frames] if answer.fault else frames))
-        while answer.fault == "drip" and not self.fake.closing.wait(0.05):
-            self.wfile.write(frames[-protocol.last_frames - 1])
-        return None
+        for _ in range(math.ceil(answer.pause_seconds / PING_SECONDS)):
+            self._write_chunk(protocol.ping)
+            fake.closing.wait(min(answer.pause_seconds, PING_SECONDS))
+        self._write_chunk(b"".join(frames[: -protocol.last_frames] if answer.fault else frames))
+        while answer.fault == "drip" and not fake.closing.wait(0.05):
+            self._write_chunk(frames[-protocol.last_frames - 1])
+        self.wfile.write(b"0\r\n\r\n")
+
+    def _write_chunk(self, data: bytes) -> None:
+        if data:
+            self.wfile.write(b"%x\r\n%b\r\n" % (len(data), data))
 
     def _refuse(self, protocol: ChatCompletions, status: int, problem: str) -> None:
         self.fake.refused.append(problem)

@@ -1,7 +1,8 @@
 """An OpenAI-compatible chat completions server on loopback, answering by a script and as strict as the real API.
 
 It speaks streaming (SSE with tool call deltas and a usage chunk) and plain JSON, checks every request the way the API
-does, and keeps what it was asked. A malformed request gets 400 with the API's error shape.
+does, and keeps what it was asked. A malformed request gets 400 with the API's error shape. It bills by size
+and caches prefixes.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from typing import Any
 import jsonschema
 
 from tests.fakes import http_service
+from tests.fakes.model_billing import Meter
 
 Json = dict[str, Any]
 ROLES = {"system", "developer", "user", "assistant", "tool"}
@@ -61,6 +63,7 @@ class FakeOpenAI:
 def serving(script: Script) -> Iterator[FakeOpenAI]:
     """Serve `script` until the block ends."""
     fake = FakeOpenAI("")
+    meter = Meter()
 
     def answer_request(http_request: http_service.Request) -> http_service.Reply:
         authorization = http_request.headers.get("authorization", "")
@@ -72,9 +75,11 @@ def serving(script: Script) -> Iterator[FakeOpenAI]:
         reply = script(request)
         if reply.status != 200:
             return http_service.Reply.of(error("the script says so"), reply.status)
+        output = reply.text + "".join(call.arguments for call in reply.calls)
+        usage = meter.bill_call(request, output).format_for_chat_api()
         if not request.get("stream"):
-            return http_service.Reply.of(completion(request, reply, len(fake.requests)))
-        events = [*map(json.dumps, chunks(request, reply, len(fake.requests))), "[DONE]"]
+            return http_service.Reply.of(completion(request, reply, len(fake.requests), usage))
+        events = [*map(json.dumps, chunks(request, reply, len(fake.requests), usage)), "[DONE]"]
         return http_service.Reply.from_events(events)
 
     with http_service.served(answer_request, methods=("POST",)) as url:
@@ -87,7 +92,7 @@ def error(message: str) -> Json:
     return {"error": {"message": message, "type": "invalid_request_error", "param": None, "code": None}}
 
 
-def completion(request: Json, reply: Reply, number: int) -> Json:
+def completion(request: Json, reply: Reply, number: int, usage: Json) -> Json:
     """The whole answer to a request without streaming."""
     message: Json = {"role": "assistant", "content": reply.text or None, "refusal": None}
     if reply.calls:
@@ -100,10 +105,10 @@ def completion(request: Json, reply: Reply, number: int) -> Json:
             for n, c in enumerate(reply.calls)
         ]
     choice = {"index": 0, "message": message, "finish_reason": _finish(reply), "logprobs": None}
-    return _frame(request, number, "chat.completion") | {"choices": [choice], "usage": usage(request, reply)}
+    return _frame(request, number, "chat.completion") | {"choices": [choice], "usage": usage}
 
 
-def chunks(request: Json, reply: Reply, number: int) -> Iterator[Json]:
+def chunks(request: Json, reply: Reply, number: int, usage: Json) -> Iterator[Json]:
     """The answer in pieces."""
 
     def chunk(delta: Json, finish: str | None = None) -> Json:
@@ -122,15 +127,8 @@ def chunks(request: Json, reply: Reply, number: int) -> Iterator[Json]:
     if (request.get("stream_options") or {}).get("include_usage"):
         yield _frame(request, number, "chat.completion.chunk") | {
             "choices": [],
-            "usage": usage(request, reply),
+            "usage": usage,
         }
-
-
-def usage(request: Json, reply: Reply) -> Json:
-    """Tokens, four characters each."""
-    sent = len(json.dumps(request["messages"])) // 4
-    back = (len(reply.text) + sum(len(call.arguments) for call in reply.calls)) // 4 + 1
-    return {"prompt_tokens": sent, "completion_tokens": back, "total_tokens": sent + back}
 
 
 def checked(path: str, authorization: str, body: bytes) -> tuple[str, Json]:

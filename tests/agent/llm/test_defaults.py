@@ -109,7 +109,7 @@ def test_the_longest_investigation_is_still_checked(opened):
 
     with standing_in(read_until_stopped) as server:
         answer = ask_question(opened(**build_agent_section("openai", server.url)))
-    assert len(server.requests) == 12
+    assert len(server.requests) == AgentSettings().max_model_calls
     assert [claim["verified"] for claim in answer["claims"]] == [True]
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from interlock.agent.doctor.model_probe import check_model_health
 from interlock.agent.settings import AgentSettings
-from tests.fakes.model_protocols import INPUT, Answer, nodes
+from tests.fakes.model_protocols import Answer, nodes
 from tests.fakes.model_providers import standing_in
 from tests.support.model_options import resolve_model_options
 from tests.support.model_settings import (
@@ -46,8 +46,8 @@ def test_a_deployment_that_takes_tools_only_through_responses_is_moved_there_onc
 @pytest.mark.parametrize(
     ("name", "path", "entry", "limit"),
     [
-        ("anthropic:claude-sonnet-9", "", KEYED, 16_384),
-        ("azure_ai:ops-chat", "/anthropic", KEYED, 16_384),
+        ("anthropic:claude-sonnet-9", "", KEYED, 32_000),
+        ("azure_ai:ops-chat", "/anthropic", KEYED, 32_000),
         ("azure_ai:ops-chat", "/anthropic", {**KEYED, "max_output_tokens": 900}, 900),
         ("anthropic:small-model-behind-a-gateway", "", KEYED, 4_096),
         ("bedrock_converse:eu.anthropic.claude-sonnet-4-6", "", {"region": "eu-west-1"}, 16_384),
@@ -97,7 +97,7 @@ def test_databricks_gets_no_stream_options_and_its_usage_is_counted_once(opened)
     with standing_in(list_then_answer) as fake:
         *_, event = opened(**build_agent_section("databricks", fake.url)).ask(QUESTION)
     assert fake.refused == []
-    assert event.answer["usage"]["input_tokens"] == len(fake.requests) * INPUT
+    assert event.answer["usage"]["input_tokens"] == sum(usage.input for usage in fake.usages)
 
 
 @pytest.mark.parametrize(
@@ -123,6 +123,10 @@ def test_every_address_that_foundry_shows_leads_to_the_resource(path):
         ("bedrock", "throttlingException", "its rate limit or quota is used up"),
         ("bedrock", "serviceUnavailableException", "the provider is overloaded"),
         ("anthropic", "overloaded_error", "the provider is overloaded"),
+        ("responses", "nested", "its rate limit or quota is used up"),
+        ("responses", "rate_limit_exceeded", "its rate limit or quota is used up"),
+        ("responses", "failed", "the provider is overloaded or failing"),
+        ("openai", "server_error", "the provider is overloaded or failing"),
     ],
 )
 def test_an_error_inside_a_stream_keeps_its_meaning(opened, provider, error, reason):

@@ -13,7 +13,7 @@ import pytest
 
 from interlock.agent.runtime import Runtime
 from interlock.core.messaging.events import AnswerEvent, TextEvent
-from tests.fakes.model_protocols import CACHED, INPUT, OUTPUT, Answer, Json, nodes
+from tests.fakes.model_protocols import Answer, Json, nodes
 from tests.fakes.model_providers import standing_in
 from tests.support.model_settings import (
     KEYED,
@@ -45,11 +45,12 @@ def test_a_question_with_tools_streams_and_takes_a_follow_up(provider: str, open
     assert [claim["verified"] for claim in answer["claims"]] == [True]
     pieces = [event.text for event in events if isinstance(event, TextEvent)]
     assert "".join(pieces).strip() == answer["answer"]
-    cached = 0 if provider == "ollama" else CACHED
-    assert answer["usage"].get("cached_input_tokens", 0) == 2 * cached
-    assert answer["usage"]["cost_usd"] == pytest.approx(
-        2 * ((INPUT - cached) * 10 + cached + OUTPUT * 100) / 1e6
-    )
+    first_call, second_call = fake.usages[:2]
+    assert (first_call.cached, second_call.cached) == (0, first_call.input)
+    cached = 0 if provider == "ollama" else second_call.cached
+    assert answer["usage"].get("cached_input_tokens", 0) == cached
+    full_cost = sum(call.input * 10 + call.output * 100 for call in (first_call, second_call))
+    assert answer["usage"]["cost_usd"] == pytest.approx((full_cost - cached * 9) / 1e6)
     assert follow_up.answer["mode"] == answer["mode"]
     assert "which deployments are there?" in json.dumps(fake.requests[-1].body)
     prefixes = {
@@ -66,7 +67,7 @@ FAULTS = (
     (Answer(fault=529), "the provider is overloaded or failing, HTTP 529", 3),
     (Answer(fault="overflow"), "do not fit its context", 2),
     (Answer("half of an ans", ending="filter"), "content filter|it refused", 1),
-    (Answer(ending="cut"), "limit of output", 1),
+    (Answer(ending="cut"), "limit of output", 3),
     (Answer("the test word is"), "did not call the tool", 1),
 )
 

@@ -1,0 +1,66 @@
+"""Decides how long to wait before a failed model call is repeated, and tells the user about a wait."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import timedelta
+
+from interlock.agent.llm.failures import Failure
+from interlock.core.cancellation import sleep_unless_stopped
+from interlock.core.clock import SystemClock
+from interlock.core.messaging.events import Event, StatusEvent
+from interlock.core.slots import release_slots_while_waiting
+
+FIRST_RETRY_DELAY_SECONDS = 0.5
+MAX_THROTTLED_DELAY_SECONDS = 15.0
+QUOTA_PERIOD_SECONDS = 60.0
+"""Providers count requests and tokens by the minute."""
+STATUS_INTERVAL_SECONDS = 10.0
+"""The status of a wait is repeated, because Slack drops an update that closely follows another."""
+
+
+@dataclass
+class RetrySchedule:
+    """The waits between the attempts of one call.
+
+    With `outlasts_throttling`, a rate limit is retried beyond `max_retries`, until a whole minute has passed.
+    """
+
+    max_retries: int
+    outlasts_throttling: bool
+    _retries: int = 0
+    _waited_seconds: float = 0.0
+
+    def plan_next_wait(self, failure: Failure, retry_after: float | None) -> float | None:
+        """Return the seconds before the next attempt, or None if there is no further attempt."""
+        backoff_seconds = FIRST_RETRY_DELAY_SECONDS * 2.0**self._retries
+        is_throttled = failure is Failure.RATE_LIMIT and self.outlasts_throttling
+        if failure.is_transient and self._retries < self.max_retries:
+            wait_seconds = backoff_seconds if retry_after is None else retry_after
+        elif is_throttled and self._waited_seconds <= QUOTA_PERIOD_SECONDS:
+            wait_seconds = max(retry_after or 0.0, min(backoff_seconds, MAX_THROTTLED_DELAY_SECONDS))
+        else:
+            return None
+        self._retries += 1
+        self._waited_seconds += wait_seconds
+        return wait_seconds
+
+
+def wait_for_retry(seconds: float, model_name: str, failure: Failure, emit: Callable[[Event], None]) -> None:
+    """Sleep, and say why and until when. Raises Stopped if the question is cancelled."""
+    status = StatusEvent(
+        text=f"waiting until {format_time_after(seconds)} for {model_name}: {failure.reason}"
+    )
+    with release_slots_while_waiting():
+        while True:
+            emit(status)
+            sleep_unless_stopped(min(seconds, STATUS_INTERVAL_SECONDS))
+            seconds -= STATUS_INTERVAL_SECONDS
+            if seconds <= 0:
+                return
+
+
+def format_time_after(seconds: float) -> str:
+    """Return the time of day in `seconds`. It is the real time, also in a replay."""
+    return f"{SystemClock().now() + timedelta(seconds=seconds):%H:%M:%S} UTC"
