@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import json
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 import click
@@ -12,16 +15,23 @@ from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_optio
 
 if TYPE_CHECKING:
     from interlock.agent.health import Health
+    from interlock.agent.runtime import Runtime
 
 _STATE_COLOURS = {"ok": "green", "warn": "yellow", "fail": "red"}
 
 
 @click.command(epilog="\b\nExamples:\n  interlock doctor\n  interlock doctor --replay demo --json")
 @add_data_source_options
+@click.option(
+    "--investigate",
+    is_flag=True,
+    help="Also let your model investigate the demo with the real tools. This costs up to ten model calls.",
+)
 @add_json_option
 def doctor(
     source: RuntimeOptions,
     as_json: bool,
+    investigate: bool,
 ) -> None:
     """Check the settings and every connection.
 
@@ -29,6 +39,8 @@ def doctor(
     check fails.
     """
     health_findings = _run_health_checks(source)
+    if investigate:
+        health_findings += _run_demo_investigation(source, health_findings)
     for finding in health_findings:
         if as_json:
             row = {
@@ -46,6 +58,38 @@ def doctor(
     failed_checks = [finding.name for finding in health_findings if finding.state == "fail"]
     if failed_checks:
         raise InterlockError(f"unhealthy: {', '.join(failed_checks)}")
+
+
+def _run_demo_investigation(runtime_options: RuntimeOptions, earlier_findings: list[Health]) -> list[Health]:
+    """Investigate the demo, if the first model has passed its probe and so the policy allows it."""
+    from interlock.agent.doctor.investigation import CHECK_NAME, investigate_demo
+    from interlock.agent.health import Health
+
+    try:
+        with runtime_options.open_runtime() as runtime:
+            probe_states = [finding.state for finding in earlier_findings if finding.name == "model"]
+            if not runtime.limits.model or probe_states[:1] != ["ok"]:
+                return [
+                    Health(CHECK_NAME, "fail", "not run: it needs a language model that passes its check")
+                ]
+            with _open_temporary_demo(runtime) as demo_runtime:
+                return investigate_demo(runtime, demo_runtime)
+    except InterlockError as error:
+        return [Health(CHECK_NAME, "fail", error.message, error.hint or "")]
+
+
+@contextmanager
+def _open_temporary_demo(runtime: Runtime) -> Iterator[Runtime]:
+    from tempfile import TemporaryDirectory
+
+    from interlock.agent.doctor.investigation import build_trial_agent_section
+    from interlock.surfaces.demo.runtime import open_demo_runtime
+
+    flags = {"agent": build_trial_agent_section(runtime.limits)}
+    with TemporaryDirectory(prefix="interlock-doctor-") as state_dir:
+        environment = {**os.environ, "INTERLOCK_STATE_DIR": state_dir}
+        with open_demo_runtime(flags, environment=environment) as demo_runtime:
+            yield demo_runtime
 
 
 def _run_health_checks(runtime_options: RuntimeOptions) -> list[Health]:

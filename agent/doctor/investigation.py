@@ -1,0 +1,88 @@
+"""Lets the user's model investigate the demo with the real tools, for `interlock doctor --investigate`.
+
+The model sees only the demo's data. Its calls count toward the user's daily budget and enter the user's audit log.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, Any
+
+from interlock.agent.health import Health
+from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
+from interlock.agent.spend import Usage
+from interlock.core.formats.json_view import JsonView
+from interlock.core.messaging.events import AnswerEvent, Event, ToolFinished
+
+if TYPE_CHECKING:
+    from interlock.agent.runtime import Runtime
+    from interlock.agent.settings import AgentSettings
+
+CHECK_NAME = "investigation"
+QUESTION = "Why are all payments in wisteria declined? Offer a fix."
+MAX_MODEL_CALLS = 10
+
+
+def build_trial_agent_section(limits: AgentSettings) -> dict[str, Any]:
+    """Return the user's `agent` section for a short run. It has no fallbacks, which would hide a failure."""
+    section = limits.model_dump(exclude_unset=True)
+    for name, entry in section.get("models", {}).items():
+        headers = limits.models[name].headers
+        entry["headers"] = {header: value.get_secret_value() for header, value in headers.items()}
+    return section | {"fallbacks": [], "max_model_calls": min(limits.max_model_calls, MAX_MODEL_CALLS)}
+
+
+def investigate_demo(runtime: Runtime, demo_runtime: Runtime) -> list[Health]:
+    """Ask the demo's question, and report the outcome, each failure, the time and the tokens.
+
+    Raises PolicyDenied if the daily budget of `runtime` is used up.
+    """
+    with runtime.budgets.reserve_model_tokens(runtime.principal, 1) as report_usage:
+        try:
+            events = list(demo_runtime.ask(QUESTION))
+        finally:
+            report_usage(_copy_model_call_records(runtime, demo_runtime))
+    return list(_iter_findings(runtime.limits.model, events))
+
+
+def _copy_model_call_records(runtime: Runtime, demo_runtime: Runtime) -> int:
+    """Write the demo's model calls to the user's audit log, and return their tokens."""
+    tokens = 0
+    for record in demo_runtime.audit.since():
+        if record.kind == "model.call":
+            body = {**record.body, "principal": runtime.principal.id, "conversation": "doctor"}
+            runtime.audit.note(record.kind, body)
+            tokens += sum(int(str(body.get(key, 0))) for key in ("tokens_in", "tokens_out"))
+    return tokens
+
+
+def _iter_findings(model_name: str, events: Sequence[Event]) -> Iterator[Health]:
+    answer = next(event.answer for event in events if isinstance(event, AnswerEvent))
+    usage_text = _describe_usage(Usage.model_validate(answer["usage"]))
+    has_answered = answer["mode"] == model_name
+    if has_answered:
+        yield Health(CHECK_NAME, "ok", f"{model_name} answered in {usage_text}")
+    else:
+        yield Health(CHECK_NAME, "fail", f"{model_name} gave no answer in {usage_text}")
+    for notice in JsonView(answer).get_string_list("notices"):
+        yield Health(CHECK_NAME, "warn", notice)
+    tool_calls = [event for event in events if isinstance(event, ToolFinished)]
+    for call in tool_calls:
+        if call.error:
+            yield Health(CHECK_NAME, "warn", f"a call of {call.tool} failed: {call.error}")
+    if has_answered and not any(call.tool == FIX_TOOL_NAME and not call.error for call in tool_calls):
+        hint = "its answers may have no button; try a higher `effort` or a larger model"
+        yield Health(CHECK_NAME, "warn", f"{model_name} offered no fix", hint)
+
+
+def _describe_usage(usage: Usage) -> str:
+    parts = [
+        f"model calls {usage.model_calls}",
+        f"tool calls {usage.tool_calls}",
+        f"input tokens {usage.input_tokens:,} ({usage.cached_input_tokens:,} cached)",
+        f"output tokens {usage.output_tokens:,}",
+    ]
+    if usage.cost_usd:
+        parts.append(f"{usage.cost_usd:.2f} US dollars")
+    estimate_note = "; the tokens are estimated" if usage.tokens_estimated else ""
+    return f"{usage.seconds:.0f} s: {', '.join(parts)}{estimate_note}"
