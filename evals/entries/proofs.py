@@ -427,6 +427,13 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "providers",
+        "With five providers' libraries, long reads, throttling, pings, a cut draft and a fix end in the model's answer",
+        "evals.prove.providers.proof",
+        fetch=needs.fetch_google_library,
+    ),
+    Entry(
+        "proof",
         "coverage-approvals",
         "Every branch of approvals/ is covered by its tests",
         "pytest",

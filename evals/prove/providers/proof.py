@@ -1,0 +1,96 @@
+"""Asks the demo's question with default settings, for each provider and case. Keys are fake, and all is on loopback.
+
+Google's library needs a newer LangChain than the lock file has, so it runs in a process of its own.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+import tempfile
+import threading
+from collections.abc import Sequence
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
+from contextlib import ExitStack
+from multiprocessing import get_context
+from pathlib import Path
+
+import click
+
+from evals.bench.report import Figure, report
+from evals.prove.providers.cases import CASES, FINAL_TEXT, Case, Outcome
+from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, ToolFinished
+from interlock.core.settings.load import resolve_cache_dir
+from interlock.surfaces.demo.runtime import open_demo_runtime
+from tests.fakes.model_providers import AWS_KEY_ID, KEY, standing_in
+from tests.support.demo import QUESTION
+from tests.support.model_settings import build_agent_section
+
+PROVIDERS = ("openai", "azure", "anthropic", "bedrock", "gemini")
+_MODEL_NAME_AT_PROVIDER = {"azure": {"name": "gpt-6"}}
+"""This deployment gets the Responses API, in whose streams Azure throttles."""
+_OPENING_LOCK = threading.Lock()
+"""Alembic migrates one database at a time in a process."""
+
+
+@click.command()
+@click.option("--google", type=click.Path(path_type=Path), help="A folder with Google's library.")
+@click.option("--provider", "providers", multiple=True, default=PROVIDERS, type=click.Choice(PROVIDERS))
+@click.option("--case", "case_text", default="", help="Run only the cases whose name has this text.")
+def main(google: Path | None, providers: Sequence[str], case_text: str) -> None:
+    """Check that each case ends in the model's answer. It takes at least three minutes."""
+    locked_providers = [provider for provider in providers if provider != "gemini"]
+    google_providers = [provider for provider in providers if provider == "gemini"]
+    with ProcessPoolExecutor(1, mp_context=get_context("spawn")) as pool:
+        google_figures = pool.submit(run_cases, google_providers, case_text, google)
+        figures = run_cases(locked_providers, case_text) + google_figures.result()
+    report(figures)
+    sys.exit(0 if figures and all(figure.holds for figure in figures) else 1)
+
+
+def run_cases(providers: Sequence[str], case_text: str, library_folder: Path | None = None) -> list[Figure]:
+    """Run the cases that wait all at once, and meanwhile the others one by one."""
+    if library_folder:
+        sys.path.insert(0, str(library_folder))
+    os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
+    runs = [(provider, case) for case in CASES for provider in providers if case_text in case.name]
+    with ThreadPoolExecutor(len(runs) + 1) as pool:
+        waiting_runs = [pool.submit(_run_case, provider, case) for provider, case in runs if case.waits]
+        figures = [_run_case(provider, case) for provider, case in runs if not case.waits]
+        return [future.result() for future in waiting_runs] + figures
+
+
+def _run_case(provider: str, case: Case) -> Figure:
+    with ExitStack() as stack:
+        server = stack.enter_context(standing_in(case.build_script()))
+        section = build_agent_section(provider, server.url, **_MODEL_NAME_AT_PROVIDER.get(provider, {}))
+        environment = {
+            "PATH": os.environ["PATH"],
+            "INTERLOCK_STATE_DIR": stack.enter_context(tempfile.TemporaryDirectory(prefix="providers-")),
+            "INTERLOCK_CACHE_DIR": str(resolve_cache_dir(os.environ)),
+            "MODEL_KEY": KEY,
+            "AWS_ACCESS_KEY_ID": AWS_KEY_ID,
+            "AWS_SECRET_ACCESS_KEY": "stand-in-aws-secret",
+        }
+        with _OPENING_LOCK:
+            runtime = stack.enter_context(open_demo_runtime({"agent": section}, environment=environment))
+        outcome = _collect_outcome(list(runtime.ask(QUESTION)))
+    answer = outcome.answer
+    problems = [*server.refused, *outcome.tool_errors, *answer["notices"]]
+    if answer["mode"] != section["model"] or FINAL_TEXT not in answer["answer"]:
+        problems.append("the answer is not the model's")
+    if not case.holds(outcome):
+        problems.append("the condition of the case does not hold")
+    name = f"{provider}, {case.name}"
+    click.echo(f"{name}: {'; '.join(problems) or 'answered'} {answer['usage']}", err=True)
+    return Figure(name, len(problems), "problems", "0", peer="", holds=not problems)
+
+
+def _collect_outcome(events: Sequence[Event]) -> Outcome:
+    tool_calls = [event for event in events if isinstance(event, ToolFinished)]
+    return Outcome(
+        answer=next(event.answer for event in events if isinstance(event, AnswerEvent)),
+        statuses=[event.text for event in events if isinstance(event, StatusEvent)],
+        tool_errors=[f"{call.tool}: {call.error}" for call in tool_calls if call.error],
+        tool_names=[call.tool for call in tool_calls],
+    )
