@@ -3,7 +3,7 @@
 If a result was truncated, its full text is stored too and can be read page by page under an id called a
 handle. Only the owner may read either back.
 
-The column `compressed` holds both as one JSON document under zlib. Rows from before that column have them in
+The column `compressed` holds both as one JSON document. Rows from before that column have them in
 `body` and `full_text`.
 """
 
@@ -21,6 +21,7 @@ from interlock.core.errors import Forbidden, NotFound, StoreFailed
 from interlock.core.evidence.model import Evidence
 from interlock.core.principal import Principal
 from interlock.core.store import Store
+from interlock.core.store.compression import compress_evidence, decompress_evidence
 from interlock.core.store.tables import evidence as table
 
 _EVIDENCE_ADAPTER = TypeAdapter(Evidence)
@@ -59,7 +60,7 @@ class EvidenceStore:
                 "taken_at": stored_evidence.taken_at.isoformat(),
                 "body": {},
                 "handle": stored_evidence.handle,
-                "compressed": zlib.compress(json.dumps(content, separators=(",", ":")).encode()),
+                "compressed": compress_evidence(json.dumps(content, separators=(",", ":")).encode()),
             },
         )
         return stored_evidence
@@ -108,7 +109,7 @@ class EvidenceStore:
         if row.compressed is None:
             return _Content(body=row.body, full_text=row.full_text)
         try:
-            content: _Content = json.loads(zlib.decompress(row.compressed))
+            content: _Content = json.loads(decompress_evidence(row.compressed))
         except zlib.error:
             raise StoreFailed(f"the stored evidence {id_or_handle!r} is damaged") from None
         return content

@@ -12,6 +12,7 @@ from interlock.core.evidence.model import Evidence, generate_evidence_id
 from interlock.core.identity import Principal
 from interlock.core.store import MIGRATIONS_DIR, open_store, tables
 from interlock.core.store.backup import restore_database_backup, write_database_backup
+from interlock.core.store.compression import decompress_evidence
 from interlock.core.store.evidence import EvidenceStore
 
 OWNER = Principal("local:ana")
@@ -66,9 +67,14 @@ def test_evidence_survives_a_downgrade_and_is_then_read_uncompressed(either_stor
     assert_is_readable(either_store, evidence)
 
 
+def test_the_dictionary_still_reads_what_was_stored_with_it():
+    stored_bytes = bytes.fromhex("78bbf3beeed8c34cf9864ab5b500520b0717")
+    assert decompress_evidence(stored_bytes) == b'{"body":{"id":"ev_1"}}'
+
+
 def test_damaged_evidence_is_reported(either_store):
     evidence = save_evidence(either_store)
     with either_store.write() as connection:
-        connection.execute(update(tables.evidence).values(compressed=b"damaged"))
+        connection.execute(update(tables.evidence).values(compressed=b"x\x9c"))
     with pytest.raises(StoreFailed, match="is damaged"):
         EvidenceStore(either_store).get(evidence.id, OWNER)

@@ -3,11 +3,11 @@
 import shutil
 import sqlite3
 import tempfile
-import zlib
 from contextlib import closing
 from pathlib import Path
 
 from interlock.core.store import SQLITE_FILE
+from interlock.core.store.compression import decompress_evidence
 
 
 def read_stored_file(path: Path) -> bytes:
@@ -20,7 +20,7 @@ def read_stored_file(path: Path) -> bytes:
             shutil.copy(file, folder)
         with closing(sqlite3.connect(Path(folder, SQLITE_FILE))) as database:
             rows = database.execute("SELECT compressed FROM evidence WHERE compressed IS NOT NULL").fetchall()
-    return path.read_bytes() + b"".join(zlib.decompress(compressed) for (compressed,) in rows)
+    return path.read_bytes() + b"".join(decompress_evidence(compressed) for (compressed,) in rows)
 
 
 def read_stored_folder(folder: Path) -> bytes:

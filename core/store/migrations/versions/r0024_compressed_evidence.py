@@ -1,10 +1,11 @@
 """Adds the column for compressed evidence. Earlier rows stay as they are, and expire with their retention."""
 
 import json
-import zlib
 
 import sqlalchemy as sa
 from alembic import op
+
+from interlock.core.store.compression import decompress_evidence
 
 revision = "r0024"
 down_revision = "r0023"
@@ -31,6 +32,6 @@ def downgrade() -> None:
     for evidence_id in evidence_ids:
         is_this_row = evidence.c.id == evidence_id
         compressed = connection.execute(sa.select(evidence.c.compressed).where(is_this_row)).scalar_one()
-        content = json.loads(zlib.decompress(compressed))
+        content = json.loads(decompress_evidence(compressed))
         connection.execute(sa.update(evidence).where(is_this_row).values(content))
     op.drop_column("evidence", "compressed")
