@@ -66,6 +66,7 @@ docs: $(VENV)/dev.done ## Write the generated pages again
 	$(BIN)/python -m interlock.surfaces.cli.docgen > docs/reference/cli.md
 	$(BIN)/python -m interlock.surfaces.cli.settings_docgen > docs/reference/settings.md
 	$(BIN)/python -m interlock.tools.docgen > docs/reference/tools.md
+	$(BIN)/python -m interlock.tools.docgen --summaries > tools/summaries.json
 	$(BIN)/python -m interlock.approvals.docgen > docs/reference/actions.md
 	$(BIN)/python -m interlock.surfaces.mcp.local.recording > surfaces/mcp/local/catalog.json
 	$(BIN)/python -m evals table

@@ -1,11 +1,14 @@
-"""Generates docs/reference/tools.md from the tool definitions, so that the page always matches the code."""
+"""Generates docs/reference/tools.md from the tool definitions, or with `--summaries` tools/summaries.json."""
 
 from __future__ import annotations
 
+import json
 import sys
+from dataclasses import asdict
 from typing import Annotated, Any, get_args, get_origin
 
-from interlock.tools.registry import load_all_tools
+from interlock.tools.registry import build_tool_schema, find_tool_modules, load_all_tools
+from interlock.tools.summaries import ToolSummary
 from interlock.tools.tool import Tool
 
 HEADER = """# Tools
@@ -17,6 +20,16 @@ An argument that is not listed is refused."""
 def render_tools_page() -> str:
     """Render the full Markdown page of all tools."""
     return "\n\n".join([HEADER, *(_render_tool_section(tool) for tool in load_all_tools().values())])
+
+
+def render_tool_summaries() -> str:
+    """Render the summaries of all tools as JSON, one tool a line."""
+    modules = find_tool_modules()
+    summaries = [
+        ToolSummary(name, modules[name], tool.title, tool.systems, tool.description, build_tool_schema(tool))
+        for name, tool in load_all_tools().items()
+    ]
+    return "[\n" + ",\n".join(json.dumps(asdict(summary)) for summary in summaries) + "\n]"
 
 
 def _render_tool_section(tool: Tool[Any]) -> str:
@@ -48,4 +61,5 @@ def _format_default_value(value: object) -> str:
 
 
 if __name__ == "__main__":
-    sys.stdout.write(render_tools_page() + "\n")
+    text = render_tool_summaries() if "--summaries" in sys.argv else render_tools_page()
+    sys.stdout.write(text + "\n")

@@ -14,7 +14,7 @@ from __future__ import annotations
 import errno
 import hashlib
 import pkgutil
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from functools import cache, lru_cache
@@ -57,6 +57,7 @@ from interlock.core.policy import AuthzDecision, AuthzRequest, Policy, authorize
 from interlock.core.text.truncation import truncate_middle_lines
 from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import truncate_words_with_ellipsis
+from interlock.tools.summaries import load_tool_summaries
 from interlock.tools.tool import Args, ArgumentUse, RestrictedBackend, Result, Tool, WorkspaceResolver
 
 if TYPE_CHECKING:  # listing the tools does not need the database
@@ -82,38 +83,32 @@ NOT_AUDITED_NOTICE = "not in the audit log: our own database could not be writte
 
 @cache
 def load_all_tools() -> dict[str, Tool[Any]]:
-    """Return all built-in tools by name.
+    """Import all built-in tools, and return them by name. To list them, use `load_tool_summaries`."""
+    return {name: import_module(module).TOOL for name, module in sorted(find_tool_modules().items())}
+
+
+def find_tool_modules() -> dict[str, str]:
+    """Return the name of each tool's module, by tool name.
 
     A tool is defined by a module with a `TOOL`, directly inside a subpackage of `tools`. Deeper modules are
     loaded only where they are used.
     """
-    return dict(
-        sorted((tool.name, tool) for tool in _import_tools_from_modules(_list_candidate_tool_modules()))
-    )
+    return {
+        tool.name: module
+        for module in _list_candidate_tool_modules()
+        if isinstance(tool := getattr(import_module(module), "TOOL", None), Tool)
+    }
 
 
-@lru_cache(maxsize=256)
 def find_tool(name: str) -> Tool[Any]:
-    """Return the built-in tool with this name.
+    """Import and return the built-in tool with this name.
 
-    Modules with similar names are imported first, and importing stops at the match. Raises UnknownName with
-    the closest names if there is no such tool.
+    Raises UnknownName with the closest names if there is no such tool.
     """
-    name_words = set(name.split("_"))
-
-    def score_module_name_similarity(module: str) -> tuple[int, bool]:
-        package_name, module_name = module.split(".")[-2:]
-        return 2 * len(name_words & set(module_name.split("_"))) + (
-            package_name in name_words
-        ), module_name == "tool"
-
-    ranked_modules = sorted(_list_candidate_tool_modules(), key=score_module_name_similarity, reverse=True)
-    tool = next(
-        (candidate for candidate in _import_tools_from_modules(ranked_modules) if candidate.name == name),
-        None,
-    )
-    if tool is None:
-        raise UnknownName("tool", name, load_all_tools())
+    summaries = load_tool_summaries()
+    if name not in summaries:
+        raise UnknownName("tool", name, summaries)
+    tool: Tool[Any] = import_module(summaries[name].module).TOOL
     return tool
 
 
@@ -130,12 +125,6 @@ def _list_candidate_tool_modules() -> tuple[str, ...]:
         for module in pkgutil.iter_modules([f"{folder}/{subpackage.name}"])
         if not module.ispkg
     )
-
-
-def _import_tools_from_modules(modules: Iterable[str]) -> Iterator[Tool[Any]]:
-    for module in modules:
-        if isinstance(tool := getattr(import_module(module), "TOOL", None), Tool):
-            yield tool
 
 
 @lru_cache(maxsize=1_000)

@@ -12,16 +12,15 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from functools import cached_property, lru_cache
+from functools import cached_property
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar, runtime_checkable
 
 from pydantic import BaseModel, JsonValue
 
 from interlock.agent.source_contract.fingerprints import compute_entry_fingerprint
-from interlock.core.errors import UnknownName
 from interlock.core.policy import AuthzRequest
 from interlock.core.policy.egress import Origins
-from interlock.tools.registry import find_tool, load_all_tools
+from interlock.tools.summaries import load_tool_summaries
 
 if TYPE_CHECKING:
     from interlock.agent.health import Health
@@ -200,26 +199,20 @@ class SourceInterface(ABC):
         """Return whether a tool belongs to this source."""
         if name in self.tool_names or name in self.tools:
             return True
-        return bool(self.systems) and not self.systems.isdisjoint(_find_tool_systems(name))
+        summary = load_tool_summaries().get(name)
+        return summary is not None and not self.systems.isdisjoint(summary.systems)
 
     def list_registry_tools(self) -> list[str]:
         """Return the names of the registry tools that belong to this source."""
-        return [name for name, tool in load_all_tools().items() if not self.systems.isdisjoint(tool.systems)]
+        return [
+            name for name, tool in load_tool_summaries().items() if not self.systems.isdisjoint(tool.systems)
+        ]
 
     def close(self) -> None:
         """Close the backends that were opened."""
         for backend in self.__dict__.get("backends", ()):
             if isinstance(backend, _Closable):
                 backend.close()
-
-
-@lru_cache(maxsize=1024)
-def _find_tool_systems(name: str) -> tuple[str, ...]:
-    """Cached, because the registry takes milliseconds to refuse the name of a tool that belongs to one question."""
-    try:
-        return tuple(find_tool(name).systems)
-    except UnknownName:
-        return ()
 
 
 class HasSources(Protocol):

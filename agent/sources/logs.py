@@ -17,7 +17,8 @@ from interlock.tools.logs.access import LOG_SOURCE_PREFIX, TOOL
 from interlock.tools.logs.jsonl import JsonLinesLogs
 from interlock.tools.logs.settings import PODS_SOURCE, LogsSettings
 from interlock.tools.logs.sources import LogSources
-from interlock.tools.registry import ToolRunner, find_tool
+from interlock.tools.registry import ToolRunner
+from interlock.tools.summaries import load_tool_summaries
 
 
 class LogSource(NamedSource[LogSources]):
@@ -45,7 +46,9 @@ class LogSource(NamedSource[LogSources]):
         """Return the log tools if there is neither a store nor a cluster."""
         if tool_runner.cluster_names or self.backends:
             return ()
-        return [name for name in self.list_registry_tools() if find_tool(name).systems == ("logs",)]
+        return [
+            name for name in self.list_registry_tools() if load_tool_summaries()[name].systems == ("logs",)
+        ]
 
     def list_unused_arguments(self) -> Mapping[str, Iterable[str]]:
         """Return the tool arguments that need a store, if no store is configured."""

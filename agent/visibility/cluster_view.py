@@ -10,7 +10,7 @@ from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
-from interlock.tools.registry import load_all_tools
+from interlock.tools.summaries import load_tool_summaries
 
 _NAMESPACE_TOOLS = ("kubernetes_get", "pod_logs", "log_search")
 
@@ -28,7 +28,7 @@ def describe_cluster_view(runtime: VisibilityServices, reader: Principal, cluste
     cluster_settings = runtime.settings.get_section(ClustersSettings).named.get(cluster)
     if not cluster or (cluster_settings and cluster_settings.impersonate):
         return own_view
-    allowed_tools = frozenset(filter(is_allowed, load_all_tools()))
+    allowed_tools = frozenset(filter(is_allowed, load_tool_summaries()))
     restricted_tools = [
         tool
         for tool in _NAMESPACE_TOOLS

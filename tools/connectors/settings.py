@@ -13,6 +13,7 @@ from interlock.core.extensions.plugins import KindTable
 from interlock.core.strict_model import StrictModel
 from interlock.tools.connectors.connector import Connector, ConnectorSettings
 from interlock.tools.connectors.functions import ToolFunction
+from interlock.tools.summaries import load_tool_summaries
 
 CONNECTOR_KINDS = KindTable(
     "connector", "interlock.tools.connectors.kinds", "CONNECTOR", "interlock.connectors"
@@ -70,8 +71,6 @@ class ConnectorsSettings(StrictModel):
 
     @model_validator(mode="after")
     def _validate_tool_names(self) -> ConnectorsSettings:
-        from interlock.tools.registry import load_all_tools
-
         for tool, functions in self.list_tools().items():
             connector_names = ", ".join(functions)
             if not _TOOL_NAME_PATTERN.fullmatch(tool):
@@ -83,7 +82,7 @@ class ConnectorsSettings(StrictModel):
                 (entry.kind, function.name)
                 for entry, function in zip(entries, functions.values(), strict=True)
             }
-            if tool in load_all_tools() or len(definitions) > 1:
+            if tool in load_tool_summaries() or len(definitions) > 1:
                 raise ValueError(
                     f"{connector_names}: there is another tool named {tool}; rename the connector or the tool"
                 )
