@@ -38,17 +38,18 @@ from interlock.agent.llm.history import build_history
 from interlock.agent.llm.middleware import Fallback, ask_current_model, build_call_middleware
 from interlock.agent.llm.model_calls import ModelCalls, NoModelAnswered, extract_answer_text
 from interlock.agent.llm.models import disable_langsmith_tracing
-from interlock.agent.llm.offered_tools import ToolOffering
+from interlock.agent.llm.offered_tools import ToolDefinition, ToolOffering
 from interlock.agent.llm.prompts import FINAL_ANSWER_PROMPT
 from interlock.agent.llm.schemas import to_portable_schema
 from interlock.agent.llm.streaming import ModelHandler
+from interlock.agent.llm.tool_opening import ToolOpening, build_opening_tool
 from interlock.agent.llm.tools import ToolArtifact
 from interlock.core.cancellation import Stopped
 from interlock.core.errors import UnknownName
 from interlock.core.evidence.model import Evidence
 from interlock.core.messaging.events import Event, StatusEvent, TextEvent, ToolFinished, ToolStarted
 from interlock.core.text.wording import shorten_with_ellipsis
-from interlock.tools.registry import build_tool_schema, load_all_tools, validate_tool_arguments
+from interlock.tools.registry import validate_tool_arguments
 from interlock.tools.tool import Tool
 
 if TYPE_CHECKING:
@@ -66,32 +67,23 @@ MAX_TOOL_DESCRIPTION_LENGTH = 1_024
 ToolCaller = Callable[[str, Mapping[str, JsonValue]], Evidence]
 
 
-def build_langchain_tools(model_run: ModelRun) -> list[BaseTool]:
-    """Wrap every tool as a LangChain tool, including the tools that are not offered to the model.
+def _build_tool_opening(model_run: ModelRun) -> ToolOpening:
+    """Wrap every tool as a LangChain tool, and choose those of the first request.
 
     Only the registry validates arguments.
     """
-    tools = [
-        _wrap_as_langchain_tool(
-            name,
-            model_run.offer.describe_tool(tool),
-            model_run.offer.build_tool_schema(tool),
-            model_run.call_tool,
-            model_run.evidence,
-        )
-        for name, tool in load_all_tools().items()
+    definitions = model_run.offer.define_tools(model_run.extra_tools)
+    tools_by_subject = model_run.offer.group_tools_by_subject(definitions)
+    own_tools = [build_opening_tool(tools_by_subject), _build_evidence_paging_tool(model_run.evidence)]
+    wrapped_tools = [
+        _wrap_as_langchain_tool(definition, model_run.call_tool, model_run.evidence)
+        for definition in definitions.values()
     ]
-    tools += [
-        _wrap_as_langchain_tool(
-            name,
-            tool.description,
-            to_portable_schema(build_tool_schema(tool)),
-            model_run.call_tool,
-            model_run.evidence,
-        )
-        for name, tool in model_run.extra_tools.items()
-    ]
-    return [*tools, _build_evidence_paging_tool(model_run.evidence)]
+    return ToolOpening(
+        tools_by_name={tool.name: tool for tool in (*own_tools, *wrapped_tools)},
+        tools_by_subject=tools_by_subject,
+        first_names=[*(tool.name for tool in own_tools), *model_run.offer.list_first_tools(definitions)],
+    )
 
 
 def _build_evidence_paging_tool(evidence_list: EvidenceList) -> BaseTool:
@@ -119,15 +111,11 @@ def _build_evidence_paging_tool(evidence_list: EvidenceList) -> BaseTool:
 
 @dataclass(eq=False)
 class _Investigation(AgentMiddleware):
-    """Offers the tools, and asks for the best answer so far when the budget runs low."""
+    """Asks for the best answer so far when the budget runs low."""
 
     calls: ModelCalls
-    offered_tools: Sequence[BaseTool]
 
     def wrap_model_call(self, request: ModelRequest, handler: ModelHandler) -> ModelResponse:
-        # A closing call also lists the tools: they are in the prompt cache, and Bedrock rejects earlier tool
-        # calls without them.
-        request = request.override(tools=[*self.offered_tools])
         spend = self.calls.context.spend
         reason = spend.find_final_call_reason(self.calls.slowest_call_seconds)
         if not reason:
@@ -139,17 +127,17 @@ class _Investigation(AgentMiddleware):
 
 
 def _wrap_as_langchain_tool(
-    name: str, description: str, schema: dict[str, Any], call: ToolCaller, evidence_list: EvidenceList
+    definition: ToolDefinition, call: ToolCaller, evidence_list: EvidenceList
 ) -> BaseTool:
     def call_tool_and_add_evidence(**arguments: Any) -> tuple[str, ToolArtifact]:  # noqa: ANN401 - the registry checks them
-        evidence = call(name, arguments)
+        evidence = call(definition.name, arguments)
         display_id = evidence_list.assign_display_id(evidence)
         return format_evidence_for_model(display_id, evidence), ToolArtifact(display_id, evidence)
 
     return StructuredTool(
-        name=name,
-        description=shorten_with_ellipsis(description, MAX_TOOL_DESCRIPTION_LENGTH),
-        args_schema=schema,
+        name=definition.name,
+        description=shorten_with_ellipsis(definition.description, MAX_TOOL_DESCRIPTION_LENGTH),
+        args_schema=definition.schema,
         func=call_tool_and_add_evidence,
         response_format="content_and_artifact",
     )
@@ -195,14 +183,14 @@ def run_agent_loop(
     calls = model_run.calls
     context = calls.context
     fallbacks = calls.fallbacks
-    tools = build_langchain_tools(model_run)
-    offered_tools = [tool for tool in tools if tool.name not in model_run.offer.omitted_tools]
+    tool_opening = _build_tool_opening(model_run)
     system_prompt = model_run.system_prompt
-    terraform_tools = (tool.name for tool in tools if tool.name.startswith("terra"))
+    terraform_tools = (name for name in tool_opening.tools_by_name if name.startswith("terra"))
     middleware = [
         ToolCallOrder(context.spend, stateful_tools={*model_run.extra_tools, *terraform_tools}),
+        tool_opening,
         ToolCallGuard(context.spend, context.redact),
-        _Investigation(calls, offered_tools),
+        _Investigation(calls),
         Fallback(calls),
         *build_call_middleware(calls),
     ]
@@ -217,7 +205,8 @@ def run_agent_loop(
     messages: list[AnyMessage] = [*history.messages, HumanMessage("\n\n".join(question_parts))]
     try:
         model = calls.try_models_in_order(calls.open_current_model, lambda _: None)
-        agent = create_agent(model, tools, system_prompt=system_prompt, middleware=middleware)
+        first_tools = tool_opening.list_open_tools(messages)
+        agent = create_agent(model, first_tools, system_prompt=system_prompt, middleware=middleware)
         state = InputAgentState(messages=[*messages])
         for part in agent.stream(state, config, stream_mode=["values", "custom"], version="v2"):
             if part["type"] == "values":
@@ -241,7 +230,7 @@ def run_agent_loop(
     yield ModelAnswer(
         answer_text,
         ask_again=lambda text: ask_current_model(
-            calls, system_prompt, [*messages, HumanMessage(text)], offered_tools
+            calls, system_prompt, [*messages, HumanMessage(text)], tool_opening.list_open_tools(messages)
         ),
     )
 

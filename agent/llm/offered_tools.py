@@ -1,26 +1,58 @@
 """Decides which tools and arguments a model is offered for one question.
 
-Tools that are not offered can still be called.
+The first request has the tools of every question, then the usual tools of the frame, then those of the subjects
+that the question or its first evidence points to. This order gives questions the longest common prefix, which
+providers cache. The model opens the rest by subject. Tools that are not offered can still be called.
 """
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from interlock.agent.llm.schemas import to_portable_schema
-from interlock.agent.question.frames import DIAGNOSING_FRAMES, Frame
+from interlock.agent.question.frames import Frame
+from interlock.agent.question.subjects import SUBJECTS, Subject, find_named_subjects
 from interlock.agent.source_contract.interface import SourceInterface
+from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import view_json
 from interlock.tools.registry import ToolRunner, build_tool_schema
+from interlock.tools.summaries import ToolSummary, load_tool_summaries
 from interlock.tools.tool import Tool
 
 REDUNDANT_TOOLS = frozenset({"kubernetes_facts", "kubernetes_kinds", "kubernetes_summary", "kubernetes_uses"})
 """Tools that are not offered, because `kubernetes_fields`, `kubernetes_list` and `kubernetes_query` answer
 the same questions.
 """
-_FAULT_ANALYSIS_TOOLS = frozenset({"compare", "kubernetes_related", "metrics_rank"})
-"""Tools that only the diagnosing frames get. The others keep `diagnose`, in case the frame is wrong."""
+_COMMON_TOOLS = ("kubernetes_get", "kubernetes_list", "runbook_search")
+_FIX_TOOLS = ("request_change", "offer_fix")
+_CODE_TOOLS = ("iac_grep", "iac_read", "iac_values", "iac_history")
+_FAULT_TOOLS = (
+    "pod_logs", "log_search", "recent_changes", "rollout_history", "kubernetes_fields", "kubernetes_events",
+    "kubernetes_search", "iac_owner", "object_history", "diagnose", "compare", "dependencies", "kubernetes_related",
+)  # fmt: skip
+_EVERYDAY_TOOLS = (
+    "iac_search",
+    "iac_references",
+    "iac_owner",
+    "runbook_read",
+    "diagnose",
+    "kubernetes_fields",
+)
+_USUAL_TOOLS_BY_FRAME: Mapping[Frame, tuple[int, tuple[str, ...]]] = {
+    "incident": (7_200, (*_FIX_TOOLS, *_FAULT_TOOLS)),
+    "open": (10_000, (*_FIX_TOOLS, *_FAULT_TOOLS[:5], *_CODE_TOOLS, *_FAULT_TOOLS[5:])),
+    "lookup": (4_200, (*_CODE_TOOLS, *_EVERYDAY_TOOLS)),
+    "how_to": (4_600, (*_CODE_TOOLS, "runbook_read", *_EVERYDAY_TOOLS)),
+    "change": (8_000, (*_CODE_TOOLS, "iac_draft", "request_change", *_EVERYDAY_TOOLS)),
+    "inventory": (
+        4_200,
+        ("kubernetes_query", "kubernetes_fields", "kubernetes_search", "diagnose", *_CODE_TOOLS),
+    ),
+}
+"""For each frame, a number of bytes and its tools, the most useful first. Those that fit are offered."""
 _LIVE_TOOLS = frozenset({
     "cloud_resources", "database_status", "kubernetes_list", "log_search", "metrics_query", "monitors_list",
     "platform_runs", "queue_status", "trace_digest",
@@ -54,6 +86,7 @@ request.
 """
 _SELF_EXPLANATORY_ARGUMENTS = frozenset(
     {
+        "cluster",
         "namespace",
         "name",
         "kind",
@@ -71,7 +104,21 @@ _SELF_EXPLANATORY_ARGUMENTS = frozenset(
 
 Their name, type and default are enough.
 """
-_ARGUMENTS_NEEDING_DESCRIPTION = {"log_search": ("labels", "query", "group_by", "regex")}
+_SHORT_ARGUMENT_DESCRIPTIONS = {
+    "log_search": {
+        "service": "",
+        "level": "this or worse, such as warn",
+        "start": "such as 2026-03-02T10:00:00Z",
+        "end": "",
+        "source": "one store, or `pods`; empty: all",
+        "regex": "RE2",
+        "labels": "the store's labels or fields, with exact values",
+        "query": "a filter in the language of `source`; LogQL without metrics",
+        "patterns": "gives counted patterns; marks new and surging ones",
+        "exclude": "RE2",
+        "group_by": "gives counts, trend and durations by pod, workload, status, level, minute, message or any field",
+    }
+}
 _BOUND_KEYWORDS = ("minimum", "maximum", "maxItems")
 """Schema keywords that are not sent to the model.
 
@@ -80,25 +127,72 @@ The registry enforces these bounds and names them in its error.
 
 
 @dataclass(frozen=True)
+class ToolDefinition:
+    """What a model is told about one tool."""
+
+    name: str
+    description: str
+    schema: dict[str, Any]
+
+    def count_bytes(self) -> int:
+        return len(json.dumps([self.name, self.description, self.schema], separators=(",", ":")))
+
+
+@dataclass(frozen=True)
 class ToolOffering:
     """Describes the tools that a model is offered for one question.
 
-    `omitted_tools` are not offered, and `clusters` are the clusters that the model may name.
+    `omitted_tools` are not offered and cannot be opened, and `clusters` are the clusters that the model may name.
     `unused_arguments` lists, by tool, the arguments for which there is nothing to choose from.
+    `subjects` are open from the first request.
     """
 
     omitted_tools: frozenset[str]
     clusters: tuple[str, ...]
     unused_arguments: Mapping[str, Iterable[str]]
+    frame: Frame = "open"
+    subjects: Sequence[Subject] = ()
 
-    def describe_tool(self, tool: Tool[Any]) -> str:
-        """Return the description of a tool that is sent to the model."""
-        return _SHORT_DESCRIPTIONS.get(tool.name, tool.description)
+    def define_tools(self, extra_tools: Mapping[str, Tool[Any]]) -> dict[str, ToolDefinition]:
+        """Define every built-in and extra tool, also those that are not offered."""
+        definitions = {
+            name: ToolDefinition(
+                name, _SHORT_DESCRIPTIONS.get(name, summary.description), self._shorten_schema(summary)
+            )
+            for name, summary in load_tool_summaries().items()
+        }
+        for name, tool in extra_tools.items():
+            definitions[name] = ToolDefinition(
+                name, tool.description, to_portable_schema(build_tool_schema(tool))
+            )
+        return definitions
 
-    def build_tool_schema(self, tool: Tool[Any]) -> dict[str, Any]:
-        """Return the shortened schema of a tool that is sent to the model.
+    def group_tools_by_subject(self, definitions: Mapping[str, ToolDefinition]) -> dict[str, list[str]]:
+        """Return the tools that the model may open, by subject."""
+        groups = {subject.name: self._select_usable_tools(subject.tools, definitions) for subject in SUBJECTS}
+        return {subject: names for subject, names in groups.items() if names}
 
-        It omits the arguments that are rarely needed or have nothing to choose from, the bounds, and the
+    def list_first_tools(self, definitions: Mapping[str, ToolDefinition]) -> list[str]:
+        """Return the tools of the first request. A tool without a subject, such as a connector's, is always one."""
+        grouped_names = {name for subject in SUBJECTS for name in subject.tools}
+        names = [*_COMMON_TOOLS, *(name for name in definitions if name not in grouped_names)]
+        remaining_bytes, usual_names = _USUAL_TOOLS_BY_FRAME[self.frame]
+        for name in self._select_usable_tools(usual_names, definitions):
+            remaining_bytes -= definitions[name].count_bytes()
+            if remaining_bytes >= 0 or name in _FIX_TOOLS:
+                names.append(name)
+        names += [name for subject in self.subjects for name in subject.tools]
+        return self._select_usable_tools(names, definitions)
+
+    def _select_usable_tools(
+        self, names: Iterable[str], definitions: Mapping[str, ToolDefinition]
+    ) -> list[str]:
+        return [
+            name for name in dict.fromkeys(names) if name in definitions and name not in self.omitted_tools
+        ]
+
+    def _shorten_schema(self, tool: ToolSummary) -> dict[str, Any]:
+        """Omit the arguments that are rarely needed or have nothing to choose from, the bounds, and the
         descriptions of self-explanatory arguments.
         """
         hidden_arguments = {
@@ -106,20 +200,21 @@ class ToolOffering:
             *(["cluster"] if len(self.clusters) < 2 else []),
         }
         hidden_arguments |= set(self.unused_arguments.get(tool.name, ()))
-        undescribed_arguments = (
-            _SELF_EXPLANATORY_ARGUMENTS - set(_ARGUMENTS_NEEDING_DESCRIPTION.get(tool.name, ()))
-            if tool.name in _SHORT_DESCRIPTIONS
-            else frozenset()
+        descriptions = dict.fromkeys(
+            _SELF_EXPLANATORY_ARGUMENTS if tool.name in _SHORT_DESCRIPTIONS else (), ""
         )
-        tool_schema = to_portable_schema(build_tool_schema(tool, self.clusters))
+        descriptions |= _SHORT_ARGUMENT_DESCRIPTIONS.get(tool.name, {})
+        tool_schema = to_portable_schema(tool.schema)
         tool_schema.pop("description", None)
+        if cluster_schema := tool_schema["properties"].get("cluster"):
+            cluster_schema["enum"] = list(self.clusters)
+        for name in descriptions.keys() & tool_schema["properties"].keys():
+            tool_schema["properties"][name]["description"] = descriptions[name]
         tool_schema["properties"] = {
             name: {
                 key: value
                 for key, value in argument_schema.items()
-                if key not in _BOUND_KEYWORDS
-                and value is not False
-                and not (key == "description" and name in undescribed_arguments)
+                if key not in _BOUND_KEYWORDS and value not in (False, "")
             }
             for name, argument_schema in tool_schema["properties"].items()
             if name not in hidden_arguments
@@ -128,12 +223,13 @@ class ToolOffering:
 
 
 def build_tool_offering(
-    sources: Sequence[SourceInterface], tool_runner: ToolRunner, frame: Frame = "open"
+    sources: Sequence[SourceInterface],
+    tool_runner: ToolRunner,
+    frame: Frame = "open",
+    subjects: Sequence[Subject] = (),
 ) -> ToolOffering:
     """Determine which tools and arguments the model is offered for this principal and this frame."""
     omitted_tools = REDUNDANT_TOOLS | list_unavailable_tools(sources, tool_runner)
-    if frame not in DIAGNOSING_FRAMES:
-        omitted_tools |= _FAULT_ANALYSIS_TOOLS
     if not has_live_sources(omitted_tools):
         omitted_tools |= {"diagnose"}
     unused_arguments = {
@@ -141,11 +237,26 @@ def build_tool_offering(
         for source in sources
         for tool, argument_names in source.list_unused_arguments().items()
     }
-    return ToolOffering(
-        omitted_tools,
-        tool_runner.cluster_names,
-        unused_arguments,
-    )
+    return ToolOffering(omitted_tools, tool_runner.cluster_names, unused_arguments, frame, subjects)
+
+
+def find_first_subjects(text: str, first_evidence: Iterable[Evidence]) -> list[Subject]:
+    """Return the subjects that the text names, or of which something was read before the first request."""
+    named_subjects = find_named_subjects(text)
+    read_tools = {evidence.tool for evidence in first_evidence if _has_read_source(evidence)}
+    return [
+        subject
+        for subject in SUBJECTS
+        if subject in named_subjects
+        or (subject.follows_evidence and not read_tools.isdisjoint(subject.tools))
+    ]
+
+
+def _has_read_source(evidence: Evidence) -> bool:
+    digests = view_json(evidence.data).get_children("digests")
+    if not digests:
+        return not evidence.gaps
+    return any(digest.get_value("facts") or digest.get_value("anomalies") for digest in digests)
 
 
 def has_live_sources(unavailable_tools: frozenset[str]) -> bool:

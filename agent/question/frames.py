@@ -11,6 +11,7 @@ from typing import Literal
 from interlock.agent.question.classify import classify_question
 from interlock.agent.question.clauses import Clause, split_into_clauses, strip_courtesy_phrases
 from interlock.agent.question.language import translate_words_to_english
+from interlock.agent.question.subjects import find_named_subjects
 from interlock.agent.question.words import KIND_WORDS, parse_word_set
 
 Frame = Literal["incident", "open", "how_to", "inventory", "lookup", "change"]
@@ -24,12 +25,17 @@ _LOOKUP_LABELS = parse_word_set(
 _MIN_LOOKUP_PROBABILITY = 0.6
 _INCIDENT_LABELS = parse_word_set("cause crashed events logs monitors over release since state")
 _MIN_INCIDENT_PROBABILITY = 0.5
+_MAX_INCIDENT_PROBABILITY_OF_FILE_QUESTION = 0.3
 _MIN_HOW_TO_PROBABILITY = 0.85
 _CHANGE_VERBS = parse_word_set("""
     add allow bump change decrease disable double draft edit enable give increase lower pin raise reduce remove rename
     replace revert scale set switch turn update upgrade
 """)
 _NON_DRAFT_WORDS = parse_word_set("history log logs revert scale status")
+_READING_VERBS = parse_word_set("compare describe open plan read review validate")
+_CAUSAL_WORDS = parse_word_set(
+    "after because blame cause caused causing due made make makes making reason since why"
+)
 _POLITE_WORDS = parse_word_set("can could would you please pls")
 _COMPARISON_WORDS = parse_word_set("between compare differ differs difference differences same versus vs")
 _REMEDY_OUTCOME_PATTERN = re.compile(
@@ -66,6 +72,25 @@ def choose_question_frame(text: str, *, has_live_sources: bool) -> Frame:
     if has_live_sources and likeliest_label in ("exact", "count") and words & KIND_WORDS:
         return "inventory"
     return "lookup"
+
+
+def is_about_files_only(text: str) -> bool:
+    """Return whether the text is one request about code or documents, with no sign of a running system or a fault.
+
+    A second clause may describe a symptom in words that no list has.
+    """
+    english_text = strip_courtesy_phrases(translate_words_to_english(text))
+    clauses = split_into_clauses(english_text)
+    if len(clauses) != 1 or clauses[0].mentions_problem or not KIND_WORDS.isdisjoint(clauses[0].words):
+        return False
+    is_request = clauses[0].is_question or clauses[0].words[0] in _READING_VERBS
+    if not is_request or not _CAUSAL_WORDS.isdisjoint(clauses[0].words):
+        return False
+    subjects = find_named_subjects(english_text)
+    if not subjects or any(subject.is_live for subject in subjects):
+        return False
+    incident_probability = _add_probabilities(classify_question(english_text), _INCIDENT_LABELS)
+    return incident_probability <= _MAX_INCIDENT_PROBABILITY_OF_FILE_QUESTION
 
 
 def is_draft_request(text: str) -> bool:

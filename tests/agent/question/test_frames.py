@@ -2,7 +2,7 @@
 
 import pytest
 
-from interlock.agent.question.frames import choose_question_frame
+from interlock.agent.question.frames import choose_question_frame, is_about_files_only
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import ToolStarted
@@ -25,6 +25,24 @@ from tests.fakes.small_cluster import SmallCluster
 )
 def test_the_wording_selects_the_frame(question, frame):
     assert choose_question_frame(question, has_live_sources=True) == frame
+
+
+@pytest.mark.parametrize(
+    ("question", "is_about_files"),
+    [
+        ("review the last commit", True),
+        ("can you review pull request 12?", True),
+        ("explain our terraform modules", True),
+        ("customers see blank pages", False),
+        ("the last commit turned the shop into treacle", False),
+        ("did the last commit make the shop crawl?", False),
+        ("review the last commit, baskets keep vanishing", False),
+        ("which commit broke the shop?", False),
+        ("is the shop wonky since the merge?", False),
+    ],
+)
+def test_only_a_plain_request_about_files_is_no_possible_incident(question, is_about_files):
+    assert is_about_files_only(question) == is_about_files
 
 
 @pytest.fixture
@@ -65,6 +83,14 @@ def test_an_inventory_comes_with_its_table_and_without_a_diagnosis(ask_model):
     assert called_tools == {"kubernetes_list"}
     assert "**Confirm:**" not in request["messages"][0]["content"]
     assert "compare" not in list_offered_tools(request)
+
+
+def test_a_question_about_code_is_diagnosed_only_if_it_names_a_workload(ask_model):
+    request, called_tools = ask_model("review the last commit")
+    assert "diagnose" not in called_tools
+    assert "iac_review" in list_offered_tools(request)
+    _, called_tools = ask_model("review the last commit of orders")
+    assert "diagnose" in called_tools
 
 
 def test_a_how_to_comes_with_the_runbook(ask_model):
