@@ -86,6 +86,12 @@ BENCHES = (
     ),
     Entry(
         "bench",
+        "bench-question-cost",
+        "What a question sends, loads and stores with a team's settings, beside an earlier commit",
+        "evals.bench.question_cost",
+    ),
+    Entry(
+        "bench",
         "bench-storm",
         "520 alerts of two causes: incidents, threads, model calls",
         "evals.bench.storm",
