@@ -17,8 +17,7 @@ if TYPE_CHECKING:
     from interlock.agent.citations.lookup import IndexedText
 
 _SCOPE_ARGUMENTS = ("kind", "namespace", "workload", "labels", "minutes", "since_minutes")
-_MAX_FULL_TEXT_CHARACTERS, _MAX_FULL_LOG_CHARACTERS = 16_000, 6_000
-_LINES_PER_CLAIM, _LINES_PER_STATEMENT, _EDGE_LINES = 3, 10, 4
+_LINES_PER_CLAIM = 3
 _LOG_QUOTE_PATTERN = re.compile(
     r"^(?:(?P<at>\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)Z )?(?:[A-Z][A-Za-z]+ )?(?P<who>\S+) (?:logged|reports) [“\"](?P<words>.{12,})[”\"]\.?$"
 )
@@ -83,39 +82,9 @@ def index_evidence(evidence: Evidence) -> IndexedText:
                 " ".join([_describe_evidence_scope(evidence) or "", *scope_terms]),
                 *evidence.limits,
             ]
-        )
+        ),
+        wraps_lines=evidence.kind == "document",
     )
-
-
-def select_lines_for_verification(statements: Sequence[str], evidence: Evidence) -> list[str]:
-    """Select the evidence lines that a language model gets for verifying the statements.
-
-    A short text gives all its non-blank lines. A long text gives its first and last lines, the lines related
-    to each statement, and a note that counts the rest.
-    """
-    from interlock.agent.citations.lookup import build_text_index, select_related_lines
-
-    lines = [line for line in evidence.full_text.split("\n") if line.strip()]
-    # A statement may count the rows of a table, or say that none of them has something.
-    if len(evidence.full_text) <= (
-        _MAX_FULL_LOG_CHARACTERS if evidence.kind == "log" else _MAX_FULL_TEXT_CHARACTERS
-    ):
-        return lines
-    indexed_text = build_text_index(evidence.full_text)
-    max_related_lines = _LINES_PER_STATEMENT * (3 if evidence.kind in ("object", "table") else 1)
-    related_lines = {
-        line
-        for statement in statements
-        for line in select_related_lines(statement, indexed_text, max_related_lines)
-    }
-    # The first line of a table names its columns, a report begins with its summary, and a log shows its period.
-    related_lines.update(lines[:_EDGE_LINES], lines[-_EDGE_LINES:])
-    selected_lines = [line for line in lines if line in related_lines]
-    selected_lines = selected_lines if evidence.kind == "log" else list(dict.fromkeys(selected_lines))
-    return [
-        *selected_lines,
-        f"({len(lines) - len(selected_lines)} lines that share less with the statements are not shown)",
-    ]
 
 
 def prepend_omitted_cited_lines(evidence: Evidence, claims: Sequence[str]) -> Evidence:

@@ -37,6 +37,10 @@ Code in any other language is meant to be run or applied, so it is not checked a
 """
 _CODE_SPAN_PATTERN = re.compile(r"`([^`\n]+)`")
 _PARAGRAPH_END_PATTERN = re.compile(r"\n[ \t]*\n|\Z")
+_LIST_LINE_PATTERN = re.compile(r"[ \t]|[-*+] |\d{1,3}[.)] ")
+_PROSE_END_PATTERN = re.compile(r"\n\n(?!\n|[\[(]E\d)")
+"""Matches a blank line, unless the passage's citation follows it."""
+_LIST_END_PATTERN = re.compile(rf"{_PROSE_END_PATTERN.pattern}(?!{_LIST_LINE_PATTERN.pattern})")
 _ROW_START_PATTERN = re.compile(r"[ \t>]*\|?[ \t]*")
 
 
@@ -89,7 +93,7 @@ def parse_answer_outline(markdown: str, evidence: EvidenceList) -> Outline:
                 sentence.text,
                 sentence.cited_ids,
                 _find_calculations_in_range(calculations, sentence.start, sentence.end),
-                _find_nearby_citations(sentence, sentences, text),
+                _find_nearby_citations(sentence, text),
             ),
             sentence.start,
             sentence.role,
@@ -99,11 +103,7 @@ def parse_answer_outline(markdown: str, evidence: EvidenceList) -> Outline:
     ]
     commands = list(_find_inline_commands(prose))
     for block in blocks:
-        preceding_citations = [sentence.cited_ids for sentence in sentences if sentence.start < block.start][
-            -1:
-        ]
-        following_citations = [extract_cited_ids(text[block.end :].lstrip().partition("\n")[0])]
-        nearby_citations = next(filter(None, [*preceding_citations, *following_citations]), ())
+        nearby_citations = _find_block_citations(block, sentences, text)
         if isinstance(block.part, Table):
             statements += _iter_table_row_statements(text, block, block.part, nearby_citations, calculations)
             continue
@@ -125,12 +125,22 @@ def parse_answer_outline(markdown: str, evidence: EvidenceList) -> Outline:
     return Outline(text, blocks, statements, commands, short_notes)
 
 
-def _find_nearby_citations(sentence: Sentence, sentences: Sequence[Sentence], text: str) -> tuple[str, ...]:
+def _find_nearby_citations(sentence: Sentence, text: str) -> tuple[str, ...]:
     """Return the citations of the sentence's line, or else those that follow it in its paragraph or list."""
-    same_line = [other for other in sentences if other.line_number == sentence.line_number]
-    if cited_ids := tuple(display_id for other in same_line for display_id in other.cited_ids):
-        return cited_ids
-    return extract_cited_ids(text[sentence.start :].partition("\n\n")[0])
+    line_start = text.rfind("\n", 0, sentence.start) + 1
+    if line_ids := extract_cited_ids(text[line_start:].partition("\n")[0]):
+        return line_ids
+    is_in_list = _LIST_LINE_PATTERN.match(text, line_start)
+    passage_end = (_LIST_END_PATTERN if is_in_list else _PROSE_END_PATTERN).search(text, sentence.start)
+    return extract_cited_ids(text[line_start : passage_end.start() if passage_end else None])
+
+
+def _find_block_citations(block: Block, sentences: Sequence[Sentence], text: str) -> tuple[str, ...]:
+    """Return the citations of the sentence before a table or an excerpt, and those of the line after it."""
+    earlier_sentences = [sentence for sentence in sentences if sentence.start < block.start]
+    preceding_ids = earlier_sentences[-1].cited_ids if earlier_sentences else ()
+    next_line = text[block.end :].lstrip().partition("\n")[0]
+    return tuple(dict.fromkeys([*preceding_ids, *extract_cited_ids(next_line)]))
 
 
 def _remove_calculations(markdown: str) -> tuple[str, list[tuple[int, str]]]:

@@ -12,18 +12,19 @@ statement, unless the reviewer says that this specific value is only proposed or
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
+from itertools import pairwise
 
 from interlock.agent.answers.answer import ClaimKind
 from interlock.agent.answers.claim_support import (
     is_copied_from_evidence,
     is_supported_by_citations,
-    select_lines_for_verification,
 )
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.checking.note_conflicts import cites_team_notes, format_competing_evidence
+from interlock.agent.checking.review_lines import select_review_lines, speaks_of_all_lines
 from interlock.agent.checking.second_reading import (
     Reader,
     Reading,
@@ -36,6 +37,7 @@ from interlock.agent.llm.evidence_text import drop_repeated_paths, format_tool_c
 from interlock.agent.question.language import detect_language
 from interlock.core.clock import format_time
 from interlock.core.evidence.gaps import format_unread
+from interlock.core.evidence.model import Evidence
 
 _CLAUSE_SEPARATOR_PATTERN = re.compile(r"[;:] |, (?:and|but|while|where|so) |\bbecause\b")
 _MAX_LIMITS = 4
@@ -93,8 +95,8 @@ class StatementChecker:
     ) -> list[Finding]:
         """Return the finding for each statement.
 
-        If any new statement cannot be decided without a model, the reviewing model gets all statements in one
-        call, with the answer's commands and diffs.
+        The new statements that cannot be decided without a model go to the reviewing model in one call, with
+        their lines of evidence and the answer's commands and diffs.
         """
         is_english = detect_language(" ".join(statement.text for statement in statements)) == "english"
         finder = SupportFinder(self.evidence, self.question, english=is_english, now=self.now)
@@ -113,18 +115,10 @@ class StatementChecker:
             else:
                 pending_statements.append(statement)
         if pending_statements:
-            # The reviewer gets the whole answer, because a statement may refer to the previous one.
-            review_items = [_build_review_item(statement, support) for statement, support in supports.items()]
-            blocks = [*self._format_evidence_for_review(supports), *map(_format_code_for_review, code_blocks)]
-            reading = Reading([None] * len(review_items))
-            if not self.has_unreadable_review:
-                reading = review_statements_with_model(
-                    review_items, self.ask_reviewer, blocks, self.diagnosis
-                )
-                self.has_unreadable_review = reading.is_unreadable
-            if reading.agrees_with_diagnosis is not None:
-                self.agrees_with_diagnosis = reading.agrees_with_diagnosis
-            verdicts = dict(zip(supports, reading.verdicts, strict=True))
+            reading = self._review_statements(
+                pending_statements, supports, code_blocks, is_english=is_english
+            )
+            verdicts = dict(zip(pending_statements, reading.verdicts, strict=True))
             for statement in pending_statements:
                 support = supports[statement]
                 finding = self._build_finding_from_verdict(
@@ -136,6 +130,41 @@ class StatementChecker:
                     finding = _build_failed_finding(support, "The evidence shows the opposite change.")
                 self._findings[statement] = finding
         return [self._findings[statement] for statement in statements]
+
+    def _review_statements(
+        self,
+        statements: Sequence[Statement],
+        supports: Mapping[Statement, Support],
+        code_blocks: Sequence[str],
+        *,
+        is_english: bool,
+    ) -> Reading:
+        """Put the statements in doubt to the reviewer. `supports` has all statements of the answer, in order."""
+        if self.has_unreadable_review:
+            return Reading([None] * len(statements))
+        blocks = self._format_evidence_for_review(statements, supports, is_english=is_english)
+        blocks += map(_format_code_for_review, code_blocks)
+        settled_statements = [statement for statement in supports if statement not in statements]
+        preceding_texts = {}
+        if self.diagnosis and settled_statements:
+            # Only the whole answer shows whether it agrees with the diagnosis.
+            blocks.append(_format_settled_statements(settled_statements))
+        else:
+            # A statement may refer to the previous one.
+            preceding_texts = {
+                statement: previous.text
+                for previous, statement in pairwise(supports)
+                if previous in settled_statements
+            }
+        review_items = [
+            _build_review_item(statement, supports[statement], preceding_texts.get(statement, ""))
+            for statement in statements
+        ]
+        reading = review_statements_with_model(review_items, self.ask_reviewer, blocks, self.diagnosis)
+        self.has_unreadable_review = reading.is_unreadable
+        if reading.agrees_with_diagnosis is not None:
+            self.agrees_with_diagnosis = reading.agrees_with_diagnosis
+        return reading
 
     def _can_verify_without_review(self, statement: Statement) -> bool:
         if cites_team_notes(statement.cited_ids, self.evidence):
@@ -194,44 +223,70 @@ class StatementChecker:
             )
         return Finding(Outcome.VERIFIED, evidence_ids)
 
-    def _format_evidence_for_review(self, supports: dict[Statement, Support]) -> list[str]:
-        """Return one text block for each piece of cited evidence, including the call that produced it and its
-        limits.
-        """
+    def _format_evidence_for_review(
+        self, statements: Sequence[Statement], supports: Mapping[Statement, Support], *, is_english: bool
+    ) -> list[str]:
+        """Return a text block for each piece of the answer's evidence that bears on the statements."""
+        answer_ids = {evidence_id for support in supports.values() for evidence_id in support.evidence_ids}
         blocks = []
         for evidence_id, evidence in self.evidence.list_with_display_ids():
-            citing_statements = [
-                statement.text
-                for statement, support in supports.items()
-                if evidence_id in support.evidence_ids
-            ]
-            if not citing_statements:
+            if evidence_id not in answer_ids:
                 continue
-            subject_suffix = f", about {evidence.subject}" if evidence.subject else ""
-            title = f"{evidence_id} is {format_tool_call(evidence)}{subject_suffix}, read at {format_time(evidence.taken_at)}:"
-            limits = (f"({format_unread(limit)})" for limit in evidence.limits[:_MAX_LIMITS])
-            lines = select_lines_for_verification(citing_statements, evidence)
-            if evidence.kind == "document":
-                lines = list(drop_repeated_paths(lines))
-            blocks.append("\n| ".join([title, *lines, *limits]))
+            citing_supports = {
+                statement.text: supports[statement]
+                for statement in statements
+                if evidence_id in (supports[statement].evidence_ids or answer_ids)
+            }
+            lines = select_review_lines(
+                evidence,
+                list(citing_supports),
+                [statement.text for statement in statements if statement.text not in citing_supports],
+                required_lines=[
+                    line.text for support in citing_supports.values() for line in support.name_lines
+                ],
+                # The lines are selected by English words.
+                needs_all_lines=not is_english or any(map(speaks_of_all_lines, citing_supports)),
+            )
+            if lines or citing_supports:
+                blocks.append(_format_evidence_block(evidence_id, evidence, lines))
         note_statements = [
             statement.text
-            for statement, support in supports.items()
-            if cites_team_notes(support.evidence_ids, self.evidence)
+            for statement in statements
+            if cites_team_notes(supports[statement].evidence_ids, self.evidence)
         ]
         if note_statements:
             blocks.append(format_competing_evidence(note_statements, self.evidence))
         return blocks
 
 
+def _format_evidence_block(evidence_id: str, evidence: Evidence, lines: Sequence[str]) -> str:
+    """Format lines of evidence with the call that produced them and its limits."""
+    subject_suffix = f", about {evidence.subject}" if evidence.subject else ""
+    title = f"{evidence_id} is {format_tool_call(evidence)}{subject_suffix}, read at {format_time(evidence.taken_at)}:"
+    limits = (f"({format_unread(limit)})" for limit in evidence.limits[:_MAX_LIMITS])
+    if evidence.kind == "document":
+        lines = list(drop_repeated_paths(lines))
+    return "\n| ".join([title, *lines, *limits])
+
+
+def _format_settled_statements(statements: Sequence[Statement]) -> str:
+    title = "The rest of the answer, for item D only. It is not evidence:"
+    return "\n| ".join([title, *(statement.text for statement in statements)])
+
+
 def _format_code_for_review(code: str) -> str:
     return "\n| ".join(["The answer proposes this code. It is not evidence:", *code.splitlines()])
 
 
-def _build_review_item(statement: Statement, support: Support) -> ReadingItem:
+def _build_review_item(statement: Statement, support: Support, preceding_text: str) -> ReadingItem:
     calculation_notes = "".join(f" (calculated as {expression})" for expression in statement.calculations)
     missing_values = [value.text for value in support.missing_values]
-    return ReadingItem(statement.text + calculation_notes, support.evidence_ids, missing_values)
+    return ReadingItem(
+        statement.text + calculation_notes,
+        support.evidence_ids,
+        missing_values,
+        preceding_text=preceding_text,
+    )
 
 
 def _build_failed_finding(support: Support, reason: str) -> Finding:

@@ -6,12 +6,13 @@ recalculated. If the model cited too little, the evidence that contains the valu
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from interlock.agent.answers.claim_support import index_evidence
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.checking.code_values import is_read_line_range, is_resolved_name
+from interlock.agent.checking.code_values import is_read_line_range
 from interlock.agent.citations.arithmetic import (
     Amount,
     derive_amounts,
@@ -19,13 +20,19 @@ from interlock.agent.citations.arithmetic import (
     evaluate_calculation,
     is_same_amount,
 )
+from interlock.agent.citations.built_names import NameBuilder, SourceLine
 from interlock.agent.citations.lookup import (
     IndexedText,
     build_text_index,
     find_missing_values,
     is_reversed_change,
 )
-from interlock.agent.citations.values import Value, extract_checkable_values, extract_word_stems
+from interlock.agent.citations.values import (
+    Value,
+    extract_checkable_values,
+    extract_word_stems,
+    list_capitalized_phrases,
+)
 from interlock.core.clock import format_time
 from interlock.core.evidence.model import Evidence
 
@@ -35,6 +42,7 @@ _MAX_SMALL_COUNT = 10
 The reviewing model checks such a count, as it does a number that is spelled out.
 """
 _NEIGHBOUR_DISTANCE = 2
+_NAME_PATTERN = re.compile(r"\w(?:[\w.-]*\w)?")
 
 
 @dataclass(frozen=True)
@@ -57,6 +65,8 @@ class Support:
     missing_values: list[Value]
     error: str = ""
     """The reason why the statement fails regardless of the reviewer's verdict."""
+    name_lines: list[SourceLine] = field(default_factory=list)
+    """The lines from which code builds a name of the statement."""
 
 
 class SupportFinder:
@@ -77,6 +87,7 @@ class SupportFinder:
         )
         self._current_time = (now or last_read_time)[11:19]
         self._indexed_question = build_text_index(f"{question}\n{now}\n{last_read_time}")
+        self._question = question
         self._is_english = english
 
     def find_supporting_evidence(self, statements: Sequence[Statement]) -> list[Support]:
@@ -88,6 +99,7 @@ class SupportFinder:
         for statement, support in zip(statements, supports, strict=True):
             self._verify_stated_calculations(statement, support, candidate_ids)
             self._cite_evidence_for_missing_values(statement, support, candidate_ids, include_numbers=False)
+        self._accept_built_names(supports)
         for index, (statement, support) in enumerate(zip(statements, supports, strict=True)):
             self._accept_derivable_numbers(
                 support,
@@ -114,12 +126,48 @@ class SupportFinder:
             value
             for value in find_missing_values(values, [*sources, self._indexed_question])
             if not is_read_line_range(value.text, cited_evidence)
-            and not is_resolved_name(value.text, cited_evidence)
         ]
+        abbreviated_words = {
+            word
+            for phrase in (list_capitalized_phrases(statement.text) if missing_values else ())
+            if any(source.has_abbreviation(phrase) for source in sources)
+            for word in phrase
+        }
+        missing_values = [value for value in missing_values if value.text not in abbreviated_words]
         support = Support(values, evidence_ids, missing_values)
         if not self._indexed_evidence.keys() >= set(statement.cited_ids):
             support.error = "It cites evidence that does not exist."
         return support
+
+    def _accept_built_names(self, supports: Sequence[Support]) -> None:
+        """Accept the names that the answer's cited code builds, and cite the evidence of their parts."""
+        texts = {
+            evidence_id: self._evidence[evidence_id].full_text
+            for support in supports
+            for evidence_id in support.evidence_ids
+            if self._evidence[evidence_id].kind in ("document", "report")
+        }
+        builder = NameBuilder(texts, self._question)
+        for support in supports:
+            for value in [value for value in support.missing_values if value.kind in ("code", "name")]:
+                lines = self._find_built_name_lines(value, support, builder)
+                if not lines:
+                    continue
+                support.missing_values.remove(value)
+                support.name_lines += lines
+                source_ids = [line.source_id for line in lines]
+                support.evidence_ids = list(dict.fromkeys([*support.evidence_ids, *source_ids]))
+
+    def _find_built_name_lines(
+        self, value: Value, support: Support, builder: NameBuilder
+    ) -> list[SourceLine]:
+        """Return the lines that build a value, or each of its names that the cited evidence lacks."""
+        if whole_lines := builder.find_name_lines(value.text):
+            return list(whole_lines)
+        names = [Value("code", name) for name in _NAME_PATTERN.findall(value.text)]
+        sources = [self._indexed_evidence[evidence_id] for evidence_id in support.evidence_ids]
+        line_groups = [builder.find_name_lines(name.text) for name in find_missing_values(names, sources)]
+        return [line for lines in line_groups for line in lines] if all(line_groups) else []
 
     def has_reversed_change_direction(self, statement: Statement, support: Support) -> bool:
         """Return whether a statement reports a change in the wrong direction."""

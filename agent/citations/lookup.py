@@ -9,8 +9,11 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from functools import cached_property, lru_cache
+from itertools import product
 
 from interlock.agent.citations.arithmetic import Amount, extract_amounts, is_same_amount
+from interlock.agent.citations.file_lines import unwrap_lines
+from interlock.agent.citations.lexicon import is_filler_word
 from interlock.agent.citations.values import (
     CLOCK_PATTERN,
     DAY_PATTERN,
@@ -23,6 +26,7 @@ from interlock.agent.citations.values import (
 
 MAX_LINES = 4_000
 """The maximum number of lines of one text that are ranked or counted."""
+_MIN_ABBREVIATION_LENGTH = 3
 _ELLIPSIS_PATTERN = re.compile(r"\.\.\.|…")
 _TOKEN_PATTERN = re.compile(r"[^\W_](?:[\w.-]*[^\W_])?")
 _STATUS_CLASS_PATTERN = re.compile(r"([1-5])xx")
@@ -32,10 +36,18 @@ _FROM_TO_PATTERN = re.compile(r"\bfrom (\S+) to (\S+?)(?=[;,.)]*(?:\s|$))")
 
 
 class IndexedText:
-    """A piece of evidence, or one line of it, prepared for lookups. Each index is built on first use."""
+    """A piece of evidence, or one line of it, prepared for lookups. Each index is built on first use.
 
-    def __init__(self, text: str) -> None:
+    `wraps_lines` says that a sentence can continue on the next line, as in a document but not in a log.
+    """
+
+    def __init__(self, text: str, *, wraps_lines: bool = False) -> None:
         self.text = text
+        self._wraps_lines = wraps_lines
+
+    @cached_property
+    def _paragraphs(self) -> IndexedText:
+        return IndexedText(unwrap_lines(self.text))
 
     @cached_property
     def folded_text(self) -> str:
@@ -89,18 +101,30 @@ class IndexedText:
                 return any(is_same_amount(value, amount) for amount in self.amounts)
 
     def has_quotation(self, quotation: str) -> bool:
-        """Return whether one line contains the quotation, ignoring case and spacing.
+        """Return whether one line or paragraph contains the quotation, ignoring case and spacing.
 
-        An ellipsis matches any omitted text.
+        An ellipsis matches any omitted text within a line.
         """
         fragments = [
             normalize_line_for_comparison(fragment).strip(" .,")
             for fragment in _ELLIPSIS_PATTERN.split(quotation)
         ]
         if not all(fragment in self.folded_text for fragment in fragments):
-            return False
+            return self._wraps_lines and len(fragments) == 1 and self._paragraphs.has_quotation(quotation)
         return len(fragments) == 1 or any(
             _has_fragments_in_order(line, fragments) for line in self.folded_text.split("\n")
+        )
+
+    def has_abbreviation(self, words: Sequence[str]) -> bool:
+        """Return whether a word of the text joins the beginnings of the words, as `weu` does for West Europe."""
+        beginnings = [[word[:length].lower() for length in (1, 2, 3)] for word in words]
+        abbreviations = {"".join(pieces) for pieces in product(*beginnings)}
+        return any(
+            len(abbreviation) >= _MIN_ABBREVIATION_LENGTH
+            and abbreviation in self.folded_text
+            and not is_filler_word(abbreviation)
+            and self._has_whole_word(re.escape(abbreviation))
+            for abbreviation in abbreviations
         )
 
     def _has_line_range(self, location: str) -> bool:
@@ -151,9 +175,9 @@ class IndexedText:
 
 
 @lru_cache(maxsize=64)
-def build_text_index(text: str) -> IndexedText:
+def build_text_index(text: str, *, wraps_lines: bool = False) -> IndexedText:
     """Return the index of a text. The index is cached, so the statements of one answer share it."""
-    return IndexedText(text)
+    return IndexedText(text, wraps_lines=wraps_lines)
 
 
 def normalize_line_for_comparison(text: str) -> str:
@@ -189,7 +213,8 @@ def select_related_lines(statement: str, source: IndexedText, limit: int) -> lis
     For each value of the statement that those lines lack, the best line with that value is added, even beyond
     `limit`. The reader then sees the values in context.
     """
-    values, stems = extract_checkable_values(statement), extract_word_stems(statement)
+    values = [value for value in extract_checkable_values(statement) if source.has_value(value)]
+    stems = extract_word_stems(statement)
     values_by_line = [frozenset(filter(line.has_value, values)) for line in source.lines]
     scores = [
         len(stems & line.stems) + 2 * len(line_values)

@@ -39,6 +39,7 @@ _IDENTIFIER_PATTERN = re.compile(
 )
 _COMPOUND_WORD_PATTERN = re.compile(
     r"[a-z]+(?:-[a-z]+)*-(?:\w+ly|\w+ing|\w+ed|time|wide|free|term|day|hour|minute|level|side|up|off)"
+    r"|[a-z]+(?:ed|ing|ilt)-(?:out|in|on|over|down|back|through)|[a-z]+-(?:specific|like|aware)"
     r"|(?:anti|non|re|un|in|out-of|not|per|cross|self|pre|post|on)-[a-z]+|e\.g|i\.e",
     re.IGNORECASE,
 )
@@ -54,6 +55,7 @@ _RATE_PATTERN = re.compile(r"(?<=\d)/(?=(?:s|sec|min|h|hour|day)\b)|(?<=\d)[×�
 _RATIO_PATTERN = re.compile(r"(?<![\w./-])(\d+)(?:\s?/\s?| (?:out )?of (?:the )?)(?=\d+(?![\w/]))")
 _REQUEST_LABEL_PATTERN = re.compile(r"\b[PM]R-?(?=\d+\b)")
 _SENTENCE_START_PATTERN = re.compile(r"(?:^|[.:;!?–—|-])\W*$")
+_CAPITALIZED_RUN_PATTERN = re.compile(r"\b[A-Z][A-Za-z]*+(?: [A-Z][A-Za-z]*+)+")
 _LOOK_BEHIND_LENGTH = 20
 _COMMON_NAMES = frozenset(
     {"i", "utc", "ok", "cpu", "gpu", "api", "http", "https", "url", "id", "ip", "dns", "tls", "sql", "json"}
@@ -125,8 +127,25 @@ def _is_proper_noun(word: str, preceding_text: str) -> bool:
     return (
         word.lower().removesuffix("s") not in _COMMON_NAMES
         and not is_calendar_word
+        and not _is_function_word(word.lower())
         and not _is_object_kind_or_common_name(word)
     )
+
+
+def _is_function_word(word: str) -> bool:
+    """A table cell starts with a capital as a sentence does: `Yes`, `Not set`."""
+    return word == "yes" or word in lexicon.NEGATORS or lexicon.is_filler_word(word)
+
+
+def list_capitalized_phrases(statement: str) -> list[list[str]]:
+    """Return the words of each run of two or three capitalized words, such as `West Europe`."""
+    runs = [match[0].split() for match in _CAPITALIZED_RUN_PATTERN.finditer(statement)]
+    return [
+        run[start : start + length]
+        for run in runs
+        for length in (2, 3)
+        for start in range(len(run) - length + 1)
+    ]
 
 
 def _is_object_kind_or_common_name(word: str) -> bool:

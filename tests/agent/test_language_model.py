@@ -39,7 +39,7 @@ def cited(text: str) -> str:
 
 def well_behaved(request: Json) -> Reply:
     if not request.get("tools"):
-        return Reply("1 holds\n2 advice\nD agrees")
+        return Reply("1 advice\nD agrees")
     texts = tool_texts(request)
     if not texts:
         return Reply(calls=(DIAGNOSE,))

@@ -52,7 +52,7 @@ def reply_to(text: str, verdict: str = AGREES, prompts: list[str] | None = None)
 )
 def test_code_is_never_edited_or_marked_and_json_says_where_it_is_from(code: str, copied: bool) -> None:
     text = f"{FIRST}\n\nThen apply the patch [E2].\n```yaml\n{code}\n```\nNote: I applied nothing."
-    reply = reply_to(text, "1 holds\n2 advice\n3 advice")
+    reply = reply_to(text, "1 advice\n2 advice")
     title, evidence = ("Copied from", ("E2",)) if copied else ("", ())
     assert reply.parts[1] == Code(text=code, language="yaml", title=title, evidence=evidence)
     assert reply.text == text
@@ -123,7 +123,7 @@ def test_no_label_and_no_verdict_lets_a_false_fact_pass(
 
 def test_headings_advice_and_proposed_values_get_no_mark() -> None:
     text = f"**{FIRST}**\n\n## What to do\n\nRaise the limit to 2Gi. Watch the rollout."
-    reply = reply_to(text, "1 holds\n2 advice\n3 advice\n4 advice\nV1 proposed")
+    reply = reply_to(text, "1 advice\n2 advice\n3 advice\nV1 proposed")
     assert (reply.text, reply.brief) == (text, "cart-api-1 has 14 restarts.")
     assert [(claim.kind, claim.verified) for claim in reply.claims] == [
         ("observation", True),
@@ -163,7 +163,7 @@ def test_a_change_in_the_wrong_direction_fails() -> None:
 def test_a_conclusion_names_its_observations_and_the_reader_sees_the_call() -> None:
     prompts: list[str] = []
     text = f"{FIRST} It needs more than it gets [E1]."
-    reply = reply_to(text, "1 holds\n2 inference", prompts)
+    reply = reply_to(text, "1 inference", prompts)
     conclusion = reply.claims[1]
     assert (conclusion.kind, conclusion.verified, conclusion.rests_on) == ("conclusion", False, [0])
     assert reply.text == text

@@ -12,12 +12,12 @@ from evals.runner import ASKER, opened
 from interlock.agent.answers.claim_support import (
     is_supported_by_citations,
     prepend_omitted_cited_lines,
-    select_lines_for_verification,
 )
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.parts import Table
 from interlock.agent.builtin.model import Reply, Section, Statement
 from interlock.agent.builtin.reply_check import verify_and_render_reply
+from interlock.agent.checking.review_lines import select_review_lines
 from interlock.agent.context.calls import QuestionCalls
 from interlock.agent.context.initial_context import build_initial_context
 from interlock.agent.context.reader import Reader
@@ -59,7 +59,7 @@ def cut(runtime: Runtime) -> Evidence:
 
 
 def test_the_lines_of_a_second_reading_are_redacted_as_text(cut: Evidence) -> None:
-    lines = "\n".join(select_lines_for_verification([CLAIM], cut))
+    lines = "\n".join(select_review_lines(cut, [CLAIM]))
     assert "ledger password" in lines and SECRET not in lines
 
 

@@ -1,0 +1,61 @@
+"""Reads the layout of lines that a tool quotes from files: which continue each other, and which enclose others."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+_PLACE_PATTERN = re.compile(r"(?:(?P<path>[^\s:]{1,500}):)?(?P<number>\d{1,9})(?:@\w+ (?P<sign>[+-])| |$)")
+_COMMENT_MARK_PATTERN = re.compile(r"^\s*(?:#+|//+|--|[>*;])(?: |$)")
+_MAX_ENCLOSING_DISTANCE = 200
+
+
+@dataclass(frozen=True)
+class _FileLine:
+    """A line without its place. `number` is 0 if it had none, and `path` is '' if it had only a number."""
+
+    text: str
+    path: str = ""
+    number: int = 0
+    sign: str = ""
+
+    @classmethod
+    def parse(cls, line: str) -> _FileLine:
+        place = _PLACE_PATTERN.match(line)
+        if place is None:
+            return cls(line)
+        return cls(line[place.end() :], place["path"] or "", int(place["number"]), place["sign"] or "")
+
+    @property
+    def indent(self) -> int:
+        return len(self.text) - len(self.text.lstrip())
+
+    def follows(self, previous: _FileLine) -> bool:
+        if not self.number or not previous.number:
+            return self.number == previous.number
+        is_same_file = self.path == previous.path or not self.path or not previous.path
+        return is_same_file and self.sign == previous.sign and self.number == previous.number + 1
+
+
+def unwrap_lines(text: str) -> str:
+    """Return a text with each paragraph on one line, without places and comment marks."""
+    pieces = []
+    previous = _FileLine("")
+    for line in map(_FileLine.parse, text.split("\n")):
+        words = _COMMENT_MARK_PATTERN.sub("", line.text).strip()
+        pieces += [" " if words and line.follows(previous) else "\n", words]
+        previous = line
+    return "".join(pieces)
+
+
+def iter_enclosing_indexes(lines: Sequence[str], index: int) -> Iterator[int]:
+    """Yield the earlier lines that open the blocks around a line, by their indentation."""
+    indent = _FileLine.parse(lines[index]).indent
+    for earlier_index in reversed(range(max(index - _MAX_ENCLOSING_DISTANCE, 0), index)):
+        if not indent:
+            return
+        line = _FileLine.parse(lines[earlier_index])
+        if line.text.strip() and line.indent < indent:
+            indent = line.indent
+            yield earlier_index
