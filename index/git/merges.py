@@ -14,10 +14,11 @@ _MAX_LINE_BYTES = 400
 
 @dataclass(frozen=True)
 class Merge:
-    """A merge commit on the configured branch."""
+    """A merge commit on the configured branch. `shas` are the commits that it brought, newest first."""
 
     when: datetime
     subject: str
+    shas: tuple[str, ...]
 
 
 def find_merges(repository: Repository, shas: Collection[str]) -> dict[str, Merge]:
@@ -37,15 +38,18 @@ def find_merges(repository: Repository, shas: Collection[str]) -> dict[str, Merg
         sha = parents[0]
     merges = {}
     for merge_sha, pending_shas in reversed(mainline):
+        merged_shas = []
         while pending_shas:
             sha = pending_shas.pop()
-            if sha in shas and sha in parents_by_sha:
-                merges[sha] = _read_merge(repository, merge_sha)
-            pending_shas.extend(parents_by_sha.pop(sha, ()))
+            if sha in parents_by_sha:
+                merged_shas.append(sha)
+                pending_shas.extend(parents_by_sha.pop(sha))
+        if wanted_shas := [sha for sha in merged_shas if sha in shas]:
+            merges.update(dict.fromkeys(wanted_shas, _read_merge(repository, merge_sha, tuple(merged_shas))))
     return merges
 
 
-def _read_merge(repository: Repository, sha: str) -> Merge:
+def _read_merge(repository: Repository, sha: str, merged_shas: tuple[str, ...]) -> Merge:
     line = repository.read("log", "-1", "--encoding=UTF-8", "--format=%ct %s", sha).decode(errors="replace")
     timestamp, _, subject = line.strip().partition(" ")
-    return Merge(datetime.fromtimestamp(int(timestamp), UTC), subject)
+    return Merge(datetime.fromtimestamp(int(timestamp), UTC), subject, merged_shas)

@@ -175,18 +175,35 @@ def read_revisions(
         return []
     separator = secrets.token_hex(8)
     options = ["--no-walk=unsorted", "--stdin", "--diff-merges=first-parent", "--full-history", "-M100%"]
-    options += ["--encoding=UTF-8", f"--format={separator}%H%x00%P%x00%ct%x00%an%x00%B%x00"]
+    options += _list_format_options(separator)
     if changed_line_regex:
         options.append(f"-G{changed_line_regex}")
     output = repository.read(
         "log",
         *options,
-        *_RAW_OPTIONS,
         "--",
         *paths,
         given="\n".join(shas).encode() + b"\n",
         limit=_MAX_LISTING_BYTES,
     )
+    return _parse_revisions(output, separator)
+
+
+def list_deletions(repository: Repository, max_commits: int, seconds: float) -> list[Revision]:
+    """Return the newest commits that deleted files, each with only those files."""
+    shas = list_commit_ids(repository, [f"--max-count={max_commits}", "--no-merges", repository.commit], ())
+    separator = secrets.token_hex(8)
+    options = ["--no-walk=unsorted", "--stdin", "-M100%", "--diff-filter=D", *_list_format_options(separator)]
+    request = "\n".join(shas).encode() + b"\n"
+    output = repository.read("log", *options, given=request, seconds=seconds, limit=_MAX_LISTING_BYTES)
+    return _parse_revisions(output, separator)
+
+
+def _list_format_options(separator: str) -> list[str]:
+    return ["--encoding=UTF-8", f"--format={separator}%H%x00%P%x00%ct%x00%an%x00%B%x00", *_RAW_OPTIONS]
+
+
+def _parse_revisions(output: bytes, separator: str) -> list[Revision]:
     return [_parse_revision(record) for record in output.decode(errors="replace").split(separator)[1:]]
 
 

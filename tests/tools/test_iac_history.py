@@ -155,6 +155,20 @@ def test_a_merge_is_listed_only_for_its_own_edits(calls, repo, has_conflict, pat
     assert (evidence.data["commits"][0]["sha"] == merge_sha) == has_conflict
 
 
+def test_a_commit_comes_with_the_visible_commits_of_its_pull_request(calls, repo):
+    repo.git("checkout", "-qb", "sale")
+    repo.commit("Prepare for the sale\n\nTraffic will triple.", 4, infra__notes_md="sale\n")
+    repo.commit("Plan the takeover", 5, private__keys_yaml="key: 3\n")
+    repo.commit("Fix", 6, infra__api_yaml=ONE.replace("2", "15"))
+    repo.git("checkout", "-q", "main")
+    repo.git("merge", "--no-ff", "--no-commit", "sale")
+    repo.commit("Merge pull request #7", 7)
+    evidence = calls(library(repo.path / "infra")).call_tool("iac_history", {"query": "replicas: 15"})
+    (commit,) = evidence.data["commits"]
+    assert len(commit["related"]) == 1
+    assert "Prepare for the sale: Traffic will triple." in evidence.text
+
+
 def test_a_value_is_followed_through_two_moves_of_its_folder(calls, repo):
     repo.git("mv", "infra", "apps")
     repo.commit("Tidy up", 4)

@@ -15,6 +15,7 @@ from interlock.index.git.forge_links import build_forge_url
 from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
 from tests.fakes.replays import MakeCalls
 from tests.fakes.repositories import Repo
+from tests.support.git_files import commit_files
 
 pytestmark = pytest.mark.sandbox
 
@@ -61,6 +62,21 @@ def test_a_search_counts_the_matches_that_it_does_not_show(call) -> None:
         "billing/api.yaml (1 line)",
     ]
     assert "billing/api.yaml:1 " in call("iac_grep", pattern="replicas", limit=1, offset=1).text
+
+
+def test_an_empty_search_names_the_deleted_files_that_visibly_had_the_text(call, shop) -> None:
+    files = {
+        "old.yaml": "queue: kafka\n",
+        "private/plan.md": "kafka\n",
+        "db.yaml": SECRET.format("kafka-Zq81x"),
+    }
+    commit_files(shop.path, files)
+    commit_files(shop.path, dict.fromkeys(files))
+    evidence = call("iac_grep", pattern="KAFKA|rabbit", regex=True, ignore_case=True)
+    assert [file["path"] for file in evidence.data["deleted_files"]] == ["shop/old.yaml"]
+    assert f"shop/old.yaml had it, until commit {shop.git('rev-parse', 'HEAD')[:12]}" in evidence.text
+    assert "had it" not in call("iac_grep", pattern="kafka", paths=["*.md"]).text
+    assert "had it" not in call("iac_grep", pattern="Zq81").text
 
 
 def test_paths_select_files_and_a_mistyped_path_is_an_error(call) -> None:

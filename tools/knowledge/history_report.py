@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 SHORT_SHA_LENGTH = 12
 _MAX_LINE_CHARS = 300
+_MAX_RELATED_CHARS = 400
 _TRAILER_PATTERN = re.compile(r"(?i)(?:co-authored|signed-off)-by:|-{3,}$")
 
 
@@ -28,6 +29,21 @@ class Hunk(BaseModel):
     start: int
     sign: str
     text: str
+
+
+class DeletedFile(BaseModel):
+    """A file that had a searched text, with the commit that deleted it."""
+
+    path: str
+    commit: str
+    day: str
+
+
+class RelatedCommit(BaseModel):
+    """Another commit of the same merge. Its message often gives the reason."""
+
+    sha: str
+    message: str
 
 
 class CommitEntry(BaseModel):
@@ -44,6 +60,8 @@ class CommitEntry(BaseModel):
     body: str = ""
     merged_at: str = ""
     merge_subject: str = ""
+    related: list[RelatedCommit] = []
+    more_related: int = 0
     repository: str = ""
     path: str
     hunks: list[Hunk]
@@ -65,8 +83,7 @@ def build_commit_entry(
 ) -> CommitEntry:
     """Describe a commit in about `max_chars`: a quarter for its message, and half for its lines."""
     revision = commit.revision
-    subject, *body_lines = revision.message.split("\n")
-    body = "\n".join(line.strip() for line in body_lines if line.strip() and not _TRAILER_PATTERN.match(line))
+    subject, body = _split_message(revision.message)
     lines: list[Line] = []
     size = 0
     for line in commit.lines:
@@ -108,6 +125,18 @@ def build_commit_entry(
     )
 
 
+def build_related_commit(sha: str, redacted_message: str) -> RelatedCommit:
+    subject, body = _split_message(redacted_message)
+    message = ": ".join(filter(None, [subject, " ".join(body.split())]))
+    return RelatedCommit(sha=sha, message=_shorten_text(message, _MAX_RELATED_CHARS))
+
+
+def _split_message(message: str) -> tuple[str, str]:
+    subject, *body_lines = message.split("\n")
+    body = "\n".join(line.strip() for line in body_lines if line.strip() and not _TRAILER_PATTERN.match(line))
+    return subject, body
+
+
 def iter_commit_lines(commit: CommitEntry) -> Iterator[str]:
     sha = commit.sha[:SHORT_SHA_LENGTH]
     place = f"{join(commit.repository, commit.path).rstrip('/')}@{sha}".removeprefix("@")
@@ -115,6 +144,10 @@ def iter_commit_lines(commit: CommitEntry) -> Iterator[str]:
     if commit.merged_at:
         yield f"  merged {commit.merged_at}: {_shorten_text(commit.merge_subject, _MAX_LINE_CHARS)}"
     yield from (f"  {line}" for line in commit.body.splitlines())
+    for related in commit.related:
+        yield f"  merged with {related.sha[:SHORT_SHA_LENGTH]}: {related.message}"
+    if commit.more_related:
+        yield f"  the same merge has {commit.more_related} more commits"
     for hunk in commit.hunks:
         hunk_sha = sha if hunk.sign == "+" else commit.parent[:SHORT_SHA_LENGTH]
         for number, text in enumerate(hunk.text.split("\n"), start=hunk.start):

@@ -15,6 +15,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import FileLocator
 from interlock.core.text.wording import format_count
 from interlock.tools.knowledge.file_selection import SelectedFiles, describe_unread_files, select_files
+from interlock.tools.knowledge.history_report import DeletedFile
 from interlock.tools.knowledge.pages import require_knowledge_base
 from interlock.tools.knowledge.repositories import NamedSource, add_source_locators
 from interlock.tools.tool import HIDDEN_TEXT_NOTE, Args, Context
@@ -67,6 +68,7 @@ class GrepReport(BaseModel):
     counts: list[tuple[str, int]] = []
     commit_dates: list[tuple[str, str]] = []
     files_with_hidden_text: int = 0
+    deleted_files: list[DeletedFile] = []
 
 
 @dataclass(frozen=True)
@@ -102,6 +104,14 @@ class IacGrep(TypedTool[IacGrepArgs, GrepReport]):
         if args.pattern:
             report, locators = _search_files(selections, pattern, args)
             limits += describe_unread_files(selections)
+            if not report.matching_lines:
+                from interlock.tools.knowledge.deleted_matches import find_deleted_files
+
+                deletions = find_deleted_files(
+                    library, context, pattern, paths=args.paths, exclude=args.exclude
+                )
+                report.deleted_files = [deleted_file for deleted_file, _ in deletions]
+                locators += (locator for _, locator in deletions)
         else:
             report = _list_files(
                 selections, args.limit if "limit" in args.model_fields_set else _MAX_LISTED_PATHS
@@ -295,6 +305,8 @@ def _iter_report_lines(report: GrepReport) -> Iterator[str]:
     yield f"{lines} in {files}, of {report.searched_files} searched for {report.pattern}"
     if report.files_with_hidden_text:
         yield f"{format_count(report.files_with_hidden_text, 'file')} with hidden text: {HIDDEN_TEXT_NOTE}"
+    for deleted_file in report.deleted_files:
+        yield f"{deleted_file.path} had it, until commit {deleted_file.commit} deleted that file on {deleted_file.day}"
     for excerpt in report.excerpts:
         if excerpt.start not in excerpt.matches:
             yield f"-- {excerpt.path}"

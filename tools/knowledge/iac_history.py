@@ -20,6 +20,7 @@ from interlock.tools.knowledge.history_report import (
     CommitEntry,
     HistoryReport,
     build_commit_entry,
+    build_related_commit,
     iter_commit_lines,
 )
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -37,6 +38,8 @@ _MAX_CHARS = 14_000
 _MAX_LINES_OF_ONE_COMMIT = 200
 _MAX_VALUE_FILES = 200
 _MAX_MOVES = 5
+_MAX_RELATED_COMMITS = 8
+_MAX_READ_RELATED_COMMITS = 30
 _MAX_MOVED_FILES = 500
 
 
@@ -92,6 +95,7 @@ class IacHistory(Tool[IacHistoryArgs]):
         report = HistoryReport(about=topic or "all folders", commits=[])
         locators: list[FileLocator] = []
         merges = _find_log_merges(log, limits)
+        listed_shas = {commit.revision.sha for _, commit in log}
         for location, commit in log:
             repository = library.get_path_prefix(str(location.named.source.path))
             entry = build_commit_entry(
@@ -100,6 +104,10 @@ class IacHistory(Tool[IacHistoryArgs]):
             if merge := merges.get(entry.sha):
                 entry.merged_at = format_time(merge.when)
                 entry.merge_subject = merge.subject
+                related_shas = [sha for sha in merge.shas if sha not in listed_shas]
+                listed_shas.update(related_shas)
+                room = _MAX_RELATED_COMMITS - sum(len(earlier.related) for earlier in report.commits)
+                _add_related_commits(entry, location, related_shas, library, room=room)
             report.commits.append(entry)
             locators += _iter_hunk_locators(location, entry)
             if not entry.whole:
@@ -132,6 +140,25 @@ def _find_log_merges(log: list[tuple[GitLocation, CommitDiff]], limits: list[str
         except (NotServed, Unreachable) as error:
             limits.append(f"merges were not read: {error.message}")
     return merges
+
+
+def _add_related_commits(
+    entry: CommitEntry, location: GitLocation, shas: list[str], library: KnowledgeBase, *, room: int
+) -> None:
+    """Add the other commits of the entry's merge that changed a visible file. The longest messages say most."""
+    from interlock.index.git.revisions import read_revisions
+
+    if len(shas) > _MAX_READ_RELATED_COMMITS:  # a release branch, whose commits share no reason
+        return
+    with suppress(NotServed, Unreachable):
+        messages = {
+            revision.sha: library.means.clean(revision.message)
+            for revision in read_revisions(location.repository, shas, ())
+            if any(location.is_visible(change.path) for change in revision.changes)
+        }
+        commits = [build_related_commit(sha, message) for sha, message in messages.items()]
+        entry.related = sorted(commits, key=lambda commit: -len(commit.message))[:room]
+        entry.more_related = len(commits) - len(entry.related)
 
 
 def _validate_history_args(args: IacHistoryArgs) -> None:
