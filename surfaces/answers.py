@@ -15,8 +15,11 @@ from collections.abc import Mapping, Sequence
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer, Shown
+from interlock.agent.answers.draft_position import split_text_at_draft
+from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.parts import format_part_heading, render_part_lines
 from interlock.agent.citations.sentences import extract_cited_ids
+from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.core.evidence.model import FileLocator, Locator
 from interlock.core.text.invisible_chars import escape_invisible_chars
 
@@ -24,6 +27,7 @@ MAX_SHORT_ANSWER_LINES = 12
 MAX_PART_LINES = 24
 DRAFT_HEADING = "Draft, not checked yet:"
 PATCH_HINT = "To apply it in your clone: interlock ask --patch | git apply"
+CORRECTION_HINT = f"To correct the runbook: interlock ask --continue '{RUNBOOK_CORRECTION_QUESTION}'"
 _MAX_REFERENCE_LINES = 4
 _MAX_REFERENCE_WIDTH = 110
 _SENTENCE_END_PATTERN = re.compile(
@@ -65,7 +69,6 @@ def render_short_answer(answer: Answer, more_hint: str = "") -> list[str]:
     else:
         body = [
             *_render_answer_text(answer),
-            *_format_draft(answer),
             *requests,
             *(["", *references[:_MAX_REFERENCE_LINES]] if references else []),
         ]
@@ -77,7 +80,6 @@ def render_full_answer(answer: Answer) -> list[str]:
     has_no_model = answer.is_built_in and not answer.notices and describe_answer_author(answer)
     return [
         *_render_answer_text(answer),
-        *_format_draft(answer),
         *_format_note(answer),
         *_format_titled_section(
             "Asked for", [format_change_request_line(change) for change in answer.requests]
@@ -95,8 +97,9 @@ def _format_note(answer: Answer) -> list[str]:
     return ["", *answer.note.list_lines()] if answer.note else []
 
 
-def _format_draft(answer: Answer) -> list[str]:
-    return ["", *answer.draft.iter_lines(), PATCH_HINT] if answer.draft else []
+def _format_draft(draft: AnswerDraft) -> list[str]:
+    remarks = [*draft.notes, *draft.checks.iter_lines(), *draft.preview.iter_effect_lines()]
+    return [draft.heading, *draft.iter_diff_lines(), *remarks, PATCH_HINT]
 
 
 def format_answer_notices(answer: Answer) -> list[str]:
@@ -168,7 +171,14 @@ def _render_answer_text(answer: Answer) -> list[str]:
         return answer.answer.split("\n")
     from interlock.surfaces.terminal_markdown import render_terminal_markdown
 
-    return render_terminal_markdown(answer.answer)
+    lead, remainder = split_text_at_draft(answer)
+    paragraphs = [
+        render_terminal_markdown(lead),
+        _format_draft(answer.draft) if answer.draft else [],
+        render_terminal_markdown(remainder),
+        [CORRECTION_HINT] if answer.outdated_runbook else [],
+    ]
+    return [line for paragraph in paragraphs if paragraph for line in ("", *paragraph)][1:]
 
 
 def _format_answer_parts(answer: Answer) -> list[str]:

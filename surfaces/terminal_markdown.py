@@ -17,7 +17,6 @@ from interlock.agent.commands.effects.model import Effect
 from interlock.surfaces.markdown import Element, Paragraph, parse_markdown
 
 _CITATION_PATTERN = r"\[E\d+(?:, ?E\d+)*\]"
-_COLOUR_BY_EFFECT = {Effect.DESTROYS: "red", Effect.UNKNOWN: "yellow"}
 _MAX_WIDTH = 110
 """Longer lines are hard to read on a wide screen."""
 
@@ -46,7 +45,7 @@ def _is_list_item(element: Element) -> bool:
 def _render_markdown_element(element: Element, console: Console, width: int) -> list[Text]:
     if isinstance(element, Code):
         judgements = judge_code(element.text, element.language)
-        colour = _COLOUR_BY_EFFECT.get(judgements[0].effect, "green") if judgements else "green"
+        colour = "red" if any(judgement.effect is Effect.DESTROYS for judgement in judgements) else "green"
         return [Text(line, style=colour) for line in element.text.split("\n")]
     if isinstance(element, Table):
         header, *rows = render_part_lines(element)

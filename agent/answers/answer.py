@@ -155,6 +155,11 @@ class Answer(StrictModel):
     offers: list[Offer] = Field(default_factory=list, exclude_if=lambda offers: not offers)
     charts: list[Chart] = Field(default_factory=list, exclude_if=lambda charts: not charts)
     draft: AnswerDraft | None = Field(default=None, exclude_if=lambda draft: draft is None)
+    outdated_runbook: str = Field(
+        default="",
+        exclude_if=lambda path: not path,
+        description="a runbook that contradicts the code; a follow-up can draft its correction",
+    )
     note: NoteProposal | None = Field(default=None, exclude_if=lambda note: note is None)
     notices: list[str] = Field(
         default_factory=list,

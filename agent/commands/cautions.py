@@ -2,7 +2,7 @@
 
 Threat: a reader pastes a command that destroys something, or that reaches the wrong cluster. Mechanism: the
 warning becomes part of the answer's text and typed parts, so no surface can show the command without it.
-Guarantee: code is edited only to name its cluster.
+Guarantee: code is edited only to name its cluster. Commands without a known harm share one quiet line.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from dataclasses import replace
 from interlock.agent.answers.answer import CAUTION_PREFIX, DANGER_PREFIX, CheckedReply
 from interlock.agent.answers.parts import Code, Part, Sentences, Steps, Table
 from interlock.agent.commands.contexts import ClusterContexts
+from interlock.agent.commands.documented import drop_documented_judgements
 from interlock.agent.commands.effects.judge import DATA_LANGUAGES, judge_code
 from interlock.agent.commands.effects.model import Effect, Judgement
 from interlock.agent.commands.snippets import Snippet, find_snippets
@@ -45,10 +46,42 @@ def add_command_cautions(reply: CheckedReply, contexts: ClusterContexts) -> Chec
     )
 
 
-def has_ordinary_change_command(markdown: str) -> bool:
-    """Return whether the text has a command that changes something and gets no warning of its own."""
-    judgements = (judgement for snippet in find_snippets(markdown) for judgement in _judge_snippet(snippet))
-    return any(judgement.effect is Effect.CHANGES and not judgement.consequence for judgement in judgements)
+def add_command_footnote(reply: CheckedReply, documents: str, *, can_request_changes: bool) -> CheckedReply:
+    """End a reply with one line about its unknown commands and ordinary changes, unless `documents` show them."""
+    snippets = find_snippets(reply.text)
+    judgements = [
+        judgement
+        for snippet in snippets
+        for judgement in drop_documented_judgements(snippet, _list_quiet_judgements(snippet), documents)
+    ]
+    unknown_names = [judgement.consequence for judgement in judgements if judgement.effect is Effect.UNKNOWN]
+    sentences = []
+    if unknown_names:
+        sentences.append(
+            f"Not checked: the effect of {format_name_list(list(dict.fromkeys(unknown_names)))}."
+        )
+    if judgements and can_request_changes:
+        sentences.append("Pasting a command skips approval and the audit log.")
+    if not sentences:
+        return reply
+    footnote = f"*{' '.join(sentences)}*"
+    text = f"{reply.text}\n\n{footnote}"
+    last_snippet = snippets[-1]
+    if (
+        last_snippet.form == "fence" and not last_snippet.is_closed
+    ):  # the line would become a part of the code
+        text = f"{reply.text[: last_snippet.start]}\n{footnote}\n\n{reply.text[last_snippet.start :]}"
+    parts = (*reply.parts, Sentences(sentences=(footnote,))) if reply.parts else ()
+    return replace(reply, text=text, parts=parts)
+
+
+def _list_quiet_judgements(snippet: Snippet) -> list[Judgement]:
+    return [
+        judgement
+        for judgement in _judge_snippet(snippet)
+        if judgement.effect is Effect.UNKNOWN
+        or (judgement.effect is Effect.CHANGES and not judgement.consequence)
+    ]
 
 
 def annotate_markdown(markdown: str, contexts: ClusterContexts) -> str:
@@ -97,16 +130,12 @@ def describe_quoted_commands(markdown: str, contexts: ClusterContexts) -> str:
 
 
 def format_warning(judgements: Sequence[Judgement], notes: Sequence[str] = ()) -> str:
-    """Say what is lost and what could not be judged. Return '' for reads and ordinary changes."""
+    """Say what is lost or interrupted. Return '' for reads, ordinary changes and unknown commands."""
     sentences = [
         f"This {judgement.consequence}."
         for judgement in judgements
         if judgement.consequence and judgement.effect is not Effect.UNKNOWN
     ]
-    if unknown_names := [
-        judgement.consequence for judgement in judgements if judgement.effect is Effect.UNKNOWN
-    ]:
-        sentences.append(f"Interlock cannot judge the effect of {format_name_list(unknown_names)}.")
     if sentences:
         sentences.append("Pasting it skips approval.")
     text = " ".join([*sentences, *notes])

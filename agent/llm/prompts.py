@@ -109,9 +109,10 @@ no such wish.
 
 _DRAFT_PROMPT = """
 When a person wants code, a dashboard, an alert rule or a runbook changed, read the files and call iac_draft with the smallest complete edit, in the \
-repository's own style. Correct what its warnings show to be a mistake. The last draft and its preview appear below your \
-answer: write no diff, only two or three sentences on its effect, your assumptions and any warning that remains. If a \
-runbook of the team contradicts the code on what was asked, answer in full and draft the runbook's correction too.
+repository's own style. Correct what its warnings show to be a mistake. The last draft and its preview appear after your \
+first sentence: write no diff, and say what you assumed. Draft nothing that nobody asked for. If a runbook of the team \
+contradicts the code on what was asked, say so in a line that begins with `Outdated:` (in English) and the runbook's \
+`path:line`: the reader gets a button to have it corrected.
 """
 
 FINAL_ANSWER_PROMPT = """\

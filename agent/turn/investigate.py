@@ -16,7 +16,7 @@ from interlock.agent.checking.agreement import (
 )
 from interlock.agent.checking.repair import check_and_repair_answer
 from interlock.agent.checking.statements import StatementChecker
-from interlock.agent.commands.cautions import add_command_cautions, has_ordinary_change_command
+from interlock.agent.commands.cautions import add_command_cautions
 from interlock.agent.commands.review import CommandReviewer
 from interlock.agent.llm.agent_loop import (
     ModelAnswer,
@@ -170,8 +170,6 @@ def _check_and_repair_reply(
         reviewer.review_commands,
     )
     reply = add_command_cautions(reply, reviewer.contexts)
-    if turn.change_requester and has_ordinary_change_command(reply.text):
-        turn.notices.append("pasting a command skips approval and the audit log")
     turn.notices += reply.notices
     if agrees_with_diagnosis(reply, diagnosis_id):
         return replace(reply, diagnosis_id=diagnosis_id)

@@ -32,6 +32,7 @@ from interlock.agent.offers.fix_tool import build_checked_offers
 from interlock.agent.offers.owners import GitOwnershipChecker
 from interlock.agent.offers.remedies import MAX_OFFERS, build_offers_for_reply
 from interlock.agent.offers.runbook_tasks import build_runbook_task_offers
+from interlock.agent.offers.runbook_update import find_outdated_runbook
 from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn import cluster_coverage
@@ -39,7 +40,8 @@ from interlock.agent.turn.notes import list_proposal_sources
 from interlock.agent.turn.state import ActiveTurn
 from interlock.agent.visibility.call_records import list_uncited_calls
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.core.evidence.model import Evidence
+from interlock.core.evidence.model import Evidence, FileLocator
+from interlock.core.evidence.provenance import CLUSTER_PREFIX
 from interlock.core.formats.json_view import view_json
 from interlock.core.source_outages import limit_source_wait
 
@@ -86,6 +88,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     offers = offers or _build_change_offers(turn, reply)
     drafts = [draft] if draft else []
     reply = _report_cluster_coverage(turn, reply)
+    reply = _add_command_footnote(turn, reply)
     cited_evidence = list_cited_evidence(
         turn.evidence, reply.claims, verdict, (*reply.parts, *offers, *drafts)
     )
@@ -95,6 +98,9 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         )
     if turn.mode != BUILT_IN_MODEL:
         cited_evidence = [_lead_with_cited_code(evidence, reply) for evidence in cited_evidence]
+    outdated_runbook = ""
+    if turn.mode != BUILT_IN_MODEL and draft is None:
+        outdated_runbook = find_outdated_runbook(reply.text, cited_evidence, turn.runtime)
     answer = Answer(
         mode=turn.mode,
         brief=reply.brief,
@@ -111,6 +117,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         offers=offers,
         charts=charts,
         draft=draft,
+        outdated_runbook=outdated_runbook,
         note=turn.notes.proposal,
         needs_cluster=reply.needs_cluster,
         notices=[*turn.notices, *turn.unread_notices],
@@ -143,6 +150,48 @@ def _present_draft(turn: ActiveTurn) -> tuple[AnswerDraft | None, list[Offer]]:
     return offer_draft(turn.runtime.settings.get_section(ApprovalsSettings), draft, answer_draft)
 
 
+def _list_claim_evidence(turn: ActiveTurn, reply: CheckedReply) -> list[Evidence]:
+    cited_ids = {display_id for claim in reply.claims for display_id in claim.evidence}
+    return [
+        evidence for display_id, evidence in turn.evidence.list_with_display_ids() if display_id in cited_ids
+    ]
+
+
+def _has_file_locator(evidence: Evidence) -> bool:
+    return any(isinstance(locator, FileLocator) for locator in evidence.locators)
+
+
+def _add_command_footnote(turn: ActiveTurn, reply: CheckedReply) -> CheckedReply:
+    if turn.mode == BUILT_IN_MODEL:
+        return reply
+    from interlock.agent.commands.cautions import add_command_footnote
+
+    documents = [
+        evidence.full_text
+        for evidence in _list_claim_evidence(turn, reply)
+        if evidence.kind == "document" and _has_file_locator(evidence)
+    ]
+    return add_command_footnote(reply, "\n".join(documents), can_request_changes=bool(turn.change_requester))
+
+
+def _rests_on_files_only(turn: ActiveTurn, reply: CheckedReply) -> bool:
+    """Return whether a model answered from code and documents alone, so that no cluster's name belongs in its text.
+
+    The answer's limits still list the clusters that were not read.
+    """
+    if turn.mode == BUILT_IN_MODEL or turn.frame == "incident" or turn.route.fleet_call:
+        return False
+    if turn.route.note or turn.tool_runner.unreachable_clusters:
+        return False
+    cited_evidence = _list_claim_evidence(turn, reply)
+    has_cluster_data = any(
+        call.find_source_reads(CLUSTER_PREFIX)
+        for evidence in cited_evidence
+        for call in evidence.list_call_records()
+    )
+    return bool(cited_evidence) and all(map(_has_file_locator, cited_evidence)) and not has_cluster_data
+
+
 def _lead_with_cited_code(evidence: Shown, reply: CheckedReply) -> Shown:
     return evidence.model_copy(update={"locators": put_cited_code_first(evidence.locators, [reply.text])})
 
@@ -150,14 +199,18 @@ def _lead_with_cited_code(evidence: Shown, reply: CheckedReply) -> Shown:
 def _report_cluster_coverage(turn: ActiveTurn, reply: CheckedReply) -> CheckedReply:
     """Make the reply name its cluster, the other clusters that have its workload, and those not read."""
     is_model_reply = turn.mode != BUILT_IN_MODEL
+    rests_on_files = _rests_on_files_only(turn, reply)
     if (
         is_model_reply
+        and not rests_on_files
         and turn.single_cluster
         and not cluster_coverage.has_read_other_clusters(turn.target, turn.evidence, turn.route.lookup)
     ):
         reply = cluster_coverage.name_cluster_in_model_reply(reply, turn.single_cluster)
     if lookup := turn.route.lookup:
         reply = cluster_coverage.cite_workload_lookup(reply, lookup, turn.evidence.get_display_id(lookup.id))
+    if rests_on_files:
+        return reply
     sentences = [
         turn.route.note,
         *cluster_coverage.list_coverage_sentences(turn.target, turn.tool_runner, turn.evidence),

@@ -10,6 +10,7 @@ import click
 
 from interlock.agent.answers.answer import Answer, Shown
 from interlock.agent.answers.charts import Chart
+from interlock.agent.answers.draft_position import split_text_at_draft
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.parts import (
     Code,
@@ -54,13 +55,7 @@ def lay_out_answer(
         paragraphs.append(list(_lay_out_brief(answer)))
         paragraphs += [list(_lay_out_part(part, None if full else MAX_PART_LINES)) for part in answer.parts]
     else:
-        from interlock.surfaces.terminal_markdown import render_terminal_markdown
-
-        paragraphs.append(
-            render_terminal_markdown(answer.answer, width=get_text_width(), styled=should_use_colour())
-        )
-    if answer.draft:
-        paragraphs.append(list(_lay_out_draft(answer.draft)))
+        paragraphs += _lay_out_model_text(answer)
     if shows_charts:
         paragraphs += map(lay_out_chart, answer.charts if full else answer.charts[:1])
     paragraphs.append(
@@ -83,6 +78,13 @@ def lay_out_answer(
     )
     paragraphs.append([*notices, *(wrap_line(footer, dim=True) if footer else [])])
     return [row for paragraph in paragraphs if paragraph for row in ("", *paragraph)][1:]
+
+
+def has_hidden_details(answer: Answer) -> bool:
+    """Return whether the full form shows more than the short one, which has a language model's whole text."""
+    if answer.is_built_in:
+        return bool(answer.sections or answer.evidence)
+    return bool(answer.limits or answer.charts[1:] or answer.evidence[_MAX_LISTED_EVIDENCE:])
 
 
 def lay_out_evidence_list(answer: Answer, evidence_list: Sequence[Shown]) -> list[str]:
@@ -121,6 +123,17 @@ def _lay_out_leading_evidence(answer: Answer) -> list[str]:
     if omitted_evidence := shown_evidence[_MAX_LISTED_EVIDENCE:]:
         rows += wrap_line(f"and {', '.join(evidence.id for evidence in omitted_evidence)}", dim=True)
     return rows
+
+
+def _lay_out_model_text(answer: Answer) -> list[list[str]]:
+    from interlock.surfaces.terminal_markdown import render_terminal_markdown
+
+    lead_rows, remaining_rows = (
+        render_terminal_markdown(markdown, width=get_text_width(), styled=should_use_colour())
+        for markdown in split_text_at_draft(answer)
+    )
+    draft_rows = list(_lay_out_draft(answer.draft)) if answer.draft else []
+    return [lead_rows, draft_rows, remaining_rows]
 
 
 def _lay_out_draft(draft: AnswerDraft) -> Iterator[str]:

@@ -24,7 +24,7 @@ from interlock.core.messaging.events import (
     ToolStarted,
 )
 from interlock.core.text.invisible_chars import escape_control_chars, escape_invisible_chars
-from interlock.surfaces.answers import render_full_answer, render_short_answer
+from interlock.surfaces.answers import CORRECTION_HINT, render_full_answer, render_short_answer
 from interlock.surfaces.cli.live_status import LiveStatus, can_show_live_status
 
 _FULL_HINT = "--full shows the rest"
@@ -95,12 +95,14 @@ def _print_answer(answer: Answer, *, full: bool, chart: bool) -> None:
         lines = render_full_answer(answer) if full else render_short_answer(answer, _FULL_HINT)
         click.echo("\n".join(map(escape_control_chars, "\n".join(lines).split("\n"))))
         return
-    from interlock.surfaces.cli.answer_layout import lay_out_answer
+    from interlock.surfaces.cli.answer_layout import has_hidden_details, lay_out_answer
     from interlock.surfaces.evidence_excerpts import list_evidence_by_relevance
 
     hints = [
         f"Open evidence: interlock ask {evidence.id}" for evidence in list_evidence_by_relevance(answer)[:1]
     ]
-    if not full and (answer.sections or answer.evidence):
+    if not full and has_hidden_details(answer):
         hints.append(_FULL_HINT)
     click.echo("\n".join(lay_out_answer(answer, full=full, hints=hints, shows_charts=chart)))
+    if answer.outdated_runbook:
+        click.echo(CORRECTION_HINT)  # not wrapped, so that it can be copied

@@ -36,7 +36,6 @@ from interlock.surfaces.answers import format_answer_notices, split_brief_into_l
 from interlock.surfaces.slack.api import NotPosted
 from interlock.surfaces.slack.blocks import (
     Button,
-    build_markdown_message,
     build_text_message,
     insert_answer_parts,
     insert_before_buttons,
@@ -48,7 +47,7 @@ from interlock.surfaces.slack.content import Piece, parse_message_time
 from interlock.surfaces.slack.deliveries import VIA_ALERT, VIA_REPLY, VIA_TRIAGE
 from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
 from interlock.surfaces.slack.discussion import Discussion, DiscussionReader
-from interlock.surfaces.slack.drafts import build_draft_blocks
+from interlock.surfaces.slack.drafts import build_model_answer_message
 from interlock.surfaces.slack.incident_threads import IncidentThreads
 from interlock.surfaces.slack.message_links import link_message_times
 from interlock.surfaces.slack.notes import build_note_blocks, build_note_button
@@ -143,9 +142,7 @@ def build_answer_message(
             truncate_to_summary(split_brief_into_lines(answer)),
             "\n".join(format_answer_notices(answer)),
         )
-        content = build_markdown_message(answer.answer, summary, buttons, below=warnings)
-        if answer.draft:
-            content = insert_before_buttons(content, build_draft_blocks(answer.draft))
+        content = build_model_answer_message(answer, summary, buttons, below=warnings)
         return insert_before_buttons(content, closing_blocks)
     lines = [
         *split_brief_into_lines(answer),

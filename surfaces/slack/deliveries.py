@@ -10,7 +10,7 @@ from hashlib import sha256
 
 from pydantic import JsonValue
 
-from interlock.agent.offers.runbook_update import format_runbook_update_question
+from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION, format_runbook_update_question
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.inbox import NewDelivery
 from interlock.core.redaction import Redactor
@@ -32,6 +32,8 @@ MENU_ACTION, MENU_VALUE_SEPARATOR = "more", "|"
 """The menu holds the buttons that do not fit. An option's value is the button's action id and its value."""
 RUNBOOK_ACTION = "runbook"
 """The action id of the button that asks for a runbook's correction, and the `via` value of its question."""
+CORRECTION_ACTION = "correct_runbook"
+"""The action id of the same button below an answer that found a runbook outdated."""
 MAX_QUESTION_LENGTH = 20_000
 VIA_TRIAGE = "triage"
 """The callback id of the message shortcut, and the `via` value of its question."""
@@ -207,9 +209,14 @@ def _parse_button_press(payload: JsonView, redact: Callable[[str], str]) -> NewD
     }
     # A press has no id. The key is a hash of its content, so a replayed payload counts as the same press.
     press_digest = sha256(repr([*body.values(), action.get_text("action_ts")]).encode()).hexdigest()
-    if action_id == RUNBOOK_ACTION:
+    if action_id in (RUNBOOK_ACTION, CORRECTION_ACTION):
         root = body["root"] or body["message"]
-        body |= {"root": root, "text": format_runbook_update_question(value), "via": RUNBOOK_ACTION}
+        text = (
+            format_runbook_update_question(value)
+            if action_id == RUNBOOK_ACTION
+            else RUNBOOK_CORRECTION_QUESTION
+        )
+        body |= {"root": root, "text": text, "via": RUNBOOK_ACTION}
         return NewDelivery(
             f"slack:press:{press_digest[:32]}", QUESTION_KIND, body, f"slack:{body['channel']}:{root}"
         )

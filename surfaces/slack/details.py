@@ -13,10 +13,11 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer, parse_stored_answer
 from interlock.agent.answers.offers import parse_answer_offers
+from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_LABEL
 from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.slack.blocks import Button, build_detail_message
-from interlock.surfaces.slack.deliveries import OFFER_ACTION_PREFIX
+from interlock.surfaces.slack.deliveries import CORRECTION_ACTION, OFFER_ACTION_PREFIX
 from interlock.surfaces.slack.drafts import format_draft_patch
 from interlock.surfaces.slack.evidence import build_evidence_message
 from interlock.surfaces.slack.feedback import build_rating_buttons
@@ -89,6 +90,8 @@ def build_detail_and_rating_buttons(turn: Turn) -> Sequence[Button]:
     """Build one button for each non-empty detail, such as the evidence, followed by the rating buttons."""
     answer, turn_number = parse_stored_answer(turn.answer), str(turn.number)
     buttons = build_evidence_buttons(answer, turn.number)
+    if answer.outdated_runbook:
+        buttons.append(Button(RUNBOOK_CORRECTION_LABEL, CORRECTION_ACTION, turn_number))
     # The message already shows the whole answer. Only messages from earlier releases have that button.
     buttons += [
         Button(_TITLE_BY_PART[name], PART_ACTION_PREFIX + name, turn_number, is_secondary=True)

@@ -2,10 +2,22 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
+from pydantic import JsonValue
+
+from interlock.agent.answers.answer import Answer
+from interlock.agent.answers.draft_position import split_text_at_draft
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.core.text.wording import shorten_with_ellipsis
-from interlock.surfaces.slack.blocks import MAX_DETAIL_CHARACTERS, build_preformatted_block, build_text_block
-from interlock.surfaces.slack.rich_text import Block
+from interlock.surfaces.slack.blocks import (
+    MAX_DETAIL_CHARACTERS,
+    Button,
+    build_markdown_message,
+    build_preformatted_block,
+    build_text_block,
+)
+from interlock.surfaces.slack.rich_text import Block, build_markdown_blocks
 
 _MAX_BLOCK_CHARACTERS = 1_000
 _LONG_PATCH_NOTICE = (
@@ -13,9 +25,26 @@ _LONG_PATCH_NOTICE = (
 )
 
 
-def build_draft_blocks(draft: AnswerDraft) -> list[Block]:
+def build_model_answer_message(
+    answer: Answer, summary: str, buttons: Sequence[Button], *, above: str = "", below: str = ""
+) -> dict[str, JsonValue]:
+    """Build the message for a language model's text, with its draft after the first sentence."""
+    if answer.draft is None:
+        return build_markdown_message(answer.answer, summary, buttons, above=above, below=below)
+    lead, remainder = split_text_at_draft(answer)
+    content = build_markdown_message(f"{lead}\n\n{remainder}", summary, buttons, above=above, below=below)
+    blocks = content["blocks"]
+    assert isinstance(blocks, list)
+    lead_blocks, _ = build_markdown_blocks(lead)
+    position = bool(above) + len(lead_blocks)
+    return {**content, "blocks": [*blocks[:position], *_build_draft_blocks(answer.draft), *blocks[position:]]}
+
+
+def _build_draft_blocks(draft: AnswerDraft) -> list[Block]:
     preview = draft.preview
     blocks = [build_text_block(draft.heading, bold=True)]
+    if diff := "\n".join(draft.iter_diff_lines()):
+        blocks.append(build_preformatted_block(diff, _MAX_BLOCK_CHARACTERS))
     remarks = [f"⚠ {text}" for text in preview.warning_texts]
     remarks += [f"⚠ {finding.format_line()}" for finding in draft.checks.findings]
     remarks += [*draft.notes, *(f"Not previewed: {gap}" for gap in preview.gaps)]
@@ -26,8 +55,9 @@ def build_draft_blocks(draft: AnswerDraft) -> list[Block]:
     if remarks:
         blocks.append(build_text_block(shorten_with_ellipsis("\n".join(remarks), _MAX_BLOCK_CHARACTERS)))
     effects = "\n".join("\n  ".join([heading, *lines]) for heading, lines in preview.group_effects())
-    texts = filter(None, [effects, "\n".join(draft.iter_diff_lines())])
-    return [*blocks, *(build_preformatted_block(text, _MAX_BLOCK_CHARACTERS) for text in texts)]
+    if effects:
+        blocks.append(build_preformatted_block(effects, _MAX_BLOCK_CHARACTERS))
+    return blocks
 
 
 def format_draft_patch(draft: AnswerDraft) -> str:

@@ -30,14 +30,13 @@ from interlock.surfaces.answers import format_answer_notices
 from interlock.surfaces.slack.api import NotPosted, SlackApi
 from interlock.surfaces.slack.blocks import (
     Button,
-    build_markdown_message,
     build_text_message,
     insert_before_buttons,
 )
 from interlock.surfaces.slack.charts import build_chart_blocks, list_message_variants
 from interlock.surfaces.slack.deliveries import RUNBOOK_ACTION
 from interlock.surfaces.slack.details import build_detail_and_rating_buttons, build_offer_buttons
-from interlock.surfaces.slack.drafts import build_draft_blocks
+from interlock.surfaces.slack.drafts import build_model_answer_message
 from interlock.surfaces.slack.settings import SlackSettings
 
 EVENT_TYPE = "interlock_message"
@@ -254,12 +253,7 @@ def _build_whole_answer_content(
 ) -> dict[str, JsonValue]:
     headline = thread_message.text.partition("\n")[0]
     footer = "\n".join([*format_answer_notices(answer), thread_message.answer_footer])
-    content = build_markdown_message(
-        answer.answer, thread_message.text, buttons, above=headline, below=footer
-    )
-    if answer.draft:
-        return insert_before_buttons(content, build_draft_blocks(answer.draft))
-    return content
+    return build_model_answer_message(answer, thread_message.text, buttons, above=headline, below=footer)
 
 
 def open_slack_poster(runtime: Runtime) -> ThreadPoster | None:

@@ -18,7 +18,17 @@ Json = dict[str, Any]
 Open = Callable[..., Runtime]
 Follow = Callable[..., Json]
 OPTIONAL = {
-    Answer: {"parts", "sections", "notices", "offers", "charts", "draft", "note", "needs_cluster"},
+    Answer: {
+        "parts",
+        "sections",
+        "notices",
+        "offers",
+        "charts",
+        "draft",
+        "outdated_runbook",
+        "note",
+        "needs_cluster",
+    },
     ClaimOut: {"kind", "checked", "rests_on"},
     Usage: {"cached_input_tokens"},
 }

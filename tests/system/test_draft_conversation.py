@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from base64 import b64encode
 
 import pytest
@@ -11,11 +12,13 @@ from starlette.testclient import TestClient
 
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.answers.answer import parse_stored_answer
+from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal, local_principal
 from interlock.core.settings import Settings
 from interlock.surfaces.answers import render_short_answer
 from interlock.surfaces.cli.answer_layout import lay_out_answer
+from interlock.surfaces.cli.chat.session import ChatSession
 from interlock.surfaces.cli.commands.ask import ask
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
@@ -35,14 +38,15 @@ class DraftChat:
         self.runtime = None
         self.pending_calls = []
         self.prompt = ""
+        self.reply = "Read the draft below. Then roll it out."
 
     def write_reply(self, messages, tools):
         if tools:
-            assert "iac_draft" in tools
             self.prompt = "\n".join(str(message.text) for message in messages)
-        return (
-            Says(calls=(self.pending_calls.pop(0),)) if self.pending_calls else Says("Read the draft below.")
-        )
+        if self.pending_calls:
+            return Says(calls=(self.pending_calls.pop(0),))
+        latest_id = "".join(re.findall(r"\[E\d+\]", self.prompt)[-1:])
+        return Says(self.reply.format(citation=latest_id))
 
     def ask_question(self, question, *calls, continued=False):
         self.pending_calls = list(calls)
@@ -116,12 +120,43 @@ def test_a_draft_is_offered_refined_and_shown_on_every_surface(chat, tmp_path):
         assert "ConfigMap web data.level" in json.dumps(output)
         unwrapped_text = " ".join(json.dumps(output).replace('", "', " ").split())
         assert "no cluster could be read" in unwrapped_text
+        lead_position = unwrapped_text.index("Read the draft below.")
+        assert (
+            lead_position < unwrapped_text.index("level: debug") < unwrapped_text.rindex("Then roll it out.")
+        )
     environment = {"INTERLOCK_STATE_DIR": str(tmp_path / "state")}
     assert CliRunner().invoke(ask, ["--patch"], env=environment).stdout == answer.draft.patch
     assert browser.get(f"/conversations/{turn.conversation}/{turn.number}/patch").text == answer.draft.patch
     slack_patch = build_part_message(answer, "patch")["blocks"][1]["elements"][0]["elements"][0]["text"]
     run_git(tmp_path / "infra", "apply", stdin=slack_patch)
     assert "debug" in (tmp_path / "infra/prod/web.yaml").read_text()
+
+
+@pytest.mark.parametrize(("page", "is_offered"), [("README.md", True), ("other.md", False)])
+def test_an_outdated_runbook_gets_a_button_and_no_diff(chat, page, is_offered):
+    chat.reply = f"Outdated: `infra/{page}:1` is wrong. {{citation}}"
+    answer = chat.ask_question("how do we make a change?", ("iac_read", {"paths": ["infra/README.md"]}))
+    turn = chat.runtime.continue_last()[-1]
+    assert answer.draft is None
+    assert ("ask --continue" in str(render_short_answer(answer))) == is_offered
+    assert ("Correct the runbook" in str(build_answer_message(chat.runtime, turn))) == is_offered
+    app = create_app(chat.runtime, ServeSettings(port=8080)).app
+    browser = TestClient(app, "http://localhost:8080", client=("127.0.0.1", 1))
+    assert ("draft the correction" in browser.get(f"/conversations/{turn.conversation}").text) == is_offered
+
+
+def test_a_chat_command_asks_for_the_correction(chat, capsys):
+    chat.reply = "Outdated: `infra/README.md:1` is wrong. {citation}"
+    chat.pending_calls = [("iac_read", {"paths": ["infra/README.md"]})]
+    session = ChatSession(chat.runtime)
+    session.handle_line("how do we make a change?")
+    assert "/correct" in capsys.readouterr().out
+    chat.reply = "Read the draft below."
+    edit = {"path": "infra/README.md", "old": "Assistants must", "new": "Nobody may"}
+    chat.pending_calls = [("iac_draft", {"title": "Correct it", "edits": [edit]})]
+    session.handle_line("/correct")
+    assert RUNBOOK_CORRECTION_QUESTION in chat.prompt
+    assert "+Nobody may" in capsys.readouterr().out
 
 
 def test_the_model_cannot_name_an_environment_for_the_person(chat):

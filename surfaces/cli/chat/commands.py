@@ -6,6 +6,7 @@ COMMANDS = {
     "/full": "Show the whole last answer: timeline, runbook, code, limits",
     "/evidence": "List the evidence of the last answer",
     "/fix": "Request the offered fix (/fix 2 for the second)",
+    "/correct": "Draft the correction of a runbook that the answer found outdated",
     "/model": "Show the model, or switch it (/model PROVIDER:NAME)",
     "/new": "Start a new conversation",
     "/help": "Show what you can ask",
@@ -18,6 +19,7 @@ KEYS = {
     "Alt-Enter": "Start a new line",
     "Ctrl-C": "Stop the running question",
 }
+CORRECT_COMMAND = "/correct"
 FIX_COMMAND = "/fix"
 MODEL_COMMAND = "/model"
 EXIT_WORDS = frozenset({"/exit", "/quit", "/q", "exit", "quit", "q", ":q", "bye"})

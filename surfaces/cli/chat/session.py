@@ -11,6 +11,7 @@ from contextlib import closing, contextmanager, suppress
 import click
 
 from interlock.agent.answers.answer import Answer, parse_stored_answer
+from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.agent.question.model import Question, parse_question_prompt
 from interlock.agent.question.quotes import DEFAULT_QUESTION, Quote
 from interlock.agent.runtime import Runtime
@@ -22,8 +23,8 @@ from interlock.core.errors import BadInput, InterlockError, NotServed, StoreFail
 from interlock.core.messaging.events import Event
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.surfaces.change_json import CHANGES_OFF_MESSAGE, ENABLE_CHANGES_HINT
-from interlock.surfaces.cli.answer_layout import lay_out_answer, lay_out_evidence_list
-from interlock.surfaces.cli.chat.commands import COMMANDS, FIX_COMMAND, KEYS, MODEL_COMMAND
+from interlock.surfaces.cli.answer_layout import has_hidden_details, lay_out_answer, lay_out_evidence_list
+from interlock.surfaces.cli.chat.commands import COMMANDS, CORRECT_COMMAND, FIX_COMMAND, KEYS, MODEL_COMMAND
 from interlock.surfaces.cli.chat.model_choice import (
     describe_model_completions,
     list_model_names,
@@ -141,6 +142,12 @@ class ChatSession:
                 "\n".join(lay_out_evidence_list(answer, answer.evidence))
                 or "The last answer cites no evidence."
             )
+        elif command == CORRECT_COMMAND:
+            if not self._get_last_answer().outdated_runbook:
+                raise BadInput(
+                    "the last answer found no outdated runbook", hint="ask for the change in your own words"
+                )
+            self._ask_question(RUNBOOK_CORRECTION_QUESTION)
         elif command == FIX_COMMAND:
             self._request_fix(argument or "1")
         else:
@@ -217,8 +224,10 @@ class ChatSession:
         hints = [
             f"Type {evidence.id} to open evidence" for evidence in list_evidence_by_relevance(answer)[:1]
         ]
-        if not full and (answer.sections or answer.evidence):
+        if not full and has_hidden_details(answer):
             hints.append("/full shows the rest")
+        if answer.outdated_runbook:
+            hints.append(f"{CORRECT_COMMAND} drafts the runbook's correction")
         click.echo(
             "\n".join(lay_out_answer(answer, full=full, hints=hints, shows_author=not answer.is_built_in))
         )

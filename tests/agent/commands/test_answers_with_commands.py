@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from datetime import UTC, datetime
 
 import pytest
@@ -80,7 +81,11 @@ def ask_two_clusters(tmp_path, cleanup):
         clusters[cluster] = {"kubeconfig": str(folder / "kubeconfig"), "context": f"aks-{cluster}"}
 
     def ask(reply="", question="how do I stop checkout in staging?", model_type=ScriptedModel, knowledge=()):
-        model = model_type(script=lambda *_: Says(reply))
+        def write_reply(messages, _tools):
+            runbook_ids = re.findall(r"\[E\d+\](?= runbook_search)", str(messages[-1].text))
+            return Says(reply.replace("[runbook]", "".join(runbook_ids)))
+
+        model = model_type(script=write_reply)
         with open_runtime(
             Settings({"clusters": {"named": clusters, "default": "production"}}),
             principal=Principal("local:tester"),
@@ -135,6 +140,17 @@ def test_a_command_names_its_cluster_and_is_checked_there(ask_two_clusters):
     answer, _ = ask_two_clusters(f"Scale it down.\n\n```sh\n{command} --context aks-production\n```")
     assert "This runs on cluster production, not on staging." in answer.answer
     assert "will fail" in answer.answer
+
+
+def test_an_answer_from_a_runbook_gets_no_banner_and_names_no_cluster(ask_two_clusters, tmp_path):
+    (tmp_path / "runbooks").mkdir()
+    (tmp_path / "runbooks/release.md").write_text("# Release a hub\n\n```sh\ndeployer deploy <hub>\n```\n")
+    reply = "Release the hub with deployer [runbook].\n\n```sh\ndeployer deploy maps\n```"
+    answer, _ = ask_two_clusters(reply, "how do I release a hub?", knowledge=[tmp_path / "runbooks"])
+    assert answer.answer == reply.replace("runbook", answer.evidence[0].id)
+    answer, _ = ask_two_clusters(reply.replace("runbook", "E1"))
+    assert "In cluster staging" in answer.answer
+    assert answer.answer.endswith("*Not checked: the effect of `deployer`.*")
 
 
 def test_a_command_that_the_output_limit_cut_is_never_shown(ask_two_clusters):

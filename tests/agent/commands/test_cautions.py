@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.commands.cautions import annotate_markdown
+from interlock.agent.answers.answer import CheckedReply
+from interlock.agent.commands.cautions import add_command_footnote, annotate_markdown
 from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.commands.snippets import drop_unfinished_code, find_snippets
 
@@ -38,6 +39,46 @@ def test_the_warning_is_above_a_block_of_any_form(template):
 )
 def test_each_cluster_command_gets_its_context(command, expected):
     assert STAGING.add_context_flags(command) == (expected, [])
+
+
+def annotate_answer(text, runbook="", can_request_changes=False):
+    reply = CheckedReply(annotate_markdown(text, ClusterContexts()), claims=[], brief="")
+    return add_command_footnote(reply, runbook, can_request_changes=can_request_changes).text
+
+
+def test_unknown_commands_and_ordinary_changes_share_one_line():
+    commands = ["./sync.sh", "deployer deploy a", "./sync.sh", "kubectl scale deploy/web --replicas=2"]
+    text = "\n\n".join(f"```sh\n{command}\n```" for command in commands)
+    body, _, footnote = annotate_answer(text, can_request_changes=True).rpartition("\n\n")
+    assert body == text
+    assert footnote.count("./sync.sh") == footnote.count("deployer") == footnote.count("skips approval") == 1
+
+
+@pytest.mark.parametrize(
+    ("code", "is_quiet"),
+    [
+        ("export HUB=maps\ndeployer deploy $HUB staging", True),
+        ("./release.sh staging", True),
+        ("deployer wipe maps", False),
+        ("deployer deploy maps\ndeployer wipe maps", False),
+        ("deployer deploy $(pick-hub --any)", False),
+        ("./other.sh staging", False),
+    ],
+)
+def test_a_command_of_the_cited_runbook_gets_no_line(code, is_quiet):
+    runbook = "ops.md:3 Run `deployer deploy <cluster> <hub>`.\nops.md:4 scripts/release.sh $ENV"
+    text = f"```sh\n{code}\n```"
+    assert (annotate_answer(text, runbook) == text) == is_quiet
+
+
+def test_a_destructive_command_of_the_runbook_keeps_its_warning():
+    text = "```sh\nterraform destroy\n```"
+    assert annotate_answer(text, runbook=text).startswith("> Danger: ")
+
+
+def test_the_line_never_becomes_a_part_of_the_code():
+    block = find_snippets(annotate_answer("Run:\n```sh\n./sync.sh"))[-1]
+    assert block.code.strip() == "./sync.sh"
 
 
 def test_an_inline_command_with_a_context_is_recognised():

@@ -6,6 +6,7 @@ import pytest
 
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.core.identity import Principal
 from tests.agent.incidents.conftest import alert
 from tests.fakes.slack_rules import shown
@@ -95,3 +96,30 @@ def test_a_resolved_incident_offers_a_draft_for_its_runbook(slack, serving, tmp_
         )
     assert draft["thread_ts"] == offer["thread_ts"]
     assert any(f"{incident.id} {incident.opened_at:%Y-%m-%d}" in prompt for prompt in prompts)
+
+
+@pytest.mark.system
+def test_an_answer_that_finds_a_runbook_outdated_offers_its_correction(slack, serving, tmp_path):
+    commit_files(tmp_path / "ops", {"checkout.md": "# Checkout errors\n\nRestart the pods.\n"})
+    edit = {"path": "checkout.md", "old": "Restart the pods", "new": "Look at the limit"}
+
+    def write_reply(messages, tools):
+        if not tools:
+            return Says("1 holds")
+        if messages[-1].type == "tool":
+            citation = messages[-1].text.split()[0]
+            return Says(f"Outdated: `checkout.md:3` is wrong {citation}.")
+        if RUNBOOK_CORRECTION_QUESTION in messages[-1].text:
+            return Says(calls=(("iac_draft", {"title": "Mend it", "edits": [edit]}),))
+        return Says(calls=(("iac_read", {"paths": ["checkout.md"]}),))
+
+    with serving(model=lambda: ScriptedModel(script=write_reply), folders=[tmp_path / "ops"]):
+        slack.say("UANA", "COPS", "<@U0BOT> how do I handle checkout errors?")
+        (answer,) = slack.until(
+            lambda: [message for message in slack.messages if "[Correct the runbook]" in shown(message)], 60
+        )
+        slack.press("UBO", answer, "Correct the runbook")
+        (draft,) = slack.until(
+            lambda: [message for message in slack.messages if "+Look at the limit" in shown(message)], 60
+        )
+    assert draft["thread_ts"] == answer["thread_ts"]

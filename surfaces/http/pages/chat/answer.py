@@ -112,18 +112,18 @@ def render_brief(turn_view: TurnView) -> Html:
     If a language model wrote the answer, render its whole text.
     """
     if not turn_view.answer.is_built_in:
-        return render_tag(
-            "div",
-            render_markdown_html(
-                turn_view.answer.answer, _build_claim_citation_renderer(turn_view), turn_view.hosts
-            ),
-            class_="brief prose",
-        )
+        return render_model_text(turn_view, turn_view.answer.answer)
     paragraphs = (
         _render_brief_sentence(turn_view.build_text_renderer(index), text)
         for index, text in enumerate(split_sentences(turn_view.answer.first_paragraph))
     )
     return render_tag("div", *paragraphs, class_="brief")
+
+
+def render_model_text(turn_view: TurnView, markdown: str) -> Html:
+    """Render a part of a language model's text, with links to its evidence."""
+    renderer = _build_claim_citation_renderer(turn_view)
+    return render_tag("div", render_markdown_html(markdown, renderer, turn_view.hosts), class_="brief prose")
 
 
 def _build_claim_citation_renderer(turn_view: TurnView) -> AnswerTextRenderer:

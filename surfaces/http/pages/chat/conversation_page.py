@@ -8,6 +8,7 @@ import json
 from collections.abc import Iterator, Sequence
 from functools import cache
 
+from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent, ToolFinished, ToolStarted
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.surfaces.http.pages.chat.answer import TurnView
@@ -82,10 +83,12 @@ def render_shared_conversation_page(
 
 
 def _suggest_follow_up_questions(last_turn: TurnView) -> tuple[str, ...]:
-    """Suggest next questions if the answer describes an ongoing problem, or else none.
+    """Suggest next questions if the answer describes an ongoing problem or an outdated runbook, or else none.
 
     They refer to the suspect rollout, or to the last object in the answer, which is the origin of the problem.
     """
+    if last_turn.answer.outdated_runbook:
+        return (RUNBOOK_CORRECTION_QUESTION,)
     subjects, verdict = last_turn.answer.about, last_turn.answer.verdict
     if verdict is None and (suspect := IncidentData(last_turn).suspect) and suspect.kind == "rollout":
         name = suspect.workload.name

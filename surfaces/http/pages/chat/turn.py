@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from interlock.agent.answers.draft_position import split_text_at_draft
 from interlock.surfaces.http.pages.chat.answer import (
     TurnView,
     render_brief,
+    render_model_text,
 )
 from interlock.surfaces.http.pages.chat.answer_details import render_answer_details
 from interlock.surfaces.http.pages.chat.answer_plots import render_answer_plots
@@ -21,10 +23,9 @@ def render_turn_article(turn_view: TurnView, *, is_first: bool = False) -> Html:
         "article",
         render_tag("h1" if is_first else "h2", turn_view.question),
         render_live_status(turn_view),
-        render_brief(turn_view),
+        *_render_text_and_draft(turn_view),
         _render_incident_link(turn_view),
         render_typed_parts(turn_view),
-        render_change_draft(turn_view),
         render_note_proposal(turn_view),
         render_live_changes(turn_view, turn_view.live_url, turn_view.path),
         render_answer_plots(turn_view),
@@ -33,6 +34,17 @@ def render_turn_article(turn_view: TurnView, *, is_first: bool = False) -> Html:
         class_="turn",
         id=f"turn-{turn_view.turn.number}",
     )
+
+
+def _render_text_and_draft(turn_view: TurnView) -> list[Html | None]:
+    if turn_view.answer.draft is None:
+        return [render_brief(turn_view)]
+    lead, remainder = split_text_at_draft(turn_view.answer)
+    return [
+        render_model_text(turn_view, lead) if lead else None,
+        render_change_draft(turn_view),
+        render_model_text(turn_view, remainder) if remainder else None,
+    ]
 
 
 def _render_incident_link(turn_view: TurnView) -> Html | None:
