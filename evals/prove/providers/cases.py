@@ -65,11 +65,7 @@ class Case:
     replies: Sequence[Answer]
     holds: Callable[[Outcome], bool]
 
-    @property
-    def waits(self) -> bool:
-        return any(reply.pause_seconds or reply.exhausts_quota for reply in self.replies)
-
-    def build_script(self) -> Callable[[Request], Answer]:
+    def build_script(self, on_wait: Callable[[], None]) -> Callable[[Request], Answer]:
         replies = iter(self.replies)
 
         def choose_reply(request: Request) -> Answer:
@@ -77,6 +73,8 @@ class Case:
             if not tools:
                 return Answer("1 advice")
             reply = next(replies, Answer(FINAL_TEXT))
+            if reply.pause_seconds or reply.exhausts_quota:
+                on_wait()
             is_gemini = "contents" in request.body
             if is_gemini and reply.call and reply.call[0] == "offer_fix":
                 schema = next(node for node in nodes(tools) if node.get("name") == "offer_fix")

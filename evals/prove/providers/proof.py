@@ -9,9 +9,10 @@ import os
 import sys
 import tempfile
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import ExitStack
+from functools import partial
 from multiprocessing import get_context
 from pathlib import Path
 
@@ -29,8 +30,6 @@ from tests.support.model_settings import build_agent_section
 PROVIDERS = ("openai", "azure", "anthropic", "bedrock", "gemini")
 _MODEL_NAME_AT_PROVIDER = {"azure": {"name": "gpt-6"}}
 """This deployment gets the Responses API, in whose streams Azure throttles."""
-_OPENING_LOCK = threading.Lock()
-"""Alembic migrates one database at a time in a process."""
 
 
 @click.command()
@@ -49,20 +48,28 @@ def main(google: Path | None, providers: Sequence[str], case_text: str) -> None:
 
 
 def run_cases(providers: Sequence[str], case_text: str, library_folder: Path | None = None) -> list[Figure]:
-    """Run the cases that wait all at once, and meanwhile the others one by one."""
+    """Start each case when the one before it waits or ends. First reads that share a core would time out."""
     if library_folder:
         sys.path.insert(0, str(library_folder))
     os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
     runs = [(provider, case) for case in CASES for provider in providers if case_text in case.name]
+    futures = []
     with ThreadPoolExecutor(len(runs) + 1) as pool:
-        waiting_runs = [pool.submit(_run_case, provider, case) for provider, case in runs if case.waits]
-        figures = [_run_case(provider, case) for provider, case in runs if not case.waits]
-        return [future.result() for future in waiting_runs] + figures
+        for provider, case in runs:
+            idle = threading.Event()
+            futures.append(pool.submit(_run_case, provider, case, idle.set))
+            futures[-1].add_done_callback(partial(_set_event, idle))
+            idle.wait()
+    return [future.result() for future in futures]
 
 
-def _run_case(provider: str, case: Case) -> Figure:
+def _set_event(event: threading.Event, _: object) -> None:
+    event.set()
+
+
+def _run_case(provider: str, case: Case, on_wait: Callable[[], None]) -> Figure:
     with ExitStack() as stack:
-        server = stack.enter_context(standing_in(case.build_script()))
+        server = stack.enter_context(standing_in(case.build_script(on_wait)))
         section = build_agent_section(provider, server.url, **_MODEL_NAME_AT_PROVIDER.get(provider, {}))
         environment = {
             "PATH": os.environ["PATH"],
@@ -72,8 +79,7 @@ def _run_case(provider: str, case: Case) -> Figure:
             "AWS_ACCESS_KEY_ID": AWS_KEY_ID,
             "AWS_SECRET_ACCESS_KEY": "stand-in-aws-secret",
         }
-        with _OPENING_LOCK:
-            runtime = stack.enter_context(open_demo_runtime({"agent": section}, environment=environment))
+        runtime = stack.enter_context(open_demo_runtime({"agent": section}, environment=environment))
         outcome = _collect_outcome(list(runtime.ask(QUESTION)))
     answer = outcome.answer
     problems = [*server.refused, *outcome.tool_errors, *answer["notices"]]
