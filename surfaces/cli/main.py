@@ -38,8 +38,6 @@ _CHAT_OPTIONS = frozenset(
         "--continue",
     }
 )
-_QUESTION_COMMANDS = ("ask", "chat", "triage")
-"""These commands ask one question at a time. A service loads everything before its first question."""
 _QUESTION_WORDS = frozenset(
     {"why", "what", "which", "when", "where", "who", "how", "is", "are", "does", "did"}
 )
@@ -159,11 +157,6 @@ def main(arguments: list[str] | None = None) -> None:
     sys.modules.setdefault("httpx._main", None)  # type: ignore[arg-type]
     # Pydantic reads the metadata of every installed package to find its plug-ins, and we use none.
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
-    # Python 3.14 evaluates annotations without a module's own builtins. 3.12 and 3.13 have not been tried.
-    if command in _QUESTION_COMMANDS and sys.version_info[:2] == (3, 11):
-        from interlock.surfaces.cli.lazy_imports import enable_lazy_imports
-
-        enable_lazy_imports()
     exit_code = run_cli(arguments)
     gc.freeze()  # otherwise Python scans every object of every module several more times at exit
     sys.exit(exit_code)
