@@ -12,6 +12,7 @@ from datetime import datetime
 from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.incident import Incident, IncidentAlert, IncidentEvent
 from interlock.agent.incidents.intake import format_incident_title
+from interlock.agent.incidents.next_step import remove_next_step
 from interlock.core.clock import format_short_age
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import truncate_with_ellipsis
@@ -30,8 +31,11 @@ def format_incident_opening_message(incident: Incident, *, has_page_link: bool =
     It has the headline, the triage summary, any current or past fix, and the command that shows more. It is
     cut to `MAX_MESSAGE_LINES` and `MAX_MESSAGE_CHARACTERS`, and is updated as the incident changes.
     """
-    brief = split_sentences(incident.brief) if incident.brief else []
-    summary_lines = brief or [_truncate_to_one_line(incident.problem or _describe_missing_triage(incident))]
+    brief = remove_next_step(incident.brief) if incident.state == "resolved" else incident.brief
+    sentences = split_sentences(brief) if brief else []
+    summary_lines = sentences or [
+        _truncate_to_one_line(incident.problem or _describe_missing_triage(incident))
+    ]
     lines = [
         format_incident_headline(incident),
         *summary_lines,

@@ -45,6 +45,11 @@ def suggest_next_step(answer: JsonView, evidence_store: EvidenceStore, reader: P
     return _DEFAULT_STEP_BY_STATE.get(answer.get_text("verdict", "state"), "")
 
 
+def remove_next_step(brief: str) -> str:
+    """Return a stored brief without the step at its end, which is stored in the same text."""
+    return brief.partition(" Next: ")[0]
+
+
 def _load_diagnosed_problems(
     ref: str, evidence_store: EvidenceStore, reader: Principal
 ) -> list[StoredProblem]:

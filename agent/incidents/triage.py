@@ -86,11 +86,10 @@ class IncidentTriage:
             return False
         return incident.triaged_at is None or _has_worsened_since_triage(incident, incident.triaged_at)
 
-    def run(self, incident: Incident, holds_lease: LeaseCheck, on_progress: Callable[[], None]) -> None:
+    def run(self, incident: Incident, holds_lease: LeaseCheck) -> None:
         """Triage the incident and store the result while the lease is held.
 
-        `on_progress` is called for each progress event. If `alerts.triages_per_hour` is reached, skip the
-        triage and store that reason on the incident.
+        If `alerts.triages_per_hour` is reached, skip the triage and store that reason on the incident.
 
         Raises LeaseLost if another process took over. Raises InterlockError if the triage failed; the reason
         is then stored on the incident.
@@ -107,7 +106,7 @@ class IncidentTriage:
         conversation = incident.conversation or generate_conversation_id()
         self._running_ids.add(incident.id)
         try:
-            answer = self._ask_triage_question(incident, conversation, on_progress)
+            answer = self._ask_triage_question(incident, conversation)
         except InterlockError as error:
             hint = f"; {error.hint}" if error.hint else ""
             self._store_triage_failure(incident, holds_lease, format_unread(f"{error.message}{hint}"))
@@ -119,9 +118,9 @@ class IncidentTriage:
     def find_and_store_fix(self, incident: Incident, holds_lease: LeaseCheck) -> None:
         """Find the fix that ended a resolved incident and store it. Do nothing if no record shows a fix.
 
-        Changes that were named while the incident fired are named anew, because later ones may have ended it.
+        Changes that were named earlier are named anew, because later ones or their verdicts may differ.
         """
-        if incident.fix and incident.fix["source"] != "change":
+        if incident.fix and incident.fix["source"] == "person":
             return
         answer = JsonView(load_triage_answer(self.runtime, incident, self.settings.principal))
         fix = infer_incident_fix(self.runtime, incident, self.principal, answer)
@@ -134,9 +133,7 @@ class IncidentTriage:
                     connection, incident.id, "fixed", describe_fix(fix.to_json()), fix.principal
                 )
 
-    def _ask_triage_question(
-        self, incident: Incident, conversation: str, on_progress: Callable[[], None]
-    ) -> Mapping[str, JsonValue]:
+    def _ask_triage_question(self, incident: Incident, conversation: str) -> Mapping[str, JsonValue]:
         # People may have written in the thread since the last triage. They may not approve a change that
         # their input influenced.
         speakers = ThreadStore(self.incidents.store, self.incidents.clock).list_speakers(conversation)
@@ -152,7 +149,6 @@ class IncidentTriage:
         )
         answer: Mapping[str, JsonValue] = {}
         for event in self.runtime.ask(question):
-            on_progress()
             if isinstance(event, AnswerEvent):
                 answer = event.answer
         return answer

@@ -7,8 +7,9 @@ remains.
 
 from __future__ import annotations
 
-import time
-from contextlib import suppress
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from datetime import timedelta
 
 from interlock.agent.incidents.correlation import AlertCorrelator
@@ -91,22 +92,9 @@ class IncidentWorker:
         # A further triage waits until it is known whether the new alerts have the cause that was found.
         is_waiting = incident.triages and self._correlator and self._correlator.has_pending_alerts(incident)
         if self._triage.is_triage_due(incident) and not is_waiting and job.attempts < MAX_ATTEMPTS:
-            started_at, is_notice_posted = time.monotonic(), False
-
-            def post_notice_if_triage_is_slow() -> None:
-                nonlocal is_notice_posted
-                if not is_notice_posted and time.monotonic() - started_at >= self._progress_notice_seconds:
-                    is_notice_posted = True
-                    # The notice is optional: the triage continues while the chat is down.
-                    with suppress(Unreachable):
-                        self._update_chat_thread(incident_id)
-
             try:
-                self._triage.run(
-                    incident,
-                    lambda connection: jobs.has_lease(connection, job),
-                    post_notice_if_triage_is_slow,
-                )
+                with self._announce_slow_triage(incident_id):
+                    self._triage.run(incident, lambda connection: jobs.has_lease(connection, job))
             except Unreachable:
                 self._update_chat_thread(incident_id)
                 raise
@@ -117,6 +105,23 @@ class IncidentWorker:
         elif incident.state == "resolved" and incident.conversation:
             self._triage.find_and_store_fix(incident, lambda connection: jobs.has_lease(connection, job))
         self._update_chat_thread(incident_id)
+
+    @contextmanager
+    def _announce_slow_triage(self, incident_id: str) -> Iterator[None]:
+        """Begin the chat thread if the block takes long. A timer does it, because a model may send nothing."""
+
+        def post_notice() -> None:
+            # The notice is optional: the triage continues while the chat is down.
+            with suppress(InterlockError):
+                self._update_chat_thread(incident_id)
+
+        timer = threading.Timer(self._progress_notice_seconds, post_notice)
+        timer.start()
+        try:
+            yield
+        finally:
+            timer.cancel()
+            timer.join()
 
     def _update_chat_thread(self, incident_id: str) -> None:
         if self._thread:

@@ -94,6 +94,20 @@ def test_an_unrelated_change_alone_only_coincides_with_the_end(runtime: Runtime)
     )
 
 
+@pytest.mark.system
+def test_a_change_is_called_the_fix_only_after_its_symptom_is_gone(runtime: Runtime) -> None:
+    incident = triage_alerts(runtime, alert(labels=LABELS, **BEGAN))
+    change_id = scale_deployment(runtime, "checkout-api", incident.conversation)
+    start_change_follow_up(runtime.store, change_id, build_seen_symptom())
+    clock = FollowUpClock(runtime)
+    clock.passes(0.1, change_id)
+    incident = triage_alerts(runtime, alert(labels=LABELS, **OVER))
+    assert "changed before it ended: scale checkout-api" in describe_past_incident(incident)
+    for minutes in (1, 1, 5, 5):
+        clock.passes(minutes, change_id)
+    assert "fixed by: scale checkout-api" in describe_past_incident(reload_incident(runtime, incident))
+
+
 def test_the_headline_names_the_alerts_that_fire_now(runtime: Runtime) -> None:
     client = IncidentClient(runtime)
 

@@ -12,8 +12,9 @@ from interlock.agent.alerts.alert import extract_alerts
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.triage import IncidentTriage
 from interlock.agent.incidents.worker import WORK_SLOTS, IncidentWorker
+from interlock.surfaces.alerts.background import create_incident_worker
 from tests.agent.fixes.conftest import opened
-from tests.agent.incidents.conftest import alert, webhook
+from tests.agent.incidents.conftest import Chat, alert, webhook
 from tests.support.incidents import SENDER
 
 
@@ -39,7 +40,7 @@ def test_more_triages_than_slots_wait_for_the_model_and_count_toward_the_hourly_
                 worker.wake_up()
                 requests.get(timeout=60)
             last_id = send_alert(client, allowed_count)
-            triage.run(client.incidents.get(last_id), lambda _: True, lambda: None)
+            triage.run(client.incidents.get(last_id), lambda _: True)
         finally:
             release.set()
             worker.stop()
@@ -50,3 +51,28 @@ def send_alert(client, number):
     payload = webhook(alert(f"Errors{number}", labels={"namespace": f"team-{number}"}))
     [incident_id] = client.receive_alerts(extract_alerts(payload)[0].members, SENDER).incidents
     return incident_id
+
+
+@pytest.mark.system
+def test_the_thread_begins_while_the_model_sends_nothing(tmp_path, indexed):
+    has_posted = threading.Event()
+
+    class WatchedChat(Chat):
+        def post_message(self, *args, **keywords):
+            posted_message = super().post_message(*args, **keywords)
+            has_posted.set()
+            return posted_message
+
+    def answer_after_the_notice(_messages, _tools):
+        has_posted.wait(30)
+        return Says("I cannot tell.")
+
+    settings = {"alerts": {"channel": "COPS"}}
+    with opened(
+        tmp_path, indexed, settings, model=lambda: ScriptedModel(script=answer_after_the_notice)
+    ) as runtime:
+        client, chat = IncidentClient(runtime), WatchedChat()
+        send_alert(client, 1)
+        assert create_incident_worker(runtime, client, chat, triage_wait_seconds=1).run_next_due_job()
+    [[notice, _answer]] = chat.messages.values()
+    assert "Looking into it." in notice

@@ -59,6 +59,8 @@ def test_a_thread_begins_with_the_cause_and_ends_with_the_end(
     assert worked(worker, client, id).state == "resolved"
     assert chat.messages[f"incident:{id}:reply:1"][0].startswith("Resolved at")
     assert chat.messages[f"incident:{id}:first"][-1].startswith("Resolved: CheckoutErrorRateHigh in checkout")
+    assert "Next: " in chat.messages[f"incident:{id}:first"][0]
+    assert "Next: " not in chat.messages[f"incident:{id}:first"][-1]
     assert chat.roots == {f"incident:{id}:first"}
 
 
@@ -145,7 +147,7 @@ def test_what_is_found_without_the_lease_is_dropped(runtime: Runtime, client: In
     id = bring(client, alert())
     triage = IncidentTriage(runtime, client.incidents, client.settings)
     with pytest.raises(LeaseLost):
-        triage.run(client.get(ANA, id), lambda _: False, lambda: None)
+        triage.run(client.get(ANA, id), lambda _: False)
     incident = client.get(ANA, id)
     assert (incident.brief, incident.triages, [e.kind for e in incident.events]) == ("", 0, ["opened"])
 
