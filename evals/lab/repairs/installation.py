@@ -94,7 +94,8 @@ def _connect_repository(company: Company, lab: RepairLab) -> None:
 def _run_init(lab: RepairLab, laptop: Lab) -> str:
     """Write the values and the script, and return the command that installs."""
     words = [str(this_interlock()), "init", *_INIT_OPTIONS.split()]
-    words += ["--knowledge", f"{GIT_ORIGIN}/{lab.gitops.repository}.git"]
+    if lab.gitops.applications:
+        words += ["--knowledge", f"{GIT_ORIGIN}/{lab.gitops.repository}.git"]
     words += [f"--helm-rollback={scenario.name}" for scenario in lab.scenarios if scenario.helm]
     instructions = laptop.shell(shlex.join(words))
     report((laptop.home / "values.yaml").read_text(encoding="utf-8"))
