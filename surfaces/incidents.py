@@ -31,7 +31,9 @@ def format_incident_opening_message(incident: Incident, *, has_page_link: bool =
     It has the headline, the triage summary, any current or past fix, and the command that shows more. It is
     cut to `MAX_MESSAGE_LINES` and `MAX_MESSAGE_CHARACTERS`, and is updated as the incident changes.
     """
-    brief = remove_next_step(incident.brief) if incident.state == "resolved" else incident.brief
+    brief = incident.brief
+    if brief and incident.state == "resolved":
+        brief = f"While it fired: {remove_next_step(brief)}"
     sentences = split_sentences(brief) if brief else []
     summary_lines = sentences or [
         _truncate_to_one_line(incident.problem or _describe_missing_triage(incident))

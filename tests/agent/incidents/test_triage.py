@@ -61,6 +61,7 @@ def test_a_thread_begins_with_the_cause_and_ends_with_the_end(
     assert chat.messages[f"incident:{id}:first"][-1].startswith("Resolved: CheckoutErrorRateHigh in checkout")
     assert "Next: " in chat.messages[f"incident:{id}:first"][0]
     assert "Next: " not in chat.messages[f"incident:{id}:first"][-1]
+    assert "\nWhile it fired: " in chat.messages[f"incident:{id}:first"][-1]
     assert chat.roots == {f"incident:{id}:first"}
 
 
