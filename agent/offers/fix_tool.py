@@ -13,7 +13,7 @@ from pydantic import Field, JsonValue
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.offers import PULL_REQUEST, Offer, describe_change_request
 from interlock.agent.follow_up.measurement import describe_value, measure_baseline
-from interlock.agent.offers.owners import GitOwnershipChecker
+from interlock.agent.offers.owners import GitOwnershipChecker, require_editable_in_git
 from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS, build_pull_request_args
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.errors import ManagedByGitOps
@@ -31,12 +31,14 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest
 from interlock.core.strict_model import StrictModel
 from interlock.core.text.wording import capitalize_sentence
+from interlock.tools.edits.fields import EditRefused
 from interlock.tools.relations import ClusterRelations
 from interlock.tools.tool import Args, Context
 from interlock.tools.typed_tool import ToolData, TypedResult, TypedTool
 
 FIX_TOOL_NAME = "offer_fix"
 _DRAFT_HINT = "make the edit with iac_draft, and call offer_fix without steps"
+_REVERT_HINT = "with iac_draft, revert the commit or make the edit; then call offer_fix without steps"
 _NO_FORGE_HINT = "no pull request can be opened here: say what a person has to change in Git"
 
 
@@ -68,7 +70,9 @@ def build_fix_args_model(*, allows_steps: bool, has_forge: bool) -> type[FixArgs
     if allows_steps:
         description = "actions as request_change lists them, in order"
     if has_forge:
-        description += "; none if your draft is the fix"
+        description += (
+            "; on what Argo CD or Flux deploys, one becomes a pull request; none if your draft is the fix"
+        )
     # The tool refuses another count itself, with a hint for the model.
     bounds: dict[str, JsonValue] = {"maxItems": MAX_STEPS if allows_steps else 1}
 
@@ -150,7 +154,7 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
             or "your draft, if it can become a pull request"
         )
         lines = [
-            f"The button will request: {label}",
+            f"The fix passed. The button will request: {label}",
             report.risk and f"risk: {report.risk}",
             *report.differences,
             *(f"warning: {warning}" for warning in report.warnings),
@@ -175,9 +179,15 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
         reads = reads.with_grants(self._settings)
         action, args = add_pod_replacements(action, args, reads)
         try:
+            if action == PULL_REQUEST:
+                require_editable_in_git(args, reads)
             prediction = self._ownership.client.predict_change(self._principal, action, args, reads)
         except ManagedByGitOps as error:
             error.hint = _DRAFT_HINT if self._settings.forges else _NO_FORGE_HINT
+            raise
+        except EditRefused as error:
+            if self._settings.forges:
+                error.hint = _REVERT_HINT
             raise
         return FixReport(
             action=action,

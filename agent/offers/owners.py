@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Protocol
 from pydantic import JsonValue
 
 from interlock.agent.interfaces import HasRepositories, HasSettings
-from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS
+from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS, predict_diff_in_git
 from interlock.approvals.edits.arguments import EditArgs
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.ownership import (
@@ -23,6 +23,7 @@ from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import SystemClock
+from interlock.tools.edits.fields import require_scalar_replacements
 from interlock.tools.registry import ToolRunner
 from interlock.tools.relations import ClusterRelations, build_code_owner_lookup
 
@@ -33,6 +34,12 @@ if TYPE_CHECKING:
 
 class OwnershipServices(HasSettings, HasRepositories, Protocol):
     """What finding the code of an object needs."""
+
+
+def require_editable_in_git(args: Mapping[str, JsonValue], context: ActionContext) -> None:
+    """Raise EditRefused if the `pull-request` action with `args` would have to add or remove a field."""
+    diff = predict_diff_in_git(args, context)
+    require_scalar_replacements(diff.changes, "the code in Git")
 
 
 @dataclass(frozen=True)
@@ -72,6 +79,10 @@ class GitOwnershipChecker:
         if not settings.edits.ownership_by_field:
             reject_gitops_managed_object(owner, allow=allows_direct_change)
         return False
+
+    def check_pull_request(self, args: Mapping[str, JsonValue], tool_runner: ToolRunner) -> None:
+        """Raise the error with which a pull request would be refused whatever the repository holds."""
+        require_editable_in_git(args, self._build_action_context(args, tool_runner))
 
     def check_direct_change(
         self, action: str, args: Mapping[str, JsonValue], subject: KubeObject, tool_runner: ToolRunner

@@ -250,6 +250,7 @@ def _build_offer(
             PULL_REQUEST,
             build_pull_request_args(action_name, args, cause=cause, evidence=quotes),
         )
+        git_ownership.check_pull_request(args, tool_runner)
     else:
         git_ownership.check_direct_change(action_name, args, live_object, tool_runner)
         action_name, args = git_ownership.complete_direct_change(action_name, args, tool_runner)

@@ -277,6 +277,17 @@ def build_pull_request_args(
     return request_args | {key: value for key, value in explanation_args.items() if value}
 
 
+def predict_diff_in_git(args: Mapping[str, JsonValue], context: ActionContext) -> Diff:
+    """Return the field changes that the `pull-request` action would look for in Git. No repository is read.
+
+    Raises NothingToDo if there are none, and the errors of the wrapped action.
+    """
+    change_in_git = OpenPullRequest().parse_args(args)
+    action, arguments = _parse_wrapped_action(change_in_git)
+    live_state = action.read_current_state(arguments, context)
+    return _compute_requested_diff(change_in_git, live_state)
+
+
 def _parse_wrapped_action(args: ChangeInGit) -> tuple[Action[Any], ActionArgs]:
     action = GIT_CAPABLE_ACTIONS[args.change]
     return action, action.parse_args({**args.arguments, "cluster": args.cluster})

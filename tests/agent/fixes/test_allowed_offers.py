@@ -11,6 +11,14 @@ from interlock.agent.offers.fix_tool import build_fix_args_model
 from interlock.agent.question.model import Question
 from interlock.approvals.settings import ApprovalsSettings
 from tests.agent.fixes.conftest import ask, opened, settings_in
+from tests.support.measured_fixes import Shop
+
+FORGE = {
+    "kind": "gitea",
+    "url": "https://forge.invalid",
+    "repositories": ["acme/gitops"],
+    "token_variable": "FORGE_TOKEN",
+}
 
 RESTART = {
     "action": "rollout-restart",
@@ -49,3 +57,24 @@ def test_a_later_answer_does_not_repeat_the_button_of_an_earlier_one(tmp_path, c
 
 def test_the_model_is_told_the_values_that_an_argument_allows():
     assert "kind*=Deployment|StatefulSet," in describe_enabled_actions(ApprovalsSettings(), "prod")
+
+
+@pytest.mark.system
+def test_a_pull_request_is_offered_only_if_it_replaces_values(tmp_path, cache, in_git):
+    shop = Shop()
+    workload = {"kind": "Deployment", "namespace": "ml-platform", "name": "feature-store"}
+    settings = settings_in(tmp_path, approvals={"enabled": True, "forges": {"git": FORGE}})
+
+    def offer_limits(limits):
+        step = {
+            "action": "set-resources",
+            "args": {**workload, "container": "feature-store", "limits": limits},
+        }
+        return shop.offer_fix(steps=[step], symptom=None).answer
+
+    with opened(tmp_path, cache, settings, in_git, lambda: ScriptedModel(script=shop.reply)) as shop.runtime:
+        assert "offers" not in offer_limits({"memory": None})
+        assert "limits.memory would have to be added to or removed from" in shop.tool_results[-1]
+        assert "iac_draft" in shop.tool_results[-1]
+        assert offer_limits({"memory": "1Gi"})["offers"][0]["action"] == "pull-request"
+        assert "The fix passed" in shop.tool_results[-1]
