@@ -6,8 +6,9 @@ import json
 import re
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
+from interlock.approvals.state.card import Card
 from interlock.core.clusters.object_diff import NOT_SET, TextChange
 from interlock.core.clusters.shape_changes import NOTHING
 from interlock.core.text.excerpts import shorten_equal_parts, shorten_middle
@@ -37,6 +38,8 @@ class Difference:
     name: str = ""
     old: str = ""
     new: str = ""
+    is_parameter: bool = False
+    """Whether it is an input of a task, which has no old value."""
 
     def __str__(self) -> str:
         return f"{self.name} {' → '.join(self.brief_values)}" if self.path else self.line
@@ -58,10 +61,24 @@ class Difference:
         """Word the change so that no other field has the same name. `max_length` applies to each value."""
         if not self.path:
             return shorten_middle(reveal_spaces(self.line), 2 * max_length)
+        if self.is_parameter:
+            return f"{self.path}: {shorten_middle(self.new, max_length)}"
         if self.new == NOT_SET and (object_match := _OBJECT_PATH_PATTERN.search(self.path)):
             return f"removes the {object_match[1]} {object_match[2]}"
         label = shorten_middle(_format_field_label(self.path), max_length)
         return f"{label} {shorten_middle(self.old, max_length)} → {shorten_middle(self.new, max_length)}"
+
+
+def parse_card_differences(card: Card) -> list[Difference]:
+    """Return one difference for each line of the card's diff, also for the lines that start a step."""
+    differences = []
+    is_task = card.target.startswith("tasks ")
+    for line in card.diff:
+        if line in card.steps:
+            is_task = line.partition(", ")[2].startswith("run-task ")
+        difference = parse_diff_line(line)
+        differences.append(replace(difference, is_parameter=is_task and difference.old == NOT_SET))
+    return differences
 
 
 def parse_diff_line(line: str) -> Difference:

@@ -21,7 +21,7 @@ from interlock.core.text.wording import format_count, format_name_list
 from interlock.surfaces.change_differences import (
     Difference,
     drop_repeated_names,
-    parse_diff_line,
+    parse_card_differences,
     remove_pod_path,
     reveal_spaces,
 )
@@ -141,11 +141,11 @@ def _is_routine(difference: Difference) -> bool:
 
 def _group_diff(card: Card) -> list[_Group]:
     groups = [_Group()]
-    for line in card.diff:
-        if line in card.steps:
-            groups.append(_Group(line))
+    for difference in parse_card_differences(card):
+        if difference.line in card.steps:
+            groups.append(_Group(difference.line))
         else:
-            groups[-1].differences.append(parse_diff_line(line))
+            groups[-1].differences.append(difference)
     return [
         _Group(group.heading, drop_repeated_names(group.differences))
         for group in groups

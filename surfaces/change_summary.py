@@ -15,12 +15,13 @@ from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.card_findings import format_finding, merge_equal_findings
 from interlock.approvals.state.changes import Change
+from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis
-from interlock.surfaces.change_differences import Difference, drop_repeated_names, parse_diff_line
+from interlock.surfaces.change_differences import Difference, drop_repeated_names, parse_card_differences
 from interlock.surfaces.change_listing import (
     format_difference_lines,
     format_rendered_difference,
@@ -134,14 +135,14 @@ def summarize_request(change: Change, names: DisplayNames) -> RequestSummary:
         target=change.card.target if change.card else change.target,
         reason=change.reason,
         differences=differences,
-        detail=_describe_first_effect(change.card) or _describe_values(change.action, differences),
+        detail=_describe_first_effect(change.card) or _describe_values(change, differences),
         findings=merge_equal_findings(change.card.findings) if change.card else (),
     )
 
 
 def _list_differences(card: Card) -> tuple[Difference, ...]:
     if card.preview is None:
-        return tuple(drop_repeated_names([*map(parse_diff_line, card.diff)]))
+        return tuple(drop_repeated_names(parse_card_differences(card)))
     files = (Difference(f"{file.operation} {file.path}") for file in card.preview.files)
     return (*list_effect_differences(card.preview), *files)
 
@@ -158,8 +159,9 @@ def _describe_first_effect(card: Card | None) -> str:
     return f"{first_line} and {len(lines) - 1} more" if lines[1:] else first_line
 
 
-def _describe_values(action: str, differences: Sequence[Difference]) -> str:
-    if action == "run-task":
+def _describe_values(change: Change, differences: Sequence[Difference]) -> str:
+    action = change.action
+    if action == "run-task" and not describe_release_rollback(JsonView(change.args)):
         # The last difference is the digest of the task's Job.
         parameters = [
             f"{field.name} {field.brief_values[1]}" if field.path else field.line
@@ -303,5 +305,7 @@ def _describe_steps(change: Change) -> str:
 def _format_phrase(action: str, args: JsonView, name: str) -> str:
     if action not in _PHRASE_BY_ACTION:
         return f"{action} {name}"
+    if action == "run-task" and (rollback_phrase := describe_release_rollback(args)):
+        return rollback_phrase
     kind = get_kind_name(args.get_text("kind"))
     return _PHRASE_BY_ACTION[action].format(name, kind=kind)

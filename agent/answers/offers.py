@@ -9,6 +9,7 @@ from pydantic import Field, JsonValue, TypeAdapter
 
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.state.symptoms import MeasuredSymptom
+from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
 from interlock.core.strict_model import StrictModel
@@ -79,7 +80,7 @@ def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:
     if action == "steps":
         return ", then ".join(describe_change_request(*step) for step in list_request_steps(action, args))
     if action == "run-task":
-        return _describe_task(direct_args)
+        return describe_release_rollback(direct_args) or _describe_task(direct_args)
     if action == "set-resources":
         return _describe_resource_change(direct_args)
     min_replicas, max_replicas = direct_args.get_text("min_replicas"), direct_args.get_text("max_replicas")

@@ -27,6 +27,7 @@ from interlock.approvals.framework.model import (
     WriteOutcome,
     build_effect_status,
 )
+from interlock.approvals.framework.workloads import list_pods_controlled_by_workload
 from interlock.approvals.framework.writers import Previewer
 from interlock.approvals.framework.writes import Create
 from interlock.approvals.tasks.catalogue import Task
@@ -123,7 +124,7 @@ class RunTask(Action[RunTaskArgs]):
     def warnings(self, args: RunTaskArgs, observed: ObservedState) -> tuple[str, ...]:
         assert isinstance(observed, _ObservedTask)
         if observed.task.is_helm_rollback:
-            return (observed.task.description, *_list_rollback_warnings(args))
+            return _list_rollback_warnings(args)
         return (
             observed.task.description,
             "a task has no dry run: only its Job was checked, not what it does",
@@ -143,9 +144,9 @@ class RunTask(Action[RunTaskArgs]):
             notes.append(f"it can read secrets/{task.settings.secret}")
         if task.is_helm_rollback:
             workload_names = [f"{workload.kind} {workload.name}" for workload in observed.release_workloads]
-            notes.append(f"the release has {join_first_names(workload_names, _MAX_NAMED_WORKLOADS)}")
+            notes.insert(0, f"the release has {join_first_names(workload_names, _MAX_NAMED_WORKLOADS)}")
             notes.append(f"its account can read and write the Secrets and workloads of {task.namespace}")
-        return BlastRadius(notes=tuple(notes))
+        return BlastRadius(pods=_list_release_pods(observed, context), notes=tuple(notes))
 
     @override
     def preview_with_dry_run(
@@ -200,6 +201,17 @@ def _build_job_values(task: Task, args: RunTaskArgs) -> dict[str, str]:
     if task.is_helm_rollback:
         values["seen_at"] = args.seen_at
     return values
+
+
+def _list_release_pods(observed: _ObservedTask, context: ActionContext) -> tuple[str, ...]:
+    """Name every pod that a rollback could replace. Only the release's Secrets say which templates differ."""
+    pod_names = [
+        f"{pod.namespace}/{pod.name}"
+        for workload in observed.release_workloads
+        if workload.kind != "CronJob"  # Its running Jobs keep their template.
+        for pod in list_pods_controlled_by_workload(context, workload)
+    ]
+    return tuple(sorted(pod_names))
 
 
 def _list_rollback_warnings(args: RunTaskArgs) -> tuple[str, ...]:

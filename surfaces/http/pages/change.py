@@ -253,6 +253,9 @@ def _render_card_details(card: Card, view: ChangePageView) -> Html:
 
 def _render_difference(difference: Difference) -> Html:
     """Render a changed field by its usual name, above the exact line that the approval covers."""
+    if difference.is_parameter:
+        parameter = (difference.path, ": ", render_tag("ins", difference.new))
+        return render_tag("li", render_tag("span", *parameter, class_="exact"))
     exact_line = render_tag("span", _render_diff_line(difference.line), class_="exact")
     has_usual_name = difference.name not in (difference.path, difference.path.partition(".")[2])
     if not difference.path or not (has_usual_name or difference.is_abridged):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.offers.action_list import describe_enabled_actions
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.tasks.manifests import build_task_manifests
@@ -11,7 +12,10 @@ from interlock.core.clock import format_time
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
+from interlock.core.identity.display_names import DisplayNames
+from interlock.surfaces.change_summary import format_request_lines
 from tests.approvals.tasks.gate import IMAGE, SETTINGS, build_scale_step, build_step
+from tests.approvals.tasks.test_stuck_pod import STATEFUL_SET, StatefulSetController
 
 HELM_SETTINGS = ApprovalsSettings.model_validate(
     SETTINGS | {"task_image": IMAGE, "tasks": {"rollback": {"uses": "helm-rollback", "namespace": "shop"}}}
@@ -95,3 +99,33 @@ def test_a_direct_change_says_what_the_next_upgrade_does(helm_gate, operation, e
 def test_a_restart_gets_no_warning_because_an_upgrade_keeps_it(helm_gate):
     change = helm_gate.request_action(build_step("rollout-restart", kind="Deployment", name="web"))
     assert "helm upgrade" not in change.card.render_text()
+
+
+def test_the_pod_cap_counts_the_pods_of_the_release(helm_gate):
+    StatefulSetController(helm_gate.board)
+    helm_gate.board.edit(*STATEFUL_SET, {"metadata": HELM_METADATA})
+    assert "shop/db-0" in request_rollback(helm_gate).card.radius[0]
+    helm_gate.changes(caps=[{"name": "small", "pods": 0}])
+    change = request_rollback(helm_gate)
+    assert change.state == "DENIED"
+    assert "cap small" in change.note
+
+
+@pytest.mark.parametrize(
+    ("parameters", "revision"), [({}, "its previous revision"), ({"to_revision": 4}, "revision 4")]
+)
+def test_the_card_and_the_button_say_which_release_goes_back(helm_gate, parameters, revision):
+    tasks = {"helm-rollback-shop": {"uses": "helm-rollback", "namespace": "shop"}}
+    helm_gate.settings = ApprovalsSettings.model_validate(SETTINGS | {"task_image": IMAGE, "tasks": tasks})
+    helm_gate.board.put("serviceaccounts", "shop", "interlock-task-helm-rollback-shop")
+    step = build_step("run-task", task="helm-rollback-shop", parameters={"release": "store", **parameters})
+    phrase = f"roll the Helm release store back to {revision}"
+    for change in (helm_gate.request_action(step), helm_gate.request_steps(step, build_scale_step(5))):
+        headline, *lines = format_request_lines(change, DisplayNames())
+        assert f" asks to {phrase}" in headline
+        assert "from_revision" not in headline
+        assert describe_change_request(change.action, change.args).startswith(phrase)
+        assert "• release: store" in lines
+        assert not [line for line in lines if "(not set)" in line or "Run `helm rollback`" in line]
+    other_args = {"task": "notify", "parameters": {"release": "store"}}
+    assert describe_change_request("run-task", other_args) == "run notify (release store)"
