@@ -313,6 +313,7 @@ def _write_team_setup(
 ) -> None:
     from interlock.surfaces.cli.discovery.helm_rollback import describe_helm_rollback
     from interlock.surfaces.cli.discovery.install_script import render_install_script
+    from interlock.surfaces.cli.discovery.old_values import describe_value_changes, read_old_values
     from interlock.surfaces.cli.discovery.planner_values import PlannerSetup, build_planner_setup
     from interlock.surfaces.cli.discovery.starting_policy import choose_starting_policy
     from interlock.surfaces.cli.discovery.team import build_knowledge_entries, render_team_values
@@ -325,8 +326,12 @@ def _write_team_setup(
     planner = PlannerSetup()
     if clones:
         planner = build_planner_setup(clones, build_knowledge_entries(team, choices.sources.forges))
-    click.echo(choose_starting_policy(existing_file, choices.sources.cluster_version).edits_note)
-    values_text = render_team_values(team, choices, planner.values, existing_file)
+    old_values = read_old_values(existing_file) if existing_file else None
+    click.echo(choose_starting_policy(old_values, choices.sources.cluster_version).edits_note)
+    values_text = render_team_values(team, choices, planner.values, old_values)
+    if old_values is not None:
+        for line in describe_value_changes(output, old_values, values_text):
+            click.echo(line)
     _write_settings_with_backup(output, values_text, existing_file)
     script_file = output.with_name("install-interlock.sh")
     script = render_install_script(team, choices, output, planner.programs)

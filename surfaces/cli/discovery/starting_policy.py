@@ -3,20 +3,14 @@
 from __future__ import annotations
 
 import re
-from contextlib import suppress
 from dataclasses import dataclass
-from pathlib import Path
 
 from pydantic import JsonValue
 
-from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
-from interlock.core.formats.text_file import read_text_file
 from interlock.core.policy.change_rules import STARTING_SWITCHES
-from interlock.surfaces.cli.settings_insertion import parse_settings_text
 
 _FIRST_VERSION_WITH_ADMISSION_POLICIES = (1, 30)
-_KEPT_APPROVALS_KEYS = ("edits", "tasks", "taskImage")
 
 
 @dataclass(frozen=True)
@@ -28,10 +22,10 @@ class StartingPolicy:
     edits_note: str
 
 
-def choose_starting_policy(replaced_file: Path | None, cluster_version: str) -> StartingPolicy:
-    """Return the policy of a new team, or that of the file that is replaced."""
-    if replaced_file is not None:
-        return _read_existing_policy(replaced_file)
+def choose_starting_policy(old_values: JsonView | None, cluster_version: str) -> StartingPolicy:
+    """Return the policy of a new team, or that of the values that are replaced."""
+    if old_values is not None:
+        return _describe_existing_policy(old_values)
     approvals: dict[str, JsonValue] = {"steps": True}
     if obstacle := find_admission_obstacle(cluster_version):
         edits_note = f"edits: off, because {obstacle} (docs/guides/edits.md)"
@@ -52,20 +46,12 @@ def find_admission_obstacle(cluster_version: str) -> str:
     return ""
 
 
-def _read_existing_policy(values_file: Path) -> StartingPolicy:
-    old_values = JsonView({})
-    with suppress(BadInput):
-        old_values = JsonView(parse_settings_text(read_text_file(values_file, "values file")))
+def _describe_existing_policy(old_values: JsonView) -> StartingPolicy:
     switches: dict[str, JsonValue] = {
         name: bool(old_values.get_bool("changes", name)) for name in STARTING_SWITCHES
     }
     approvals: dict[str, JsonValue] = {"steps": bool(old_values.get_bool("approvals", "steps"))}
-    for key in _KEPT_APPROVALS_KEYS:
-        if old_value := old_values.get_value("approvals", key):
-            approvals[key] = old_value
-    edits_note = f"edits: as in the old {values_file}"
-    if "edits" not in approvals:
-        edits_note = (
-            f"edits: off, as in the old {values_file}; to allow them, set approvals.edits.startingSet: true"
-        )
+    edits_note = "edits: as in the old values"
+    if not old_values.get_value("approvals", "edits"):
+        edits_note = "edits: off, as in the old values; to allow them, set approvals.edits.startingSet: true"
     return StartingPolicy(switches, approvals, edits_note)

@@ -16,6 +16,7 @@ from interlock.agent.llm.access import PROVIDERS
 from interlock.core.errors import BadInput
 from interlock.core.formats.git_address import GitAddress
 from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.mappings import merge_mappings
 from interlock.core.policy.active_policy import ENTRA_ISSUER_HOSTS
 from interlock.surfaces.cli.discovery.helm_rollback import build_rollback_tasks, validate_rollback_namespaces
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
@@ -117,18 +118,17 @@ def render_team_values(
     team: TeamOptions,
     choices: InitChoices,
     planner: Mapping[str, JsonValue] | None = None,
-    replaced_file: Path | None = None,
+    old_values: JsonView | None = None,
 ) -> str:
-    """Render the chart's values for the first cluster."""
-    policy = choose_starting_policy(replaced_file, choices.sources.cluster_version)
+    """Render the chart's values for the first cluster. Old values stay, unless an option or the cluster gives another."""
+    policy = choose_starting_policy(old_values, choices.sources.cluster_version)
     approvals: dict[str, JsonValue] = {
         "host": f"{_APPROVALS_CLIENT.subdomain}.{team.domain}",
         "clientId": _APPROVALS_CLIENT.name,
         **policy.approvals,
     }
     if team.helm_rollback_namespaces:
-        old_tasks = JsonView(approvals).get_child("tasks").raw
-        approvals["tasks"] = {**old_tasks, **build_rollback_tasks(team.helm_rollback_namespaces)}
+        approvals["tasks"] = build_rollback_tasks(team.helm_rollback_namespaces)
     postgres: dict[str, JsonValue] = {"url": team.postgres, "secret": _TEAM}
     if team.postgres_admin:
         postgres["admin"] = {"user": team.postgres_admin}
@@ -156,6 +156,9 @@ def render_team_values(
         values["model"] = _build_model_values(choices.model, team.model_url)
     if forges := choices.sources.forges:
         values["platforms"] = _build_forge_entries(forges, "read")
+    if (
+        forges and old_values is None
+    ):  # An existing team gets no write to a repository that it did not ask for.
         approvals["forges"] = _build_forge_entries([forge for forge in forges if forge.is_encrypted], "write")
     if team.knowledge_urls:
         values["knowledge"] = {"git": build_knowledge_entries(team, forges)}
@@ -172,6 +175,8 @@ def render_team_values(
     if any(host in team.issuer for host in ENTRA_ISSUER_HOSTS):
         settings["identity"] = {"oidc": {"subject_claim": "oid"}}  # the service refuses Entra's `sub`
     values["settings"] = settings
+    if old_values is not None:
+        values = merge_mappings(old_values.raw, values)
     header = "# Written by `interlock init --team`. deploy/chart/values.yaml lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
 

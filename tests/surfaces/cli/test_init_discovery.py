@@ -171,10 +171,24 @@ def test_helm_rollback_needs_a_digest_and_becomes_a_task(interlock, tmp_path):
     }
 
 
-def test_values_that_are_written_again_keep_their_edits(tmp_path):
+@pytest.mark.usefixtures("requested_paths")
+def test_values_that_are_written_again_keep_every_restriction(interlock, tmp_path):
+    options = (*TEAM_OPTIONS, "postgresql://interlock@db/interlock", "--force")
     values_file = tmp_path / "values.yaml"
-    values_file.write_text("approvals: {edits: {kinds: {configmaps: {}}}}")
-    assert choose_starting_policy(values_file, "v1.34.0").approvals["edits"] == {"kinds": {"configmaps": {}}}
+    old_approvals = {"namespaces": ["shop"], "edits": {"kinds": {"configmaps": {}}}}
+    old_values = {"approvals": old_approvals, "access": {"request": ["sre"]}, "image": "old:1"}
+    restrictions = {"policyBundle": "signed", "networkPolicy": {"from": [{"podSelector": {}}]}}
+    values_file.write_text(yaml.safe_dump(old_values | restrictions))
+    output = interlock("init", *options).out
+    values = yaml.safe_load(values_file.read_text())
+    assert values.items() >= restrictions.items()
+    assert values["approvals"].items() >= old_approvals.items()
+    assert values["access"]["request"] == ["sre"]
+    assert "forges" not in values["approvals"]
+    assert "values.yaml: image\n" in output
+    values_file.write_text("approvals: {namespaces: [shop]")
+    assert interlock("init", *options).code == 2
+    assert values_file.read_text() == "approvals: {namespaces: [shop]"
 
 
 @pytest.mark.usefixtures("requested_paths")

@@ -1,0 +1,49 @@
+"""Reads the values that `init --team --force` replaces, and says what becomes of them.
+
+Guarantee: no old value is dropped or changed without being named, because any of them may be a restriction.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+from pydantic import JsonValue
+
+from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.text_file import read_text_file
+from interlock.surfaces.cli.settings_insertion import parse_settings_text
+
+
+def read_old_values(values_file: Path) -> JsonView:
+    """Raises BadInput if the file cannot be read, because its restrictions would then be lost."""
+    text = read_text_file(values_file, "values file")
+    try:
+        return JsonView(parse_settings_text(text))
+    except BadInput:
+        raise BadInput(
+            f"{values_file} is not a YAML mapping, so its values cannot be kept",
+            hint="correct it, or move it away to start as a new team",
+        ) from None
+
+
+def describe_value_changes(values_file: Path, old_values: JsonView, new_text: str) -> Iterator[str]:
+    """Name the keys that differ. Their values are left out, because an old one may be a secret."""
+    new_values = parse_settings_text(new_text)
+    if changed_keys := [*_iter_changed_keys(old_values.raw, new_values)]:
+        yield f"changed in {values_file}: {', '.join(changed_keys)}"
+    yield "every other old value is kept, without its comments"
+    if JsonView(new_values).get_value("platforms") and not old_values.get_value("approvals", "forges"):
+        yield "pull requests: off, as in the old values; to allow them, set approvals.forges"
+
+
+def _iter_changed_keys(
+    old_values: Mapping[str, JsonValue], new_values: Mapping[str, JsonValue]
+) -> Iterator[str]:
+    for key, old_value in old_values.items():
+        new_value = new_values.get(key)
+        if isinstance(old_value, dict) and isinstance(new_value, dict):
+            yield from (f"{key}.{child_key}" for child_key in _iter_changed_keys(old_value, new_value))
+        elif old_value != new_value:
+            yield str(key)
