@@ -45,7 +45,7 @@ def verify_change_effect(
     `timeout` counts from the last progress. The change fails if it makes no progress for that long, or for
     `_BUSY_TIMEOUT_FACTOR` times as long while its controller is working. A cluster that does not answer or
     denies the read is polled again until then. The action's pods must stay up for `stable_for`; that time
-    does not count towards `timeout`. `report_deadline` gets the time of giving up, whenever that time moves.
+    does not count towards `timeout`. `report_deadline` gets the end of the current `timeout`, whenever it moves.
     """
     undo_request = None
     with suppress(InterlockError):
@@ -84,10 +84,13 @@ def _poll_until_final_status(
         if progress is not None and (best_progress is None or progress > best_progress):
             last_progress_at, best_progress = last_progress_at if best_progress is None else now, progress
         effective_timeout = timeout * _BUSY_TIMEOUT_FACTOR if status.busy else timeout
-        deadline = max(last_progress_at, window.first_window_end or last_progress_at) + effective_timeout
-        if now >= deadline:
+        waiting_since = max(last_progress_at, window.first_window_end or last_progress_at)
+        if now >= waiting_since + effective_timeout:
             timeout_prefix = Untrusted(f"not after {effective_timeout.total_seconds():.0f} s: ")
             return EffectStatus("failed", timeout_prefix + status.evidence)
+        # A controller is busy in one poll and idle in the next. So the longer timeout is told in parts.
+        elapsed_timeouts = (now - waiting_since) // timeout if now > waiting_since else 0
+        deadline = waiting_since + timeout * (elapsed_timeouts + 1)
         if deadline != reported_deadline:
             report_deadline(deadline)
             reported_deadline = deadline

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import threading
 from datetime import timedelta
+from types import SimpleNamespace
 
 import pytest
 
+from interlock.approvals.actions.scale import Scale
+from interlock.approvals.framework.model import build_effect_status
+from interlock.approvals.framework.verification import verify_change_effect
 from interlock.approvals.policy.checks import RetryLater
 from interlock.core.messaging.outbox import Outbox
 from interlock.surfaces.slack.changes import build_change_message
@@ -110,3 +114,29 @@ def test_a_running_change_names_its_step_and_its_deadline(gate):
         "Running: step 2 of 2 (scale deployments.apps shop/web in prod) is made; "
         f"waits for its effect until {deadline:%H:%M} UTC."
     )
+
+
+def test_the_deadline_of_a_busy_rollout_only_moves_forward(gate):
+    started_at = gate.clock.now()
+    statuses = [build_effect_status("not yet", "", busy=is_busy) for is_busy in (True, False, True, True)]
+    statuses.append(build_effect_status("verified", ""))
+    deadlines = []
+
+    class SlowAction(Scale):
+        def check_effect(self, args, context, intent):
+            return statuses.pop(0)
+
+    def pass_two_minutes(seconds):
+        gate.clock.pass_by(minutes=2)
+        return False
+
+    verify_change_effect(
+        SlowAction(),
+        None,
+        gate.open_connection("prod").context,
+        SimpleNamespace(marks={}),
+        timeout=timedelta(minutes=5),
+        wait=pass_two_minutes,
+        report_deadline=deadlines.append,
+    )
+    assert deadlines == [started_at + timedelta(minutes=5), started_at + timedelta(minutes=10)]
