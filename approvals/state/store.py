@@ -128,6 +128,11 @@ class ChangeTransaction:
         self._write_audit_and_history(event, self.row.state, actor, note, audit_fields)
         self._notify_conversation(self.row.state, note)
 
+    def ensure_notifiers_are_told(self) -> None:
+        """Add an event for a change without a conversation, because what has just happened concerns others too."""
+        if not self.row.conversation:
+            self._insert_outbox_event(self.row.state, "")
+
     def update_note(self, note: str) -> None:
         """Replace the note that says what the change waits for, and tell the conversation if it is new."""
         if note != self.row.note:
@@ -196,6 +201,7 @@ class ChangeTransaction:
                 )
         except IntegrityError:
             raise PolicyDenied("this proposal was executed before", rule="single-use") from None
+        self.ensure_notifiers_are_told()
 
     def list_execution_times_since(self, since: datetime) -> list[datetime]:
         """Return the times after `since` at which other changes in this cluster were claimed, once for each step."""
@@ -239,14 +245,17 @@ class ChangeTransaction:
         if self.row.conversation:
             request = self.row.request  # Anyone who can insert rows can store any content.
             hides_details = not isinstance(request, dict) or request.get("hides_details")
-            event = ProposalEvent(change=self.row.id, state=state, text="" if hides_details else text)
-            self.connection.execute(
-                insert(outbox).values(
-                    conversation=self.row.conversation,
-                    at=format_stored_time(self._change_store.clock.now()),
-                    event=event.model_dump(mode="json"),
-                )
+            self._insert_outbox_event(state, "" if hides_details else text)
+
+    def _insert_outbox_event(self, state: State, text: str) -> None:
+        event = ProposalEvent(change=self.row.id, state=state, text=text)
+        self.connection.execute(
+            insert(outbox).values(
+                conversation=self.row.conversation,
+                at=format_stored_time(self._change_store.clock.now()),
+                event=event.model_dump(mode="json"),
             )
+        )
 
 
 class ChangeStore:

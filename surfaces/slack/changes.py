@@ -28,7 +28,7 @@ from interlock.agent.visibility.changes import can_all_see_change
 from interlock.approvals.client import ChangeClient
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import FollowUp, Stage
-from interlock.core.errors import BadInput
+from interlock.core.errors import BadInput, NotFound, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames, load_display_names
 from interlock.core.messaging.chat_threads import Thread
@@ -100,18 +100,20 @@ class SlackChangeNotifier:
     def notify(self, number: int, conversation: str, event: Event) -> None:
         """Post or update the message that shows the current state of a change.
 
-        Events that are not about a change, and conversations without a Slack thread, are ignored. The details
-        are hidden unless every reader of the channel may see them.
+        Events that are not about a change are ignored. A change without a Slack thread gets no message, but may
+        affect those of others. The details are hidden unless every reader of the channel may see them.
 
         Raises Unreachable if Slack cannot be reached; the notification is then retried.
         """
         if not isinstance(event, ProposalEvent):
             return
         thread = self._threads.find_conversation_thread(conversation)
-        if thread is None:
+        try:
+            change = self._client.get_redacted_change(event.change)
+        except (BadInput, NotFound, UnknownName):  # one invalid or deleted row must not hold up the others
             return
-        change = self._client.get_redacted_change(event.change)
-        self._show_change(thread, change)
+        if thread:
+            self._show_change(thread, change)
         if event.state == "CLAIMED":
             self._warn_capped_proposals(change.cluster)
 

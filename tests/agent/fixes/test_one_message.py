@@ -67,7 +67,7 @@ class FixThread:
     def measure_backlogs(self, change, backlogs):
         clock = FollowUpClock(self.shop.runtime)
         for self.shop.backlog in backlogs:
-            clock.passes(4, change.id)
+            clock.watch_change(4, change.id)
 
 
 @pytest.fixture
@@ -93,6 +93,7 @@ def test_a_fix_that_holds_has_one_message_with_its_chart_and_its_proposed_note(t
     thread.measure_backlogs(change, [800, 3, 2, 2, 2, 2])
     (message,) = thread.read_replies()
     assert message.startswith("Fixed: ")
+    assert message.count("The symptom is gone") == 1
     assert "when the fix was offered, it was 900" in message
     assert f"{change.id} in effect" in str(thread.slack.messages[-1])
     assert "Should I remember this fix?" in message and "[Evidence]" in message
@@ -125,7 +126,8 @@ def test_a_channel_that_may_not_see_a_change_hears_only_that_it_did_not_help(thr
     assert reply == f"The change {change.id} did not help. Its page says more."
 
 
-def test_an_open_card_gets_the_warning_when_another_change_uses_up_the_cap(thread):
+@pytest.mark.parametrize("has_thread", [True, False])
+def test_an_open_card_gets_the_warning_when_another_change_uses_up_the_cap(thread, has_thread):
     change, runtime = thread.request_fix(), thread.shop.runtime
     assert "cap calm" not in thread.read_replies()[0]
     other_change = runtime.approvals.change_client.request_change(
@@ -133,15 +135,15 @@ def test_an_open_card_gets_the_warning_when_another_change_uses_up_the_cap(threa
         "annotate",
         {"cluster": "toy", **STEP["args"], "annotations": {"note": "other"}},
         reason="another fix",
-        conversation=change.conversation,
+        conversation=change.conversation if has_thread else "",
     )
     change_store = ChangeStore(runtime.store, runtime.audit, SystemClock())
     with change_store.open_transaction(other_change.id) as transaction:
         transaction.apply_transition("approve", actor=BO)
         transaction.claim_execution(owner="executor", lease_until=change.expires_at, audit_fields={})
-    card, running_message = thread.read_replies()
+    card, *other_messages = thread.read_replies()
     assert "Even if approved, it must wait: cap calm" in card
-    assert running_message.startswith("Running now.")
+    assert [message.startswith("Running now.") for message in other_messages] == [True] * has_thread
 
 
 def test_a_symptom_that_comes_back_gets_a_reply(thread):
