@@ -117,7 +117,7 @@ class ProposalBuilder:
         )
         routine_reason = ""
         if _would_routine_lower_quorum(proposal, effective_policy):
-            routine_reason = describe_routine_change(preview, scope, connection.context)
+            routine_reason = describe_routine_change(args, preview, scope, connection.context)
             proposal = replace(proposal, routine=bool(routine_reason))
         requirements = get_proposal_approval_requirements(proposal, effective_policy)
         proposal = replace(proposal, expires_at=now + requirements.max_age)

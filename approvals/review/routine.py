@@ -5,20 +5,32 @@ Guarantee: several steps are routine only if each step of high risk is, and no t
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from dataclasses import replace
+
 from interlock.approvals.framework.context import ActionContext
-from interlock.approvals.framework.model import Preview
+from interlock.approvals.framework.model import ActionArgs, Preview, Target
 from interlock.approvals.policy.effective_policy import ActionScope
 from interlock.approvals.review.earlier_versions import iter_earlier_versions
-from interlock.approvals.sequences.arguments import SEQUENCE_ACTION
-from interlock.core.assessment.routine import has_excluding_finding, list_routine_reasons
+from interlock.approvals.sequences.arguments import SEQUENCE_ACTION, SequenceArgs, SequenceStep, parse_steps
+from interlock.approvals.sequences.pod_replacement import find_step_blocked_by_idle_pod
+from interlock.core.assessment.routine import GROWTH_REASON, has_excluding_finding, list_routine_reasons
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 
+_POD_DELETION = "delete-pod"
 _PLAIN_ACTIONS = frozenset({"patch-object", "restore-version", SEQUENCE_ACTION})
 """These do nothing beyond their difference. A task or a sync is high risk for what no difference shows."""
 
 
-def describe_routine_change(preview: Preview, scope: ActionScope, context: ActionContext) -> str:
+def describe_routine_change(
+    args: ActionArgs, preview: Preview, scope: ActionScope, context: ActionContext
+) -> str:
     """Say why the change is routine, or return ''. `scope` must include what the preview found."""
     high_risk_actions = {implied.action for implied in scope.implied_actions if implied.risk == "high"}
+    steps = parse_steps(args) if isinstance(args, SequenceArgs) else ()
+    deleted_pods = {step.target for step in steps if step.action.name == _POD_DELETION}
+    if deleted_pods:
+        high_risk_actions.discard(_POD_DELETION)
     if scope.risk != "high" or not _PLAIN_ACTIONS.issuperset({scope.action, *high_risk_actions}):
         return ""
     if has_excluding_finding(preview.assessment.findings):
@@ -26,10 +38,33 @@ def describe_routine_change(preview: Preview, scope: ActionScope, context: Actio
     parts = preview.high_risk_steps if scope.action == SEQUENCE_ACTION else (preview,)
     if len({part.target for part in parts}) < len(parts):
         return ""  # Two bounded steps can add up to more than the bound.
-    reasons_by_part = [_list_part_reasons(part, context) for part in parts]
+    reasons_by_part = [
+        _list_deletion_reasons(part.target, steps, preview, context)
+        if part.target in deleted_pods
+        else _list_part_reasons(part, context)
+        for part in parts
+    ]
     if not all(reasons_by_part):
         return ""
     return ", and ".join(dict.fromkeys(reason for reasons in reasons_by_part for reason in reasons))
+
+
+def _list_deletion_reasons(
+    pod_target: Target, steps: Sequence[SequenceStep], preview: Preview, context: ActionContext
+) -> list[str]:
+    """The deletion of a stuck pod is as routine as the return that waits for it."""
+    blocked_step = find_step_blocked_by_idle_pod(pod_target, steps, context)
+    if blocked_step is None:
+        return []
+    target = blocked_step.target
+    workload_ref = ObjectRef("StatefulSet", target.namespace, target.name)
+    versions = tuple(
+        pair for pair in preview.versions if build_ref(KubeObject(pair[0] or pair[1])) == workload_ref
+    )
+    reasons = _list_part_reasons(replace(preview, target=target, versions=versions), context)
+    if reasons in ([], [GROWTH_REASON]):
+        return []
+    return [*reasons, "each pod that it deletes is stuck and runs no container"]
 
 
 def _list_part_reasons(preview: Preview, context: ActionContext) -> list[str]:

@@ -13,7 +13,7 @@ from pydantic import JsonValue
 from interlock.approvals.framework.blast_radius import list_disruption_budgets
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.model import Target
-from interlock.approvals.framework.rollouts import get_first_replaced_ordinal
+from interlock.approvals.framework.rollouts import get_first_replaced_ordinal, has_on_delete_strategy
 from interlock.approvals.framework.steps import StepsAction
 from interlock.approvals.framework.stuck_pods import select_stuck_pods
 from interlock.approvals.framework.workloads import (
@@ -40,6 +40,7 @@ from interlock.core.formats.json_view import JsonView
 
 _STATEFUL_SETS = WORKLOAD_RESOURCES["StatefulSet"]
 _POD_REMOVALS = ("restart-statefulset-pod", "evict-pod", "delete-pod")
+_POD_BOUND_VOLUMES = frozenset({"emptyDir", "ephemeral", "csi"})
 
 
 def add_pod_replacements(
@@ -67,6 +68,34 @@ def add_pod_replacements(
 def list_replacement_steps(step: SequenceStep, steps: Sequence[SequenceStep]) -> list[SequenceStep]:
     """Return the steps right after a change of a StatefulSet that remove its pods."""
     return list(takewhile(lambda later: _is_removal_of_pod(later, step.target), steps[step.number :]))
+
+
+def find_step_blocked_by_idle_pod(
+    pod_target: Target, steps: Sequence[SequenceStep], context: ActionContext
+) -> SequenceStep | None:
+    """Return the step whose rollout waits for the removal of this pod, if that removal loses no data."""
+    for step in filter(_is_template_change, steps):
+        if pod_target not in [removal.target for removal in list_replacement_steps(step, steps)]:
+            continue
+        # A rolling update deletes the pod anyway, should it become Ready before its step runs.
+        if has_on_delete_strategy(step.action.fetch_target(step.args, context)):
+            continue
+        idle_names = [pod.name for pod in _find_stuck_pods(step, context) if not _may_hold_data(pod)]
+        if pod_target.name in idle_names:
+            return step
+    return None
+
+
+def _may_hold_data(pod: KubeObject) -> bool:
+    """Return whether a container runs, and so has memory and files, or a volume ends with the pod."""
+    statuses = [
+        *pod.get_children("status", "initContainerStatuses"),
+        *pod.get_children("status", "containerStatuses"),
+    ]
+    if any("running" in status.get_child("state").raw for status in statuses):
+        return True
+    volumes = pod.get_children("spec", "volumes")
+    return any(volume.raw.keys() & _POD_BOUND_VOLUMES for volume in volumes)
 
 
 def _list_completed_requests(

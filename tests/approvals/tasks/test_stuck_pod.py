@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 import pytest
 
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
+from interlock.core.clock import format_time
 from tests.approvals.tasks.gate import build_step
 from tests.approvals.tasks.interruptions import ProcessDied
 
@@ -129,3 +132,35 @@ def test_without_steps_the_card_says_that_the_pod_stays(gate):
     gate.settings = gate.settings.model_copy(update={"steps": False})
     assert complete_rollback(gate) == ["rollout-undo"]
     assert "db-0 is not Ready" in gate.request_action(ROLLBACK).card.render_text()
+
+
+@pytest.mark.parametrize(
+    ("difference", "quorum"),
+    [
+        ("none", 1),
+        ("existing team", 2),
+        ("old revision", 2),
+        ("ready pod", 2),
+        ("running container", 2),
+        ("emptyDir", 2),
+        ("ephemeral", 2),
+        ("no rollback", 2),
+    ],
+)
+def test_a_return_that_deletes_its_stuck_pod_needs_one_approver(gate, difference, quorum):
+    gate.changes(one_approver_for_routine=difference != "existing team")
+    StatefulSetController(gate.board, is_ready=difference == "ready pod")
+    replaced_at = gate.clock.now() - timedelta(days=8 if difference == "old revision" else 1)
+    revision = gate.board.objects["controllerrevisions.apps", "shop", "db-r2"]
+    revision["metadata"]["creationTimestamp"] = format_time(replaced_at)
+    pod = gate.board.objects[POD]
+    state = "running" if difference == "running container" else "waiting"
+    pod["status"]["containerStatuses"] = [{"name": "db", "state": {state: {}}}]
+    volume_type = difference if difference in ("emptyDir", "ephemeral") else "persistentVolumeClaim"
+    pod["spec"]["volumes"] = [{"name": "data", volume_type: {}}]
+    restart = build_step("rollout-restart", kind="StatefulSet", name="db")
+    first_step = restart if difference == "no rollback" else ROLLBACK
+    change = gate.request_steps(first_step, build_step("delete-pod", name="db-0"))
+    assert change.card.need["quorum"] == quorum
+    if quorum == 1:
+        assert gate.run_change(change).state == "SUCCEEDED"
