@@ -84,7 +84,8 @@ knowledge:
   # NAME: {url: "https://...", ref: main, secret: team, tokenKey: git-token}, and readers, include, exclude, kind of docs/connect/runbooks.md
   # Each clone has the history of its ref, up to historyMb (500; 0: only the newest commit).
   git: {}
-  refreshMinutes: 15            # also of the wikis in settings.knowledge.sources
+  checkSeconds: 30              # how often each ref is compared with its remote, and pulled if it has moved; 0: never
+  refreshMinutes: 15            # between pulls of a ref that has not moved, and of the wikis in settings.knowledge.sources
 
 # Where previews fetch charts and modules, for the chat and the approvals: the keys of docs/guides/upstream.md. The cache takes up to 800 MB of each volume.
 # prefixes: [charts.example.com, {url: ghcr.io/acme, user: interlock, secret: team, secretKey: upstream-token}]; `mirror` can have a secret too.

@@ -25,6 +25,7 @@ from urllib.parse import urlsplit
 
 from interlock.core.errors import BadInput, InterlockError, NotServed, Unreachable
 from interlock.core.process import run
+from interlock.index.git.fetch_time import FETCH_STAMP_NAME
 from interlock.index.git.repository import (
     MIRROR_DIR_NAME,
     SAFE_GIT_ENVIRONMENT,
@@ -310,6 +311,7 @@ def _fetch_into_mirror(
         # A fetch that was killed leaves this file, and Git then refuses every later one. We hold the lock.
         (source_dir / MIRROR_DIR_NAME / f"{_LOCAL_REF}.lock").unlink(missing_ok=True)
         _fetch_refspecs(source, protocol, source_dir, [f"+{source.ref or 'HEAD'}:{_LOCAL_REF}"])
+        (source_dir / MIRROR_DIR_NAME / FETCH_STAMP_NAME).touch()
     except (Unreachable, NotServed, BadInput) as error:
         if not cached_commit:
             raise

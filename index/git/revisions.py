@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from interlock.core.errors import BadInput, NotFound, NotServed
+from interlock.index.git.fetch_time import add_fetch_time
 from interlock.index.git.repository import BorrowedObjects, Repository
 
 _MAX_LISTING_BYTES = 64_000_000
@@ -58,7 +59,8 @@ def resolve_revision(repository: Repository, name: str) -> str:
     except BorrowedObjects:
         raise
     except NotServed:
-        raise NotFound(f"no commit {name} in the history of the configured branch") from None
+        message = f"no commit {name} in the history of the configured branch"
+        raise NotFound(add_fetch_time(message, repository)) from None
     return sha
 
 

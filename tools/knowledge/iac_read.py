@@ -163,17 +163,19 @@ def _open_earlier_files(library: KnowledgeBase, path: str, revision: str) -> lis
     from interlock.index.git.revisions import resolve_revision
     from interlock.tools.knowledge.git_locations import locate_in_git
 
+    reason = ""
     for location in locate_in_git(library.list_named_sources(), path):
         try:
             sha = resolve_revision(location.repository, revision)
-        except NotFound:
+        except NotFound as error:
+            reason = f": {error.message}"
             continue
         versions = RedactedVersions(location.repository, library.means.clean)
         lines = versions.read_lines(location.path, f"{sha}:{location.path}")
         if lines is not None and location.is_visible(location.path):
             return [_OpenFile(location.named, location.to_source_path(location.path), lines, sha)]
     raise NotFound(
-        f"{path} cannot be read at {revision}", hint="for a file that COMMIT deleted, use @COMMIT^"
+        f"{path} cannot be read at {revision}{reason}", hint="for a file that COMMIT deleted, use @COMMIT^"
     )
 
 

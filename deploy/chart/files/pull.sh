@@ -1,7 +1,8 @@
-# Keeps a clone of one ref in the current folder: pull.sh URL REF SECONDS HISTORY_MB
+# Keeps a clone of one ref in the current folder: pull.sh URL REF SECONDS HISTORY_MB CHECK_SECONDS
+# It pulls every SECONDS, and as soon as a check finds that the ref has moved. A CHECK_SECONDS of 0 turns the checks off.
 # This container is the sandbox of git: it has the repository's token and that folder, and nothing else of the pod.
 # A symbolic link that could leave the folder is left out, so that a page cannot point at a file of the chat's container.
-url=$1 ref=$2 seconds=$3 history_mb=$4
+url=$1 ref=$2 seconds=$3 history_mb=$4 check_seconds=${5:-0}
 export GIT_DIR="$PWD/.git" GIT_WORK_TREE="$PWD" GIT_TERMINAL_PROMPT=0 GIT_ALLOW_PROTOCOL=https
 trap 'exit 0' TERM
 
@@ -18,9 +19,12 @@ prepare_clone() {
   git config remote.origin.url "$url"
 }
 
+list_remote_ref() {
+  timeout 600 git ls-remote --symref origin "$ref"
+}
+
 # Prints the full name of the ref, or nothing for a commit. Git itself would prefer a tag that is named like the branch.
 find_full_ref() {
-  listing=$(timeout 600 git ls-remote --symref origin "$ref") || return 1
   case $ref in
     HEAD) echo "$listing" | sed -n 's/^ref: \(.*\)\tHEAD$/\1/p' ;;
     refs/*) echo "$ref" ;;
@@ -30,7 +34,8 @@ find_full_ref() {
 
 # The refs get the names that they have in any clone, which `network.refs` of a workspace lists.
 choose_refs() {
-  full_ref=$(find_full_ref) || return 1
+  listing=$(list_remote_ref) || return 1
+  full_ref=$(find_full_ref)
   case $full_ref in
     refs/heads/*) branch=${full_ref#refs/heads/} local_ref=refs/remotes/origin/${full_ref#refs/heads/} ;;
     refs/tags/*) branch=pulled local_ref=$full_ref ;;
@@ -109,17 +114,38 @@ check_out_commit() {
   echo "$ref is at $commit"
 }
 
+# The tools name this time when the clone lacks a commit.
+record_fetch_time() {
+  touch .git/interlock-fetched
+}
+
+# Returns when a pull is due, the ref has moved, or the check fails.
+wait_for_next_pull() {
+  if [ "$check_seconds" = 0 ]; then
+    sleep "$seconds" & wait
+    return
+  fi
+  due_at=$(($(date +%s) + seconds))
+  while true; do
+    sleep "$check_seconds" & wait
+    [ "$(date +%s)" -lt "$due_at" ] || return 0
+    newest_listing=$(list_remote_ref) || return 0
+    [ "$newest_listing" = "$listing" ] || return 0
+    record_fetch_time
+  done
+}
+
 prepare_clone
 has_history=false history_attempts=3 checked_out=
 while true; do
   if choose_refs && fetch_newest_commit && check_out_commit; then
+    record_fetch_time
     if ! $has_history && [ "$history_mb" -gt 0 ] && [ $history_attempts -gt 0 ]; then fetch_history; fi
     git reflog expire --expire=now --all
     if $has_history; then git -c gc.pruneExpire=1.hour.ago gc --quiet --auto; else git gc --quiet --prune=now; fi
-    pause=$seconds
+    wait_for_next_pull
   else
     echo "cannot pull $ref of $url: the pages stay as they were" >&2
-    pause=60
+    sleep 60 & wait
   fi
-  sleep "$pause" & wait
 done

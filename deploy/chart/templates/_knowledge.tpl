@@ -24,6 +24,7 @@
 {{- define "interlock.knowledgeContainers" -}}
 {{- $root := first . }}{{ $values := $root.Values }}
 {{- $seconds := mul $values.knowledge.refreshMinutes 60 | toString }}
+{{- $checkSeconds := dig "checkSeconds" 30 $values.knowledge | int | toString }}
 {{- range $name, $source := include "interlock.clones" . | fromYaml }}
 - name: git-{{ $name }}
   {{- include "interlock.container" $root | nindent 2 }}
@@ -31,7 +32,7 @@
     - sh
     - -c
     - | {{- $root.Files.Get "files/pull.sh" | nindent 6 }}
-  args: {{ list "pull.sh" $source.url ($source.ref | default "HEAD") $seconds (include "interlock.historyMb" $source) | toJson }}
+  args: {{ list "pull.sh" $source.url ($source.ref | default "HEAD") $seconds (include "interlock.historyMb" $source) $checkSeconds | toJson }}
   workingDir: /pages
   {{- if $values.ca }}
   env: [{name: GIT_SSL_CAINFO, value: /etc/interlock/ca/ca.crt}, {name: GIT_SSL_CAPATH, value: /etc/ssl/certs}]

@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from interlock.core.errors import BadInput, Unreachable
+from interlock.core.errors import BadInput, NotFound, Unreachable
 from interlock.index.git import Remote, history, opened, repository_of
+from interlock.index.git.revisions import resolve_revision
 from tests.fakes.repositories import Repo
 
 pytestmark = pytest.mark.sandbox
@@ -19,6 +20,14 @@ def test_a_source_is_laid_out_at_its_commit(repo: Repo, tmp_path: Path) -> None:
     assert found.commit == sha
     assert (found.path / "runbooks" / "page.yaml").read_text() == "a: 1\n"
     assert found.notes == ()
+
+
+def test_a_commit_that_the_copy_lacks_is_reported_with_the_fetch_time(repo: Repo, tmp_path: Path) -> None:
+    repo.commit("One", a_yaml="1\n")
+    checkout = opened(Remote(repo.path.as_uri()), tmp_path / "cache")
+    newer_sha = repo.commit("Two", a_yaml="2\n")
+    with pytest.raises(NotFound, match="the copy may be behind: it was fetched at 2"):
+        resolve_revision(repository_of(checkout.path), newer_sha)
 
 
 def test_a_new_commit_is_seen_and_the_old_files_stay_for_who_reads_them(repo: Repo, tmp_path: Path) -> None:

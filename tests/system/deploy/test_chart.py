@@ -113,6 +113,7 @@ def test_git_runs_with_nothing_of_the_pod_but_its_token_and_its_folder() -> None
     }
     assert not {mount["name"] for mount in git["volumeMounts"]} & {"tmp", "state", "secrets", "account"}
     assert pod["automountServiceAccountToken"] is False
+    assert git["args"][-1] == "30"
 
 
 def test_changes_can_be_limited_to_namespaces() -> None:

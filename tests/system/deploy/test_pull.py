@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from interlock.index.git.fetch_time import FETCH_STAMP_NAME
 from tests.fakes.certificates import Authority
 from tests.fakes.git_server import GitServer
 from tests.fakes.http_service import served
@@ -48,7 +49,7 @@ class Origin:
     def pull(self, ref: str, history_mb: int = 500) -> Iterator[Path]:
         clone = self.home / "pages"
         clone.mkdir(exist_ok=True)
-        command = ["sh", str(CHART / "files/pull.sh"), self.url, ref, "0.2", str(history_mb)]
+        command = ["sh", str(CHART / "files/pull.sh"), self.url, ref, "900", str(history_mb), "0.2"]
         variables = {
             "PATH": os.environ["PATH"],
             "HOME": str(self.home),
@@ -88,6 +89,17 @@ def test_the_clone_has_the_history_its_tags_and_the_usual_names(origin: Origin, 
         assert run_git(clone, "rev-parse", "v1") == first_commit
         assert run_git(clone, "config", "remote.origin.url") == origin.url
         assert not (clone / ".git/shallow").exists()
+
+
+def test_a_check_that_finds_no_change_records_its_time_and_fetches_nothing(origin: Origin) -> None:
+    origin.commit_file("a")
+    with origin.pull("main", history_mb=0) as clone:
+        stamp = clone / ".git" / FETCH_STAMP_NAME
+        wait_for(stamp.exists)
+        fetch_time = (clone / ".git/FETCH_HEAD").stat().st_mtime_ns
+        stamp.unlink()
+        wait_for(stamp.exists)
+        assert (clone / ".git/FETCH_HEAD").stat().st_mtime_ns == fetch_time
 
 
 def test_a_tag_that_is_named_like_the_branch_is_not_taken_for_it(origin: Origin) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import random
 import re
 
@@ -134,6 +135,14 @@ def test_a_revert_keeps_later_changes_and_refuses_conflicts(open_drafts, reposit
         draft_change(revert="HEAD")
     with pytest.raises(NotFound):
         draft_change(revert="#41")
+
+
+def test_a_revert_that_the_copy_lacks_says_when_the_copy_was_fetched(open_drafts, repository):
+    draft_change = open_drafts({"app.yaml": SETTINGS})
+    run_git(repository, "fetch", "-q", ".")
+    os.utime(repository / ".git/FETCH_HEAD", (0, 60))
+    with pytest.raises(NotFound, match="may be behind: it was fetched at 1970-01-01T00:01:00Z"):
+        draft_change(revert="#3")
 
 
 def test_a_draft_applies_only_to_the_bytes_that_it_was_made_for():

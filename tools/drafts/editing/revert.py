@@ -8,6 +8,7 @@ from posixpath import join
 from interlock.core.drafts.model import EXECUTABLE_MODE, MAX_REVERT_FILES, PLAIN_MODE, RevertedRange
 from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.index.git import Repository
+from interlock.index.git.fetch_time import add_fetch_time
 from interlock.index.git.revisions import (
     FileChange,
     compare_commits,
@@ -95,8 +96,8 @@ def find_merge_commit(git: Repository, number: str) -> str:
         if re.search(_MERGE_MESSAGE.format(number), revision.message, re.MULTILINE):
             return revision.sha
     raise NotFound(
-        f"no commit says that it merged pull request {number}",
-        hint="if it was rebased, find its commits and revert FIRST^..LAST",
+        add_fetch_time(f"no commit says that it merged pull request {number}", git),
+        hint="if it was merged after the last fetch, try again in a minute; if it was rebased, find its commits and revert FIRST^..LAST",
     )
 
 
