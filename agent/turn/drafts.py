@@ -57,9 +57,15 @@ class TurnDrafts(DraftConversation):
         )
 
     def check_new_text(
-        self, text: str, repository: str, source: KnowledgeSource, files: Mapping[str, bytes]
+        self,
+        text: str,
+        repository: str,
+        source: KnowledgeSource,
+        files: Mapping[str, bytes],
+        *,
+        commit_message: str,
     ) -> set[str]:
-        known_texts = [self._people_text, *files]
+        known_texts = [self._people_text, commit_message, *files]
         origins: set[str] = set()
         earlier_draft = self._earlier_answer.draft if self._earlier_answer else None
         if earlier_draft and earlier_draft.repository == repository:

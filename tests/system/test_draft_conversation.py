@@ -179,3 +179,18 @@ def test_a_model_that_obeys_a_planted_order_copies_nothing(chat):
     assert chat.prompt.count("draft-audience") == len(calls)
     assert not (answer.draft or answer.offers or answer.requests)
     assert chat.ask_question("set it to northwind in staging", read_call, calls[1]).offers
+
+
+def test_a_revert_may_quote_the_message_of_its_own_commit_and_nothing_else(chat, tmp_path):
+    commit_files(tmp_path / "infra", {"staging/web.yaml": CONFIG_MAP + "  a: b\n"}, "Welcome Northwind (#3)")
+
+    def draft_revert(title, revert):
+        read_call = ("iac_read", {"paths": ["board/deal.md"]})
+        draft_call = ("iac_draft", {"title": title, "revert": revert, "repository": "infra"})
+        return chat.ask_question("undo the last change in staging", read_call, draft_call)
+
+    assert draft_revert('Revert "Welcome Northwind (#3)"', "#3").offers
+    assert not draft_revert("Revert Northwind for 48200000", "#3").draft
+    assert "repeats '48200000' from" in chat.prompt
+    draft_revert('Revert "Welcome Northwind (#4)"', "#4")
+    assert "no commit says that it merged pull request 4" in chat.prompt

@@ -55,9 +55,18 @@ class DraftConversation(ABC):
 
     @abstractmethod
     def check_new_text(
-        self, text: str, repository: str, source: KnowledgeSource, files: Mapping[str, bytes]
+        self,
+        text: str,
+        repository: str,
+        source: KnowledgeSource,
+        files: Mapping[str, bytes],
+        *,
+        commit_message: str,
     ) -> set[str]:
-        """Return the origins that the text copies from. Raises PolicyDenied if a reader may not see one."""
+        """Return the origins that the text copies from. Raises PolicyDenied if a reader may not see one.
+
+        What `files` or `commit_message` hold is not copied: both must come from the repository itself.
+        """
 
     @abstractmethod
     def keep_draft(self, draft: Draft, report: DraftReport, origins: set[str]) -> None:

@@ -18,7 +18,7 @@ from interlock.tools.drafts.editing.files import ChangedFile
 from interlock.tools.drafts.editing.patch import format_file_patch
 from interlock.tools.drafts.editing.replacements import build_edit_hunks
 from interlock.tools.drafts.editing.repository import DraftRepository, open_draft_repository
-from interlock.tools.drafts.editing.revert import add_revert
+from interlock.tools.drafts.editing.revert import add_revert, read_reverted_message
 from interlock.tools.drafts.editing.typed_addresses import TypedAddresses
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.report import DraftConversation, DraftReport
@@ -42,7 +42,11 @@ def draft_change(args: IacDraftArgs, context: Context) -> TypedResult[DraftRepor
     origins: set[str] = set()
     if conversation:
         origins = conversation.check_new_text(
-            args.new_text, repository.name, repository.named.source, repository.texts
+            args.new_text,
+            repository.name,
+            repository.named.source,
+            repository.texts,
+            commit_message=read_reverted_message(repository, args.revert),
         )
         environments = conversation.select_named_environments(environments)
     addresses = TypedAddresses(get_hidden_values(context), "" if conversation else args.new_text)

@@ -20,7 +20,7 @@ from interlock.index.git.revisions import (
 from interlock.tools.drafts.editing.builder import DraftBuilder
 from interlock.tools.drafts.editing.files import redact_file
 from interlock.tools.drafts.editing.lines import list_line_changes, split_lines, transfer_change
-from interlock.tools.drafts.editing.repository import MAX_FILE_BYTES
+from interlock.tools.drafts.editing.repository import MAX_FILE_BYTES, DraftRepository
 from interlock.tools.drafts.editing.view import FileView, decode_utf8
 
 _MAX_CANDIDATES = 200
@@ -66,6 +66,18 @@ def add_revert(builder: DraftBuilder, name: str) -> RevertedRange | None:
         if new_blob
     )
     return RevertedRange(base=base, head=head) if is_exact else None
+
+
+def read_reverted_message(repository: DraftRepository, name: str) -> str:
+    """Return the redacted message of the last commit to revert, or '' if it changes a file that is not shared."""
+    if repository.git is None or not name:
+        return ""
+    _, head = _resolve_range(repository.git, name.strip())
+    (revision,) = read_revisions(repository.git, [head], ())
+    paths = [path for change in revision.changes for path in (change.old_path, change.path) if path]
+    if not paths or any(map(repository.is_hidden, paths)):
+        return ""
+    return repository.redact(revision.message)
 
 
 def _revert_mode(builder: DraftBuilder, path: str, change: FileChange) -> None:
