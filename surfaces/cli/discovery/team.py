@@ -21,7 +21,7 @@ from interlock.core.policy.active_policy import ENTRA_ISSUER_HOSTS
 from interlock.surfaces.cli.discovery.helm_rollback import build_rollback_tasks, validate_rollback_namespaces
 from interlock.surfaces.cli.discovery.repositories import DiscoveredForge
 from interlock.surfaces.cli.discovery.sections import build_store_sections, render_failed_stores, render_yaml
-from interlock.surfaces.cli.discovery.starting_policy import choose_starting_policy
+from interlock.surfaces.cli.discovery.starting_policy import StartingPolicy, choose_starting_policy
 from interlock.surfaces.cli.first_settings import InitChoices
 
 _TEAM = "team"
@@ -122,13 +122,8 @@ def render_team_values(
 ) -> str:
     """Render the chart's values for the first cluster. Old values stay, unless an option or the cluster gives another."""
     policy = choose_starting_policy(old_values, choices.sources.cluster_version)
-    approvals: dict[str, JsonValue] = {
-        "host": f"{_APPROVALS_CLIENT.subdomain}.{team.domain}",
-        "clientId": _APPROVALS_CLIENT.name,
-        **policy.approvals,
-    }
-    if team.helm_rollback_namespaces:
-        approvals["tasks"] = build_rollback_tasks(team.helm_rollback_namespaces)
+    # An existing team gets no write access to a repository that it did not ask for.
+    writable_forges = choices.sources.forges if old_values is None else ()
     postgres: dict[str, JsonValue] = {"url": team.postgres, "secret": _TEAM}
     if team.postgres_admin:
         postgres["admin"] = {"user": team.postgres_admin}
@@ -146,7 +141,7 @@ def render_team_values(
             "operate": [*team.approvers],
         },
         "changes": policy.switches,
-        "approvals": approvals,
+        "approvals": _build_approvals_values(team, policy, writable_forges),
     }
     if team.ca_file:
         values["ca"] = "company-ca"
@@ -156,10 +151,6 @@ def render_team_values(
         values["model"] = _build_model_values(choices.model, team.model_url)
     if forges := choices.sources.forges:
         values["platforms"] = _build_forge_entries(forges, "read")
-    if (
-        forges and old_values is None
-    ):  # An existing team gets no write to a repository that it did not ask for.
-        approvals["forges"] = _build_forge_entries([forge for forge in forges if forge.is_encrypted], "write")
     if team.knowledge_urls:
         values["knowledge"] = {"git": build_knowledge_entries(team, forges)}
     values |= _build_code_values(choices.upstream_prefixes, planner)
@@ -179,6 +170,21 @@ def render_team_values(
         values = merge_mappings(old_values.raw, values)
     header = "# Written by `interlock init --team`. deploy/chart/values.yaml lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
+
+
+def _build_approvals_values(
+    team: TeamOptions, policy: StartingPolicy, forges: Sequence[DiscoveredForge]
+) -> dict[str, JsonValue]:
+    approvals: dict[str, JsonValue] = {
+        "host": f"{_APPROVALS_CLIENT.subdomain}.{team.domain}",
+        "clientId": _APPROVALS_CLIENT.name,
+        **policy.approvals,
+    }
+    if team.helm_rollback_namespaces:
+        approvals["tasks"] = build_rollback_tasks(team.helm_rollback_namespaces)
+    if forges:
+        approvals["forges"] = _build_forge_entries([forge for forge in forges if forge.is_encrypted], "write")
+    return approvals
 
 
 def _build_code_values(
