@@ -63,7 +63,10 @@ class ChangeReader:
         if not any(decision.night_alert for decision in change.decisions):
             return None
         with self._change_store.store.read() as connection:
-            return find_night_approval(connection, change.id)
+            approval = find_night_approval(connection, change.id)
+        if approval is None:
+            return None
+        return replace(approval, is_overdue=approval.is_overdue_at(self._change_store.clock.now()))
 
     def _load_change_follow_up(self, change: Change) -> FollowUp | None:
         """Return the follow-up of an executed change, or None if it is not executed or has no milestone yet.

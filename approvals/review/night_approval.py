@@ -7,6 +7,7 @@ record is written, whose lock lets one transaction through at a time. A refusal 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 
 from interlock.approvals.policy.checks import (
@@ -27,12 +28,13 @@ from interlock.approvals.state.night_approvals import (
     NightReview,
     find_night_approval,
     insert_night_approval,
+    list_night_approvals,
     store_night_review,
 )
 from interlock.approvals.state.proposal import Proposal, parse_and_verify_proposal
-from interlock.approvals.state.store import ChangeTransaction
+from interlock.approvals.state.store import ChangeStore, ChangeTransaction
 from interlock.core.clock import format_stored_time
-from interlock.core.errors import BadInput, InterlockError, PolicyDenied
+from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied
 from interlock.core.policy.night_rule import FiringAlert
 from interlock.core.redaction import Redactor
 from interlock.core.text.invisible_chars import escape_invisible_chars
@@ -40,6 +42,8 @@ from interlock.core.text.invisible_chars import escape_invisible_chars
 NIGHT_APPROVAL_NOTE = "approved alone under the night rule"
 _NIGHT_OFFER = "or the requester alone, under the night rule, while the alert fires"
 _MAX_ALERT_NAME_LENGTH = 100
+_OVERDUE_EVENT = "overdue"
+_OVERDUE_NOTE = "the review is overdue, so the night rule is suspended for the requester"
 
 
 def add_night_offer(
@@ -132,3 +136,20 @@ def record_night_review(
         note=f"{review.verdict}: {review.reason}",
         audit_fields={"verdict": review.verdict, "channel": reviewer.channel, "acr": reviewer.acr},
     )
+
+
+def record_overdue_reviews(change_store: ChangeStore, actor: str) -> None:
+    """Record once for each overdue review that it suspends the rule, so that the notifiers tell the team."""
+    now = change_store.clock.now()
+    with change_store.store.read() as connection:
+        approvals = list_night_approvals(connection, since=now)
+    for approval in approvals:
+        if not approval.is_overdue_at(now):
+            continue
+        # The first look spares each pass a write lock. The second holds the lock against another replica.
+        if any(entry.event == _OVERDUE_EVENT for entry in change_store.read_history(approval.change)):
+            continue
+        with suppress(NotFound), change_store.open_transaction(approval.change) as transaction:
+            if not transaction.has_event(_OVERDUE_EVENT):
+                transaction.record_event(_OVERDUE_EVENT, actor=actor, note=_OVERDUE_NOTE, audit_fields={})
+                transaction.ensure_notifiers_are_told()

@@ -44,6 +44,7 @@ from interlock.approvals.review.night_approval import (
     add_night_offer,
     record_night_approval,
     record_night_review,
+    record_overdue_reviews,
 )
 from interlock.approvals.review.proposal_builder import ProposalBuilder
 from interlock.approvals.state.card_restriction import RESTRICTION_FIELD
@@ -287,6 +288,10 @@ class ApprovalWorkflow:
         with self._change_store.open_transaction(id) as transaction:
             record_night_review(transaction, reviewer, review, effective_policy)
         return select_change_view(effective_policy.policy, principal, self._reader.get_redacted_change(id))
+
+    def report_overdue_reviews(self) -> None:
+        """Tell the team of each review that has become overdue."""
+        record_overdue_reviews(self._change_store, SYSTEM_ACTOR)
 
     def halt_all_changes(self, principal: Principal, reason: str) -> int:
         """Stop all execution and revoke every open change. Return the number of revoked changes.

@@ -41,10 +41,20 @@ class NightApproval:
     at: datetime
     review_due_at: datetime
     review: NightReview | None = None
+    is_overdue: bool = False
+    """Whether the review was overdue when the change was read."""
+
+    def is_overdue_at(self, now: datetime) -> bool:
+        return self.review is None and self.review_due_at <= now
 
     def format_status(self) -> str:
         """Say in one line that the rule was used, and where its review stands."""
-        if self.review is None:
+        if self.is_overdue:
+            review_text = (
+                f"Its review was due at {self.review_due_at:%Y-%m-%d %H:%M} UTC. "
+                "The rule is suspended for the requester until another person reviews it."
+            )
+        elif self.review is None:
             review_text = f"Another person must review it by {self.review_due_at:%Y-%m-%d %H:%M} UTC."
         elif self.review.verdict == "agree":
             review_text = "The reviewer agreed."

@@ -128,6 +128,13 @@ class ChangeTransaction:
         self._write_audit_and_history(event, self.row.state, actor, note, audit_fields)
         self._notify_conversation(self.row.state, note)
 
+    def has_event(self, event: str) -> bool:
+        """Return whether the change's history has this event."""
+        query = select(change_event.c.id).where(
+            change_event.c.change == self.row.id, change_event.c.event == event
+        )
+        return self.connection.execute(query).first() is not None
+
     def ensure_notifiers_are_told(self) -> None:
         """Add an event for a change without a conversation, because what has just happened concerns others too."""
         if not self.row.conversation:

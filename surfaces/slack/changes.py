@@ -20,6 +20,7 @@ from pydantic import JsonValue
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.follow_up.report import LESSON, build_turn_key, list_follow_up_turns
+from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
 from interlock.agent.team.notes.model import Note
@@ -114,8 +115,28 @@ class SlackChangeNotifier:
             return
         if thread:
             self._show_change(thread, change)
+        self._announce_overdue_review(thread, change)
         if event.state == "CLAIMED":
             self._warn_capped_proposals(change.cluster)
+
+    def _announce_overdue_review(self, thread: Thread | None, change: Change) -> None:
+        """Tell the change's thread and the channel of the alerts. The text names no action and no target."""
+        approval = change.night_approval
+        if approval is None or not approval.is_overdue:
+            return
+        names = load_display_names(self._runtime.store, self._runtime.people)
+        text = f"{change.id} by {names.format_name_with_id(approval.principal)}\n{approval.format_status()}"
+        buttons = build_change_page_buttons(change, self._client.build_approval_page_url(change))
+        content = build_text_message(text, buttons)
+        destinations = {"thread": thread} if thread else {}
+        if alerts_channel := self._runtime.settings.get_section(AlertsSettings).channel:
+            destinations["alerts"] = Thread(alerts_channel)
+        for name, destination in destinations.items():
+            key = f"overdue:{change.id}:{name}"
+            with suppress(BadInput):  # Interlock is not in this channel
+                self._poster.post_content_once(
+                    destination, content, key=key, claim_duration=MAX_CALL_DURATION
+                )
 
     def _warn_capped_proposals(self, cluster: str) -> None:
         """Update the changes that await approval, because one more execution may have used up a cap."""

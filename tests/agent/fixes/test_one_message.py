@@ -9,7 +9,10 @@ import pytest
 from evals.scripted import ScriptedModel
 from interlock.agent.offers.requests import request_offered_change
 from interlock.approvals.notify import deliver_pending_events
+from interlock.approvals.review.night_approval import record_overdue_reviews
+from interlock.approvals.state.decisions import Decision, SignedDecision
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress
+from interlock.approvals.state.night_approvals import NightApproval, insert_night_approval
 from interlock.approvals.state.store import ChangeStore
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
@@ -144,6 +147,21 @@ def test_an_open_card_gets_the_warning_when_another_change_uses_up_the_cap(threa
     card, *other_messages = thread.read_replies()
     assert "Even if approved, it must wait: cap calm" in card
     assert [message.startswith("Running now.") for message in other_messages] == [True] * has_thread
+
+
+def test_an_overdue_review_gets_one_reply(thread):
+    change, runtime = thread.request_fix(), thread.shop.runtime
+    past = change.requested_at
+    decision = Decision(
+        change.id, change.digest, ANA, "approve", "", past, "web", past, "", night_alert="Down"
+    )
+    change_store = ChangeStore(runtime.store, runtime.audit, SystemClock())
+    with change_store.open_transaction(change.id) as transaction:
+        transaction.store_decision(decision, SignedDecision(decision.to_canonical_json(), ""))
+        insert_night_approval(transaction.connection, NightApproval(change.id, ANA, ANA, past, past))
+    record_overdue_reviews(change_store, "system")
+    _, reply = thread.read_replies()
+    assert "The rule is suspended for the requester" in reply
 
 
 def test_a_symptom_that_comes_back_gets_a_reply(thread):

@@ -23,6 +23,7 @@ from interlock.approvals.state.decisions import Decision, SignedDecision, Signer
 from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput, Forbidden, InterlockError, PolicyDenied, Unreachable
+from interlock.core.messaging.outbox import Outbox
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store import Store, open_store, tables
 from tests.approvals.gate.alone import store_kind  # noqa: F401 - a fixture
@@ -412,6 +413,20 @@ def test_the_mark_of_the_night_rule_cannot_be_added_to_a_stored_decision(night: 
     with night.store.write() as connection:
         connection.execute(update(tables.decision).values(body=json.dumps(forged_body).encode()))
     assert night.executor.execute_change(change.id) == "REVOKED"
+
+
+def test_an_overdue_review_is_reported_once(night: NightWorld) -> None:
+    change = night.approve_alone()
+    night.executor.execute_change(change.id)
+    event_counts = []
+    for hours in (23, 1, 1):
+        night.clock.pass_by(hours=hours)
+        night.workflow.report_overdue_reviews()
+        event_counts.append(len(Outbox(night.store).list_unread_events("slack")))
+    assert event_counts[0] + 1 == event_counts[1] == event_counts[2]
+    assert len(night.audit.of_kind("change.overdue", after=0)) == 1
+    overdue_change = night.change_client.get(night.who("cho"), change.id)
+    assert "The rule is suspended" in overdue_change.night_approval.format_status()
 
 
 def test_a_late_review_by_another_approver_ends_the_suspension(night: NightWorld) -> None:

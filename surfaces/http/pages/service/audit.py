@@ -33,6 +33,7 @@ _LABEL_BY_KIND = {
     "change.deny": "denied a change",
     "change.revoke": "revoked a change",
     "change.expire": "marked a change as expired",
+    "change.overdue": "recorded that a review is overdue",
     "change.stale": "marked a change as out of date",
     "change.claim": "started to execute a change",
     "change.succeed": "recorded that a change succeeded",
