@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
 from interlock.agent.follow_up.other_changes import (
+    CLOCK_TOLERANCE,
     Execution,
     OtherChangeSearch,
     find_change_before_fix,
@@ -16,7 +17,6 @@ from interlock.agent.follow_up.other_changes import (
 )
 from interlock.agent.follow_up.outcome import NO_DOUBT, Doubt
 from interlock.agent.follow_up.presence import describe_missing_presence, get_last_seen_time
-from interlock.agent.follow_up.recovery import had_ended_before_change
 from interlock.agent.follow_up.stopped_workloads import find_stop_doubt
 from interlock.core.errors import PolicyDenied
 from interlock.core.text.wording import format_time_of_day
@@ -40,6 +40,11 @@ class CreditCheck:
     thread: ThreadChanges
     progress: Progress
     symptom: SymptomToEnd
+
+    @property
+    def _namespace(self) -> str:
+        measured = self.symptom.measured
+        return (measured.probe.namespace if measured else "") or self.thread.change.namespace
 
     def find_doubt(self, grace_period: timedelta, now: datetime) -> Doubt:
         """Say why the fix may not be what ended the symptom."""
@@ -65,18 +70,15 @@ class CreditCheck:
     def _find_earlier_end(
         self, own_execution: Execution | None, executions: list[Execution], now: datetime
     ) -> Doubt:
-        if self.symptom.measured:
-            had_ended = had_ended_before_change(self.progress, self.symptom.measured)
-            return Doubt("it had ended before the change") if had_ended else NO_DOUBT
         change = self.thread.change
         began_at = own_execution.began_at if own_execution else self.progress.changed_at or now
         if reason := describe_missing_presence(change, self.progress, self.symptom, began_at):
             return Doubt(reason)
         seen_at = get_last_seen_time(self.progress, self.symptom)
-        if not (change.namespace and own_execution and seen_at):
+        if not (self._namespace and own_execution and seen_at):
             return NO_DOUBT
         search = find_change_before_fix(
-            self.tool_runner, change.namespace, executions, seen_at=seen_at, began_at=began_at
+            self.tool_runner, self._namespace, executions, seen_at=seen_at, began_at=began_at
         )
         return _build_doubt(search, now)
 
@@ -84,19 +86,18 @@ class CreditCheck:
         self, fix_changes: list[Change], executions: list[Execution], grace_period: timedelta, now: datetime
     ) -> Doubt:
         progress = self.progress
-        measured = self.symptom.measured
-        namespace = (measured.probe.namespace if measured else "") or self.thread.change.namespace
-        if not namespace or not (progress.last_present_at or progress.together_with):
+        if not self._namespace:
             return NO_DOUBT
         follow_ups = [fix_change.follow_up for fix_change in fix_changes if fix_change.follow_up]
-        first_change_time = min(
-            follow_up.changed_at or follow_up.judged_since or now for follow_up in follow_ups
-        )
+        change_times = [follow_up.changed_at or follow_up.judged_since or now for follow_up in follow_ups]
+        # Somebody else can end the symptom while the change is still running.
+        change_times += [execution.began_at - CLOCK_TOLERANCE for execution in executions]
+        first_change_time = min(change_times)
         # A change that the symptom outlasted by the grace period did not end it.
         start = max(first_change_time, (progress.judged_since or now) - grace_period)
         end = progress.clean_since or now
         return _build_doubt(
-            find_other_change(self.tool_runner, namespace, executions, start=start, end=end), now
+            find_other_change(self.tool_runner, self._namespace, executions, start=start, end=end), now
         )
 
 

@@ -21,6 +21,7 @@ from interlock.agent.follow_up.outcome import (
     SymptomTimeouts,
     evaluate_change_outcome,
     record_check_after_verdict,
+    restart_watch_after_gap,
 )
 from interlock.agent.follow_up.presence import (
     check_before_change,
@@ -33,6 +34,7 @@ from interlock.agent.follow_up.recovery import (
     observe_samples,
 )
 from interlock.agent.follow_up.report import REPORTED_STAGES, RecoveryReport, store_recovery_report
+from interlock.agent.follow_up.side_effects import check_touched_workloads
 from interlock.agent.follow_up.symptom import (
     SymptomObservation,
     check_symptom,
@@ -40,11 +42,17 @@ from interlock.agent.follow_up.symptom import (
     diagnose_current_symptom,
     is_same_fault,
 )
-from interlock.agent.follow_up.thread_fix import ThreadChanges, join_later_changes, list_step_targets
+from interlock.agent.follow_up.thread_fix import (
+    ThreadChanges,
+    is_known_as_made,
+    join_later_changes,
+    list_step_targets,
+)
 from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.identity import Principal, PrincipalKind
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.policy.active_policy import build_scim_directory
@@ -159,7 +167,12 @@ class ChangeFollower:
         tool_runner = self._build_requester_tool_runner(change)
         settings = self._runtime.settings.get_section(ApprovalsSettings)
         targets = filter(None, list_step_targets(change))
-        release_workloads = list_rolled_back_workloads(tool_runner, change, settings)
+        try:
+            release_workloads = list_rolled_back_workloads(tool_runner, change, settings)
+        except StoreFailed:
+            raise
+        except InterlockError:
+            release_workloads = []
         began_at = self._clock.now()
         symptom = diagnose_current_symptom(tool_runner, *targets, *release_workloads)
         if symptom is None or not symptom.is_checkable:
@@ -183,12 +196,10 @@ class ChangeFollower:
         if symptom.is_checkable and (change.is_open or awaits_merge):
             progress = self._check_before_change(change, progress, symptom, now)
         if change.is_open or change.state in ("CLAIMED", "OUTCOME_UNKNOWN"):
-            return StepResult(
-                progress, _MAX_POLL_INTERVAL if change.state == "OUTCOME_UNKNOWN" else _DECISION_POLL_INTERVAL
-            )
+            return StepResult(progress, _compute_execution_pause(change, now))
         if _has_follow_up_ended(progress, now):
             return StepResult(progress, None)
-        if change.state == "FAILED" and change.outcome and change.outcome.changed and symptom.is_checkable:
+        if change.state == "FAILED" and is_known_as_made(change) and symptom.is_checkable:
             return self._judge_fix(change, progress, symptom, now)
         if change.state != "SUCCEEDED":
             return StepResult(progress, None)
@@ -224,6 +235,8 @@ class ChangeFollower:
         evidence: list[Evidence] = []
         cluster = symptom.measured.cluster if symptom.measured else change.cluster
         tool_runner = self._runtime.calls(requester, change.conversation, evidence.append, cluster=cluster)
+        last_read_at = progress.samples[-1].at if progress.samples else progress.sampled_at
+        progress = restart_watch_after_gap(progress, last_read_at, self._timeouts, now)
         if symptom.measured:
             progress = add_sample(progress, symptom.measured, tool_runner, now)
             observation = observe_samples(progress, symptom.measured, now)
@@ -246,7 +259,7 @@ class ChangeFollower:
             )
         return StepResult(
             progress,
-            _compute_check_pause(progress, thread, now),
+            _compute_check_pause(progress, thread, self._timeouts, now),
             needs_second_look=has_news and progress.stage == "not_helped",
         )
 
@@ -268,8 +281,17 @@ class ChangeFollower:
     ) -> Progress:
         fix_objects = [*_list_symptom_objects(symptom), *thread.list_fix_targets(progress)]
         firing_alert = describe_firing_alert(self._incidents, thread.change, fix_objects)
+        other_problem = ""
+        if firing_alert:
+            other_problem = f"{firing_alert} {'fires again' if progress.gone_at else 'still fires'}"
+        if observation.state == "gone":
+            side_effect = self._check_side_effects(thread, progress)
+            if side_effect.state == "there":
+                other_problem = side_effect.description
+            elif side_effect.state == "unread":
+                observation = side_effect
         if progress.has_bad_verdict:
-            return record_check_after_verdict(progress, observation, firing_alert, now)
+            return record_check_after_verdict(progress, observation, other_problem, now)
         doubt = NO_DOUBT
         if observation.state == "gone" and (progress.clean_since or progress.gone_at):
             requester = self.resolve_requester_principal(thread.change)
@@ -280,13 +302,19 @@ class ChangeFollower:
         return evaluate_change_outcome(
             progress,
             observation,
-            firing_alert,
+            other_problem,
             _describe_recovery(thread.change, symptom, observation),
             replace(self._timeouts, grace_period=self._timeouts.grace_period + window),
             now,
             doubt=doubt,
             awaited_change_id=open_change.id if open_change else "",
         )
+
+    def _check_side_effects(self, thread: ThreadChanges, progress: Progress) -> SymptomObservation:
+        tool_runner = self._build_requester_tool_runner(thread.change)
+        fix_changes = [thread.change, *thread.list_partners(progress)]
+        settings = self._runtime.settings.get_section(ApprovalsSettings)
+        return check_touched_workloads(tool_runner, fix_changes, settings)
 
     def _has_later_reporter(self, change: Change, symptom: SymptomToEnd, partners: Sequence[Change]) -> bool:
         """Return whether a later change of the fix follows the same symptom, and so reports for both."""
@@ -332,6 +360,8 @@ class ChangeFollower:
 
 
 def _record_execution_result(change: Change, progress: Progress, now: datetime) -> Progress:
+    if change.state == "FAILED" and change.action == "steps":
+        return progress.copy_with_milestone("not_helped", now, "It did not help: one of its steps failed.")
     if change.state == "FAILED":
         text = "It did not help: the change was made, and its effect did not come or did not last."
         return progress.copy_with_milestone("not_helped", now, text)
@@ -362,12 +392,23 @@ def _has_follow_up_ended(progress: Progress, now: datetime) -> bool:
     return now - progress.milestones[-1].at > _WATCH_AFTER_BAD_VERDICT
 
 
-def _compute_check_pause(progress: Progress, thread: ThreadChanges, now: datetime) -> timedelta | None:
+def _compute_execution_pause(change: Change, now: datetime) -> timedelta:
+    if change.state == "OUTCOME_UNKNOWN":
+        return compute_check_interval(change, now)
+    return _DECISION_POLL_INTERVAL
+
+
+def _compute_check_pause(
+    progress: Progress, thread: ThreadChanges, timeouts: SymptomTimeouts, now: datetime
+) -> timedelta | None:
     if _has_follow_up_ended(progress, now):
         return None
     if thread.find_open_change():
         return _SYMPTOM_POLL_INTERVAL
-    return _compute_poll_interval(progress, now, _SYMPTOM_POLL_INTERVAL)
+    pause = _compute_poll_interval(progress, now, _SYMPTOM_POLL_INTERVAL)
+    if progress.stage == "gone":
+        return min(pause, timeouts.max_check_gap / 3)  # one failed read must not make a gap
+    return pause
 
 
 def _compute_poll_interval(progress: Progress, now: datetime, min_interval: timedelta) -> timedelta:

@@ -9,7 +9,6 @@ from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.changes import Change
 from interlock.approvals.tasks.settings import HELM_ROLLBACK
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.kubernetes.query import QueryData
 from interlock.tools.platforms.helm import RELEASE, get_helm_release_ref
@@ -21,7 +20,7 @@ _MAX_WORKLOADS = 50
 def list_rolled_back_workloads(
     tool_runner: ToolRunner, change: Change, settings: ApprovalsSettings
 ) -> list[ObjectRef]:
-    """Return the workloads of each release that the change rolls back, as far as the requester can read them."""
+    """Return the workloads of each release that the change rolls back, or raise the error of a failed read."""
     workloads: list[ObjectRef] = []
     for action, raw_args in list_request_steps(change.action, change.args):
         args = JsonView(raw_args)
@@ -29,12 +28,7 @@ def list_rolled_back_workloads(
         if action != "run-task" or task is None or task.uses != HELM_ROLLBACK:
             continue
         release = ObjectRef(RELEASE, task.namespace, args.get_text("parameters", "release"))
-        try:
-            workloads += _list_release_workloads(tool_runner, release)
-        except StoreFailed:
-            raise
-        except InterlockError:
-            continue
+        workloads += _list_release_workloads(tool_runner, release)
     return workloads
 
 

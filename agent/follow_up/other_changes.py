@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change as ApprovedChange
     from interlock.core.identity import Principal
 
-_CLOCK_TOLERANCE = timedelta(seconds=2)
+CLOCK_TOLERANCE = timedelta(seconds=2)
 """Kubernetes gives times to the second, from its own clock."""
 _MAX_MERGE_DETECTION_DELAY = timedelta(minutes=3)
 _MAX_RELOAD_DELAY = timedelta(minutes=1)
@@ -56,7 +56,7 @@ class Execution:
 
     def explains_change(self, change: Change, changes: Sequence[Change]) -> bool:
         """Return whether a change that the cluster shows is this execution, or a controller's reaction to it."""
-        if change.at is None or change.at < self.began_at - _CLOCK_TOLERANCE:
+        if change.at is None or change.at < self.began_at - CLOCK_TOLERANCE:
             return False
         if change.subject in self.users and _is_reload(change):
             return change.at <= self.ended_at + _MAX_RELOAD_DELAY
@@ -64,7 +64,7 @@ class Execution:
             return change.at <= self.ended_at or had_rollback_begun(change, changes, self.ended_at)
         if change.subject not in self.targets or change.actor not in ("", FIELD_MANAGER):
             return False
-        is_during_execution = change.at <= self.ended_at + _CLOCK_TOLERANCE
+        is_during_execution = change.at <= self.ended_at + CLOCK_TOLERANCE
         return is_during_execution or had_rollback_begun(change, changes, self.ended_at)
 
 
@@ -130,7 +130,7 @@ def find_change_before_fix(
     began_at: datetime,
 ) -> OtherChangeSearch:
     """Look for a change between the last sight of a symptom and the beginning of its fix."""
-    end = began_at - _CLOCK_TOLERANCE
+    end = began_at - CLOCK_TOLERANCE
     if seen_at >= end:
         return OtherChangeSearch(None, "whole")
     return find_other_change(tool_runner, namespace, executions, start=seen_at, end=end)

@@ -17,6 +17,9 @@ from interlock.core.text.wording import (
     format_time_of_day,
 )
 
+_MIN_CHECK_GAP = timedelta(seconds=45)
+_MAX_CHECK_GAP = timedelta(minutes=4)
+
 
 @dataclass(frozen=True)
 class SymptomTimeouts:
@@ -24,6 +27,11 @@ class SymptomTimeouts:
 
     grace_period: timedelta
     watch_period: timedelta
+
+    @property
+    def max_check_gap(self) -> timedelta:
+        """The longest time without a successful check that still counts as watched."""
+        return min(max(self.watch_period / 3, _MIN_CHECK_GAP), _MAX_CHECK_GAP)
 
 
 @dataclass(frozen=True)
@@ -45,7 +53,7 @@ NO_DOUBT = Doubt()
 def evaluate_change_outcome(
     progress: Progress,
     observation: SymptomObservation,
-    firing_alert: str,
+    other_problem: str,
     recovery_text: str,
     timeouts: SymptomTimeouts,
     now: datetime,
@@ -56,18 +64,18 @@ def evaluate_change_outcome(
     """Return the progress of a change after one more check of its symptom.
 
     `progress` must have reached `applied` or `synced`. `observation` is the result of the diagnosis at the
-    time `now`. `firing_alert` names an alert about the fix that still fires, or is empty. `recovery_text`
-    describes the state in which the symptom is gone. `timeouts` limits how long to wait.
+    time `now`. `other_problem` is a clause about a firing alert or a workload that the fix broke, or is empty.
+    `recovery_text` describes the state in which the symptom is gone. `timeouts` limits how long to wait.
     `doubt` says why the end of the symptom may not be due to this change.
     `awaited_change_id` is a change of the same conversation that waits for its approval. It may complete the
     fix, so no bad verdict comes before it.
     """
     deadline = (progress.judged_since or now) + timeouts.grace_period
     gone_at = progress.gone_at
-    progress = _record_observation(progress, observation, firing_alert, now)
-    if observation.state == "gone" and not firing_alert:
+    progress = _record_observation(progress, observation, other_problem, now)
+    if observation.state == "gone" and not other_problem:
         if gone_at:
-            deadline = gone_at + timeouts.watch_period
+            deadline = _get_watch_start(progress, gone_at) + timeouts.watch_period
         if doubt.is_temporary and now < deadline:
             return progress.copy_with_waiting_text(
                 f"The symptom is gone, but {doubt.reason}. I try until {format_time_of_day(deadline, now)}."
@@ -88,7 +96,7 @@ def evaluate_change_outcome(
         "there": f"the {observation.method} {'again' if gone_at else 'still'} finds {observation.description}",
         "unread": observation.description,
         "better": observation.description,
-        "gone": f"the {observation.method} finds no problem, but {firing_alert} {'fires again' if gone_at else 'still fires'}",
+        "gone": f"the {observation.method} finds no problem, but {other_problem}",
     }[observation.state]
     if now < deadline and not gone_at:
         return progress.copy_with_waiting_text(
@@ -105,12 +113,21 @@ def evaluate_change_outcome(
     return progress.copy_with_milestone("unknown", now, f"I cannot tell whether it helped: {status_text}.")
 
 
+def restart_watch_after_gap(
+    progress: Progress, last_read_at: datetime | None, timeouts: SymptomTimeouts, now: datetime
+) -> Progress:
+    """Begin the watch again if the symptom was last read too long ago, because it may have been back."""
+    if progress.stage != "gone" or (last_read_at and now - last_read_at <= timeouts.max_check_gap):
+        return progress
+    return progress.model_copy(update={"clean_since": now})
+
+
 def record_check_after_verdict(
-    progress: Progress, observation: SymptomObservation, firing_alert: str, now: datetime
+    progress: Progress, observation: SymptomObservation, other_problem: str, now: datetime
 ) -> Progress:
     """Return the progress of a change with a bad verdict after one more check. The verdict stays."""
-    progress = _record_observation(progress, observation, firing_alert, now)
-    if observation.state != "gone" or firing_alert:
+    progress = _record_observation(progress, observation, other_problem, now)
+    if observation.state != "gone" or other_problem:
         return progress
     if progress.clean_since is None:
         return progress.model_copy(update={"clean_since": now})
@@ -119,18 +136,18 @@ def record_check_after_verdict(
 
 
 def _record_observation(
-    progress: Progress, observation: SymptomObservation, firing_alert: str, now: datetime
+    progress: Progress, observation: SymptomObservation, other_problem: str, now: datetime
 ) -> Progress:
     updates: dict[str, object] = {
         "last_state": observation.state,
         "is_last_check_clean": observation.state == "gone",
     }
-    if observation.state != "gone" or firing_alert:
+    # One failed read does not interrupt the watch; a gap does.
+    is_missed_check = observation.state == "unread" and progress.stage == "gone"
+    if (observation.state != "gone" and not is_missed_check) or other_problem:
         updates["clean_since"] = None
-    if observation.state in ("there", "better") or firing_alert:
+    if observation.state in ("there", "better") or other_problem:
         updates["is_symptom_gone"] = False
-    if observation.state == "there":
-        updates["last_present_at"] = now
     return progress.model_copy(update=updates)
 
 
@@ -160,11 +177,17 @@ def _record_healthy_check(
             text += f" {caveat}"
         progress = progress.copy_with_milestone("gone", now, text)
         gone_at = now
-    progress = progress.model_copy(update={"is_symptom_gone": True})
-    if now < gone_at + watch_period:
-        return progress.copy_with_waiting_text(
-            f"I watch until {format_time_of_day(gone_at + watch_period, now)} that it stays so."
-        )
-    return progress.copy_with_milestone(
-        "held", now, f"It has stayed gone for {format_duration(now - gone_at)}."
-    )
+    clean_since = progress.clean_since or now
+    progress = progress.model_copy(update={"is_symptom_gone": True, "clean_since": clean_since})
+    watch_start = _get_watch_start(progress, gone_at)
+    if now >= watch_start + watch_period:
+        text = f"It has stayed gone for {format_duration(now - watch_start)}."
+        return progress.copy_with_milestone("held", now, text)
+    text = f"I watch until {format_time_of_day(watch_start + watch_period, now)} that it stays so."
+    if watch_start > gone_at:
+        text = f"The watch was interrupted, so it began again. {text}"
+    return progress.copy_with_waiting_text(text)
+
+
+def _get_watch_start(progress: Progress, gone_at: datetime) -> datetime:
+    return max(gone_at, progress.clean_since or gone_at)

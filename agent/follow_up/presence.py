@@ -1,4 +1,4 @@
-"""Keeps the evidence that a diagnosed symptom was still there when its change ran.
+"""Keeps the evidence that a symptom was still there when its change ran.
 
 Without that evidence, the change gets no credit for the end of the symptom.
 """
@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
+from interlock.agent.follow_up.recovery import had_ended_before_change
 from interlock.agent.follow_up.symptom import SymptomObservation, check_symptom
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
@@ -49,7 +50,9 @@ def check_before_change(
 def record_presence_after_change(
     progress: Progress, symptom: SymptomToEnd, observation: SymptomObservation, now: datetime
 ) -> Progress:
-    """Count a check after the change as evidence if it finds the original symptom."""
+    """Note the time of a successful check after the change, and whether it finds the original symptom."""
+    if observation.state != "unread":
+        progress = progress.model_copy(update={"sampled_at": now})
     is_original = observation.state == "there" and observation.kind == symptom.kind
     if is_original and observation.kind not in _ROLLOUT_SYMPTOMS:
         return _record_presence(progress, now)
@@ -57,14 +60,20 @@ def record_presence_after_change(
 
 
 def get_last_seen_time(progress: Progress, symptom: SymptomToEnd) -> datetime | None:
-    return progress.seen_at or symptom.seen_at
+    """Return the time of the last diagnosis or sample that showed the symptom."""
+    if symptom.measured is None:
+        return progress.seen_at or symptom.seen_at
+    probe = symptom.measured.probe
+    unhealthy_times = [sample.at for sample in progress.samples if probe.compute_excess(sample.value)]
+    return max(unhealthy_times, default=symptom.measured.baseline.at)
 
 
 def describe_missing_presence(
     change: Change, progress: Progress, symptom: SymptomToEnd, began_at: datetime
 ) -> str:
     """Say why the symptom may have been over when the change began at `began_at`, or return ''."""
-    if progress.absent_since and progress.absent_since < began_at:
+    was_absent = progress.absent_since is not None and progress.absent_since < began_at
+    if was_absent or (symptom.measured and had_ended_before_change(progress, symptom.measured)):
         return "it had ended before the change"
     seen_at = get_last_seen_time(progress, symptom)
     max_age = compute_check_interval(change, began_at) + _MAX_CHECK_DELAY

@@ -74,9 +74,11 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
     value_now = capitalize_sentence(describe_value(probe, report.progress.samples[-1].value))
     value_before = format_probe_value(probe, report.symptom.baseline.value)
     comparison = f"{value_now}; when the fix was offered, it was {value_before}."
-    brief = f"{report.progress.milestones[-1].text} {comparison}"
+    full_text = f"{report.progress.milestones[-1].text} {comparison}"
+    # Good news is shown inside the change's message, which has the verdict already.
+    brief = comparison if report.progress.is_symptom_gone else full_text
     answer = parse_stored_answer(
-        {"mode": BUILT_IN_MODEL, "brief": brief, "answer": f"{brief} [{_EVIDENCE_ID}]"}
+        {"mode": BUILT_IN_MODEL, "brief": brief, "answer": f"{full_text} [{_EVIDENCE_ID}]"}
     )
     details = {
         "claims": [ClaimOut(text=comparison, evidence=[_EVIDENCE_ID], verified=True)],

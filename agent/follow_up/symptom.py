@@ -63,7 +63,7 @@ class SymptomObservation:
 
 
 @dataclass(frozen=True)
-class _SubjectDiagnosis:
+class SubjectDiagnosis:
     """The ongoing problems of one object, and whether all that could show another one was read."""
 
     problems: Sequence[Problem] = ()
@@ -103,7 +103,7 @@ def diagnose_current_symptom(tool_runner: ToolRunner, *targets: ObjectRef) -> Sy
         user for target in targets for user in list_affected_objects(tool_runner, target)
     )
     diagnoses = {
-        subject: _diagnose_subject(tool_runner, subject) for subject in list(subjects)[:_MAX_SUBJECTS]
+        subject: diagnose_subject(tool_runner, subject) for subject in list(subjects)[:_MAX_SUBJECTS]
     }
     kind_by_subject = {
         str(subject): diagnosis.problems[0].symptom.value
@@ -141,7 +141,7 @@ def check_symptom(
     inconclusive = None
     sample_texts = []
     for subject in filter(None, map(parse_object_ref, symptom.subjects)):
-        diagnosis = _diagnose_subject(tool_runner, subject)
+        diagnosis = diagnose_subject(tool_runner, subject)
         name = mask_name_outside_namespace(subject, namespace)
         observation = classify_symptom_state(diagnosis.problems, name, changed_at, tool_runner.clock.now())
         if observation.state == "there":
@@ -217,14 +217,15 @@ def mask_name_outside_namespace(subject: ObjectRef, namespace: str) -> str:
     return subject.name if subject.namespace in ("", namespace) else "a workload of another namespace"
 
 
-def _diagnose_subject(tool_runner: ToolRunner, subject: ObjectRef) -> _SubjectDiagnosis:
+def diagnose_subject(tool_runner: ToolRunner, subject: ObjectRef) -> SubjectDiagnosis:
+    """Return the ongoing problems of an object. A diagnosis that fails is incomplete."""
     target_args = {"kind": subject.kind.lower(), "namespace": subject.namespace, "name": subject.name}
     try:
         evidence = tool_runner.call_tool("diagnose", target_args)
     except StoreFailed:
         raise
     except InterlockError:
-        return _SubjectDiagnosis()
+        return SubjectDiagnosis()
     report = evidence.parse_data(DiagnosisReport)
     problems = [
         problem
@@ -240,4 +241,4 @@ def _diagnose_subject(tool_runner: ToolRunner, subject: ObjectRef) -> _SubjectDi
     missing_read = news.gap if isinstance(news, Unproven) else None
     has_verdict = bool(problems) or report.verdict.state not in ("", "unknown")
     is_complete = has_verdict and missing_read is None
-    return _SubjectDiagnosis(problems, is_complete, replicas, missing_read, report.harm, report.stopped_work)
+    return SubjectDiagnosis(problems, is_complete, replicas, missing_read, report.harm, report.stopped_work)

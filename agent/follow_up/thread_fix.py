@@ -75,6 +75,12 @@ def list_step_targets(change: Change) -> list[ObjectRef | None]:
     return [resolve_change_target(replace(change, action=action, args=args)) for action, args in steps]
 
 
+def is_known_as_made(change: Change) -> bool:
+    """Return whether the change was written. Of a failed task, only the creation of its Job is known."""
+    is_failed_task = change.state == "FAILED" and change.action == "run-task"
+    return bool(change.outcome and change.outcome.changed) and not is_failed_task
+
+
 def _join_change(progress: Progress, change: Change, later_change: Change, now: datetime) -> Progress:
     if _overwrites_change(later_change, change):
         return _record_replacement(progress, later_change, "changed the same field again", now)
@@ -97,7 +103,7 @@ def _record_replacement(progress: Progress, later_change: Change, reason: str, n
 
 
 def _is_in_effect(change: Change) -> bool:
-    if change.outcome is None or not change.outcome.changed:
+    if change.outcome is None or not is_known_as_made(change):
         return False
     if change.outcome.pull_request:
         return change.follow_up is not None and change.follow_up.changed_at is not None

@@ -36,6 +36,12 @@ class FollowUpClock:
             pass
         return client.get_redacted_change(id)
 
+    def watch_change(self, minutes: int, id: str) -> Change:
+        """Let time pass in steps that leave no gap in the watch."""
+        for elapsed_minutes in range(0, minutes, 3):
+            change = self.passes(min(3, minutes - elapsed_minutes), id)
+        return change
+
     def request_approval(self, change: Change) -> None:
         self.calls.append("ask")
 

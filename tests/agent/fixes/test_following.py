@@ -40,7 +40,9 @@ LEDGER = {"cluster": "replay", "kind": "Deployment", "namespace": "checkout", "n
 
 @pytest.fixture
 def runtime(tmp_path: Path, cache: Path) -> Iterator[Runtime]:
-    with opened(tmp_path, cache, settings_in(tmp_path)) as product:
+    settings = settings_in(tmp_path)
+    settings["approvals"]["watch_seconds"] = 30
+    with opened(tmp_path, cache, settings) as product:
         yield product
 
 
@@ -114,7 +116,7 @@ def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
     time.passes(0.1, change.id)
     assert list_stages(time.passes(1, change.id)) == ["applied", "gone"]
     assert incidents.incidents.get(incident).fix is None
-    assert list_stages(time.passes(10, change.id)) == ["applied", "gone", "held"]
+    assert list_stages(time.passes(0.6, change.id)) == ["applied", "gone", "held"]
     assert incidents.incidents.get(incident).fix["text"] == f"scale ledger-api to 3 ({change.id})"
     (lesson,) = list_follow_up_turns(runtime, change.id)
     assert NoteReader(runtime, Principal(ANA)).list_notes("", 5) == []
@@ -134,9 +136,9 @@ def test_a_note_is_proposed_once_for_each_fault(runtime: Runtime) -> None:
         change = scaled(runtime, replicas, conversation=f"cv_{replicas}")
         start_change_follow_up(runtime.store, change.id, symptom)
         record_execution(runtime, change.id)
-        for minutes in (0.1, 1, 10):
-            followed_change = time.passes(minutes, change.id)
-        assert list_stages(followed_change)[-1] == "held"
+        time.passes(0.1, change.id)
+        time.passes(1, change.id)
+        assert list_stages(time.passes(0.6, change.id))[-1] == "held"
         turn_counts.append(len(list_follow_up_turns(runtime, change.id)))
     assert turn_counts == [1, 0, 1]
 

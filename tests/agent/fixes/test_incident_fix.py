@@ -42,7 +42,9 @@ SENDER = '@id("sender") permit(principal == Interlock::Service::"svc:alertmanage
 
 @pytest.fixture
 def runtime(tmp_path: Path, cache: Path) -> Iterator[Runtime]:
-    with opened(tmp_path, cache, settings_in(tmp_path, READER + SENDER)) as product:
+    settings = settings_in(tmp_path, READER + SENDER)
+    settings["approvals"]["watch_seconds"] = 30
+    with opened(tmp_path, cache, settings) as product:
         yield product
 
 
@@ -59,7 +61,7 @@ def hold_change(runtime: Runtime, change_id: str) -> None:
     symptom = build_seen_symptom()
     start_change_follow_up(runtime.store, change_id, symptom)
     clock = FollowUpClock(runtime)
-    for minutes in (0.1, 1, 10):
+    for minutes in (0.1, 1, 0.6):
         change = clock.passes(minutes, change_id)
     assert change.follow_up.stage == "held"
 
@@ -103,7 +105,7 @@ def test_a_change_is_called_the_fix_only_after_its_symptom_is_gone(runtime: Runt
     clock.passes(0.1, change_id)
     incident = triage_alerts(runtime, alert(labels=LABELS, **OVER))
     assert "changed before it ended: scale checkout-api" in describe_past_incident(incident)
-    for minutes in (1, 1, 5, 5):
+    for minutes in (1, 1, 0.6):
         clock.passes(minutes, change_id)
     assert "fixed by: scale checkout-api" in describe_past_incident(reload_incident(runtime, incident))
 

@@ -22,7 +22,7 @@ LOOKS = {
     "x": (SymptomObservation("there", "crashes in web"), ""),
     ".": (SymptomObservation("gone"), ""),
     "?": (SymptomObservation("unread", "web could not be diagnosed"), ""),
-    "!": (SymptomObservation("gone"), "the alert WebDown"),
+    "!": (SymptomObservation("gone"), "the alert WebDown still fires"),
 }
 """A problem, none, a look that failed, and no problem while the alert fires."""
 

@@ -92,7 +92,7 @@ class Thread:
             reason="fix",
             conversation=conversation,
         )
-        baseline = SymptomSample(at=choose_start_time(), value=BROKEN)
+        baseline = SymptomSample(at=self.clock.now, value=BROKEN)
         measured = MeasuredSymptom(
             probe=SymptomProbe(**SYMPTOM | {"query": self.query}),
             cluster="toy",
@@ -185,7 +185,7 @@ def test_an_edit_and_its_restart_get_one_verdict_and_one_report(open_thread: Ope
     assert f"together with {edit_id}" in get_last_text(thread.read(restart_id))
     assert list_follow_up_turns(thread.runtime, edit_id) == []
     assert len(list_follow_up_turns(thread.runtime, restart_id)) == 1
-    thread.wait(HEALTHY, 11)
+    thread.wait(HEALTHY, 3, 3, 3, 2)
     assert {thread.read(change_id).follow_up.stage for change_id in (edit_id, restart_id)} == {"held"}
     message = build_change_message(thread.read(edit_id), "")
     assert message["text"].startswith(f"Fixed, together with {restart_id}: edit ConfigMap settings")
@@ -428,5 +428,5 @@ def test_a_fix_that_is_approved_minutes_after_its_request_holds(tmp_path: Path, 
         thread.clock.now += timedelta(seconds=30)
         thread.move(change_id, "propose", "approve", "claim", "succeed")
         cluster_urls.pop()
-        thread.wait(None, 0.5, 1, 11)
+        thread.wait(None, 0.5, 1, 3, 3, 3, 2)
         assert list_stages(thread.read(change_id)) == ["applied", "gone", "held"]
