@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 CLOCK_TOLERANCE = timedelta(seconds=2)
 """Kubernetes gives times to the second, from its own clock."""
 _MAX_MERGE_DETECTION_DELAY = timedelta(minutes=3)
+_ASSUMED_EXECUTION_TIME = timedelta(seconds=30)
 _MAX_RELOAD_DELAY = timedelta(minutes=1)
 _RELOADER_VARIABLE_PREFIX = "STAKATER_"
 
@@ -87,6 +88,11 @@ def load_execution(
     if began_at is None:
         return None
     ended_at = time_by_event.get("succeed") or time_by_event.get("fail") or began_at
+    changed_at = change.follow_up.changed_at if change.follow_up else None
+    if changed_at and began_at > changed_at:
+        # The executor's clock is ahead of the follow-up's, as it is when the demo plays a recording.
+        began_at = changed_at - _ASSUMED_EXECUTION_TIME
+        ended_at = changed_at
     return Execution(began_at, ended_at, targets=None if None in step_targets else targets, users=users)
 
 
