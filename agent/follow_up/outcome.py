@@ -166,7 +166,7 @@ def _record_healthy_check(
     gone_at = progress.gone_at
     if gone_at is None and progress.clean_since is None:
         first_check_progress = progress.copy_with_waiting_text(
-            "The first check finds no problem; I confirm it within a minute."
+            "The first check finds no problem; I check again within two minutes."
         )
         return first_check_progress.model_copy(update={"clean_since": now})
     if gone_at is None:

@@ -75,7 +75,7 @@ def gather_initial_context(turn: ActiveTurn, emit: Callable[[Event], None]) -> s
 
 def list_first_subjects(turn: ActiveTurn, *, has_earlier_draft: bool) -> list[Subject]:
     """Return the subjects whose tools the model gets with the question and its initial context."""
-    texts = [turn.question_text]
+    texts: list[str] = [turn.question_text]
     if turn.alert:
         texts += [str(turn.alert["summary"]), str(turn.alert["description"])]
     if turn.previous_turns:

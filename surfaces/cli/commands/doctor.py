@@ -62,8 +62,8 @@ def doctor(
 
 def _run_demo_investigation(runtime_options: RuntimeOptions, earlier_findings: list[Health]) -> list[Health]:
     """Investigate the demo, if the first model has passed its probe and so the policy allows it."""
-    from interlock.agent.doctor.investigation import CHECK_NAME, investigate_demo
     from interlock.agent.health import Health
+    from interlock.surfaces.cli.demo_investigation import CHECK_NAME, investigate_demo
 
     try:
         with runtime_options.open_runtime() as runtime:
@@ -82,7 +82,7 @@ def _run_demo_investigation(runtime_options: RuntimeOptions, earlier_findings: l
 def _open_temporary_demo(runtime: Runtime) -> Iterator[Runtime]:
     from tempfile import TemporaryDirectory
 
-    from interlock.agent.doctor.investigation import build_trial_agent_section
+    from interlock.surfaces.cli.demo_investigation import build_trial_agent_section
     from interlock.surfaces.demo.runtime import open_demo_runtime
 
     flags = {"agent": build_trial_agent_section(runtime.limits)}
