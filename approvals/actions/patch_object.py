@@ -97,7 +97,9 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
         changed_fields = _list_changed_workload_fields(args, observed)
         after = KubeObject(apply_edit(args, observed.object.raw))
         replicas = get_desired_replicas(after)
-        if "template" in changed_fields and replicas:
+        is_resumed = "paused" in changed_fields and not after.get_bool("spec", "paused")
+        # A new strategy, such as a lower partition, replaces the pods that the old one held back.
+        if replicas and (is_resumed or changed_fields & {"template", "updateStrategy"}):
             return compute_rollout_blast_radius(context, replace(observed, object=after))
         if "replicas" in changed_fields:
             return compute_scaling_blast_radius(context, observed.object, replicas)

@@ -8,10 +8,13 @@ from pydantic import JsonValue
 from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext, ObservedState
-from interlock.approvals.framework.model import EffectStatus, ObjectArgs, WriteIntent
+from interlock.approvals.framework.model import BlastRadius, EffectStatus, ObjectArgs, WriteIntent
 from interlock.approvals.framework.rollouts import check_rollout_after_write, get_rollout_timeout_timestamp
 from interlock.approvals.framework.switch import SwitchAction
-from interlock.approvals.framework.workloads import list_pods_controlled_by_workload
+from interlock.approvals.framework.workloads import (
+    compute_rollout_blast_radius,
+    list_pods_controlled_by_workload,
+)
 from interlock.core.clusters.objects import KubeObject
 
 
@@ -41,6 +44,13 @@ class RolloutResume(SwitchAction):
     risks = ("medium",)
     kind, field, target_value, omits_false = "deployments.apps", "paused", False, True
     args = RolloutArgs
+
+    @override
+    def compute_blast_radius(
+        self, args: ObjectArgs, observed: ObservedState, context: ActionContext
+    ) -> BlastRadius:
+        """All pods count, because a change of the template during the pause now replaces them."""
+        return compute_rollout_blast_radius(context, observed)
 
     @override
     def build_verification_marks(self, args: ObjectArgs, observed: ObservedState) -> dict[str, JsonValue]:
