@@ -46,7 +46,8 @@ def describe_routine_change(
     ]
     if not all(reasons_by_part):
         return ""
-    return ", and ".join(dict.fromkeys(reason for reasons in reasons_by_part for reason in reasons))
+    text = ", and ".join(dict.fromkeys(reason for reasons in reasons_by_part for reason in reasons))
+    return f"in its high-risk steps {text}" if len(parts) < len(steps) else text
 
 
 def _list_deletion_reasons(

@@ -167,7 +167,9 @@ def test_steps_need_what_their_strictest_step_needs(gate):
     growth = build_growth_step("40Gi")
     restart = ("rollout-restart", build_args("Deployment"))
     new_variable = ("patch-object", build_args("Deployment", fields=OLD_POOL))
-    assert get_quorum(gate.request_steps(growth, restart)) == 1
+    mixed_change = gate.request_steps(growth, restart)
+    assert get_quorum(mixed_change) == 1
+    assert "because in its high-risk steps it raises bounds" in mixed_change.card.quorum
     assert get_quorum(gate.request_steps(growth, new_variable)) == 2
     assert get_quorum(gate.request_steps(growth, ("delete-pod", build_args("")))) == 2
     assert get_quorum(gate.request_steps(growth, build_growth_step("160Gi"))) == 2
