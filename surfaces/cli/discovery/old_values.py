@@ -1,6 +1,6 @@
 """Reads the values that `init --team --force` replaces, and says what becomes of them.
 
-Guarantee: no old value is dropped or changed without being named, because any of them may be a restriction.
+Guarantee: no value is added or changed without being named, because any of them may widen what is allowed.
 """
 
 from __future__ import annotations
@@ -33,6 +33,10 @@ def describe_value_changes(values_file: Path, old_values: JsonView, new_text: st
     new_values = parse_settings_text(new_text)
     if changed_keys := [*_iter_changed_keys(old_values.raw, new_values)]:
         yield f"changed in {values_file}: {', '.join(changed_keys)}"
+    if added_keys := [*_iter_added_keys(old_values.raw, new_values)]:
+        yield f"added to {values_file}: {', '.join(added_keys)}"
+    if not old_values.get_value("approvals", "host"):
+        yield "changes: now on, with a role that writes; to stay read-only, remove approvals"
     yield "every other old value is kept, without its comments"
     if JsonView(new_values).get_value("platforms") and not old_values.get_value("approvals", "forges"):
         yield "pull requests: off, as in the old values; to allow them, set approvals.forges"
@@ -46,4 +50,15 @@ def _iter_changed_keys(
         if isinstance(old_value, dict) and isinstance(new_value, dict):
             yield from (f"{key}.{child_key}" for child_key in _iter_changed_keys(old_value, new_value))
         elif old_value != new_value:
+            yield str(key)
+
+
+def _iter_added_keys(
+    old_values: Mapping[str, JsonValue], new_values: Mapping[str, JsonValue]
+) -> Iterator[str]:
+    for key, new_value in new_values.items():
+        old_value = old_values.get(key)
+        if isinstance(old_value, dict) and isinstance(new_value, dict):
+            yield from (f"{key}.{child_key}" for child_key in _iter_added_keys(old_value, new_value))
+        elif key not in old_values:
             yield str(key)

@@ -167,9 +167,16 @@ def render_team_values(
         settings["identity"] = {"oidc": {"subject_claim": "oid"}}  # the service refuses Entra's `sub`
     values["settings"] = settings
     if old_values is not None:
-        values = merge_mappings(old_values.raw, values)
+        values = _merge_with_old_values(values, old_values)
     header = "# Written by `interlock init --team`. deploy/chart/values.yaml lists every value."
     return "\n".join([header, *render_failed_stores(stores, for_chart=True), render_yaml(values)])
+
+
+def _merge_with_old_values(values: Mapping[str, JsonValue], old_values: JsonView) -> dict[str, JsonValue]:
+    """Write the values over the old ones. With a bundle, only the bundle says who may do what."""
+    bundle_keys = ("access", "changes") if old_values.get_value("policyBundle") else ()
+    new_values = {key: value for key, value in values.items() if key not in bundle_keys}
+    return merge_mappings(old_values.raw, new_values)
 
 
 def _build_approvals_values(

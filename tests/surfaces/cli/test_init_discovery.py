@@ -183,7 +183,9 @@ def test_values_that_are_written_again_keep_every_restriction(interlock, tmp_pat
     values = yaml.safe_load(values_file.read_text())
     assert values.items() >= restrictions.items()
     assert values["approvals"].items() >= old_approvals.items()
-    assert values["access"]["request"] == ["sre"]
+    assert values["access"] == {"request": ["sre"]}
+    assert "approvals.host" in output.partition("added to ")[2]
+    assert "changes: now on" in output
     assert "forges" not in values["approvals"]
     assert "values.yaml: image\n" in output
     values_file.write_text("approvals: {namespaces: [shop]")
