@@ -284,12 +284,15 @@ class ChangeFollower:
         other_problem = ""
         if firing_alert:
             other_problem = f"{firing_alert} {'fires again' if progress.gone_at else 'still fires'}"
+        older_failure = ""
         if observation.state == "gone":
             side_effect = self._check_side_effects(thread, progress)
             if side_effect.state == "there":
                 other_problem = side_effect.description
             elif side_effect.state == "unread":
                 observation = side_effect
+            else:
+                older_failure = side_effect.description
         if progress.has_bad_verdict:
             return record_check_after_verdict(progress, observation, other_problem, now)
         doubt = NO_DOUBT
@@ -297,6 +300,7 @@ class ChangeFollower:
             requester = self.resolve_requester_principal(thread.change)
             credit_check = CreditCheck(self._client, requester, tool_runner, thread, progress, symptom)
             doubt = credit_check.find_doubt(self._timeouts.grace_period, now)
+            doubt = replace(doubt, caveat=f"{older_failure} {doubt.caveat}".strip())
         window = timedelta(seconds=symptom.measured.window_seconds if symptom.measured else 0)
         open_change = thread.find_open_change()
         return evaluate_change_outcome(

@@ -46,7 +46,10 @@ _POD_FAILURES = (
 def check_touched_workloads(
     tool_runner: ToolRunner, fix_changes: Sequence[Change], settings: ApprovalsSettings
 ) -> SymptomObservation:
-    """Report a new failure as `there`, and a workload that could not be checked as `unread`."""
+    """Report a new failure as `there`, and a workload that could not be checked as `unread`.
+
+    Otherwise the state is `gone`, and the description names an older failure, which could hide a new one.
+    """
     namespace = fix_changes[0].namespace
     requested_at = min(change.requested_at for change in fix_changes)
     try:
@@ -60,7 +63,8 @@ def check_touched_workloads(
         return SymptomObservation("unread", "the workloads that the change touched could not be read")
     failures = [observation for observation in observations if observation.state == "there"]
     unread = [observation for observation in observations if observation.state == "unread"]
-    return next(iter(failures + unread), SymptomObservation("gone"))
+    older_failures = [observation for observation in observations if observation.description]
+    return next(iter(failures + unread + older_failures), SymptomObservation("gone"))
 
 
 def _list_touched_workloads(
@@ -90,7 +94,8 @@ def _check_workload(
     tool_runner: ToolRunner, workload: ObjectRef, namespace: str, requested_at: datetime
 ) -> SymptomObservation:
     document = _read_object(tool_runner, workload)
-    if document is None or not _lacks_ready_pods(document):
+    ready_count, pod_count = _count_ready_pods(document) if document else (0, 0)
+    if ready_count >= pod_count:
         return SymptomObservation("gone")
     name = mask_name_outside_namespace(workload, namespace)
     diagnosis = diagnose_subject(tool_runner, workload)
@@ -99,17 +104,23 @@ def _check_workload(
         if failure.since is None or failure.since >= requested_at:
             kind_text = describe_symptom_kind(failure.symptom)
             return SymptomObservation("there", f"{name}, which the change touched, now has {kind_text}")
+    if failures:
+        return SymptomObservation(
+            "gone",
+            f"But {name}, which the change touched, has {ready_count} of {pod_count} pods ready. "
+            "It was failing before the request, so I cannot tell whether the change made it worse.",
+        )
     if not diagnosis.problems and not diagnosis.is_complete:
         return SymptomObservation("unread", f"{name} lacks ready pods and could not be diagnosed")
     return SymptomObservation("gone")
 
 
-def _lacks_ready_pods(workload: JsonView) -> bool:
-    """Count the pods that exist too, because an old pod stays ready while its replacement crashes."""
+def _count_ready_pods(workload: JsonView) -> tuple[int, int]:
+    """Return the ready pods and all pods. Surplus pods count, because an old pod stays ready while its replacement crashes."""
     count_paths = (("spec", "replicas"), ("status", "replicas"), ("status", "desiredNumberScheduled"))
     pod_count = max(workload.get_int(*path) or 0 for path in count_paths)
     ready_count = workload.get_int("status", "readyReplicas") or workload.get_int("status", "numberReady")
-    return (ready_count or 0) < pod_count
+    return ready_count or 0, pod_count
 
 
 def _read_object(tool_runner: ToolRunner, ref: ObjectRef) -> JsonView | None:

@@ -77,7 +77,8 @@ def list_step_targets(change: Change) -> list[ObjectRef | None]:
 
 def is_known_as_made(change: Change) -> bool:
     """Return whether the change was written. Of a failed task, only the creation of its Job is known."""
-    is_failed_task = change.state == "FAILED" and change.action == "run-task"
+    actions = [action for action, _ in list_request_steps(change.action, change.args)]
+    is_failed_task = change.state == "FAILED" and "run-task" in actions
     return bool(change.outcome and change.outcome.changed) and not is_failed_task
 
 

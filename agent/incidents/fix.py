@@ -101,7 +101,7 @@ def build_executed_fix(
 
     `changes` are oldest first. One from another conversation counts only if it concerns an object that
     the alerts or `answer`, the answer of the triage, name. If the answer names none, every change counts.
-    Until a follow-up finds the symptom gone, the changes only coincide with the incident's end.
+    Without a good verdict, the changes only coincide with the incident's end.
     """
     subject_names = _collect_subject_names(incident, answer)
     thread_changes = []
@@ -112,7 +112,9 @@ def build_executed_fix(
         elif not subject_names or not subject_names.isdisjoint(_collect_change_names(runtime, change)):
             other_changes.append(change)
     fix_changes = [*thread_changes, *other_changes]
-    is_confirmed = any(change.follow_up is None or change.follow_up.gone_at for change in fix_changes)
+    is_confirmed = any(
+        change.follow_up and change.follow_up.stage in ("gone", "held") for change in fix_changes
+    )
     return _build_fix_from_changes(fix_changes, "change" if is_confirmed else "cluster")
 
 

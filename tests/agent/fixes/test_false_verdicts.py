@@ -52,6 +52,7 @@ def test_a_fix_that_breaks_a_workload_is_no_success(open_thread, crash_minute, s
     assert list_stages(change) == ["applied", stage]
     is_broken = stage == "unknown"
     assert ("back, which the change touched, now has crashes" in get_last_text(change)) is is_broken
+    assert ("back, which the change touched, has 0 of 2 pods ready" in get_last_text(change)) is not is_broken
     assert bool(describe_setback(change, hidden=False)) is is_broken
 
 
@@ -128,11 +129,13 @@ def advance_follow_up(thread, change):
     return follower.advance_follow_up(change, Progress(), build_diagnosed_symptom("web"))
 
 
-def test_a_failed_task_is_not_called_made(open_thread):
+@pytest.mark.parametrize("action", ["run-task", "steps"])
+def test_a_failed_task_is_not_called_made(open_thread, action):
     thread = open_thread(build_cluster())
     change_id = thread.request(RESTART)
     thread.move(change_id, "propose", "approve", "claim", "fail")
-    step = advance_follow_up(thread, replace(thread.read(change_id), action="run-task"))
+    args = {"cluster": "replay", "steps": [{"action": "run-task", "args": {}}]}
+    step = advance_follow_up(thread, replace(thread.read(change_id), action=action, args=args))
     assert (step.progress.milestones, step.pause) == ((), None)
 
 

@@ -78,9 +78,7 @@ def test_the_threads_changes_come_first_and_another_services_edit_takes_no_credi
     unrelated_id = scale_deployment(runtime, "ledger-api", "cv_other")
     incident = triage_alerts(runtime, alert(labels=LABELS, **OVER))
     hold_change(runtime, unrelated_id)
-    expected_text = (
-        f"fixed by: scale feature-store to 5 ({thread_id}); scale checkout-api to 5 ({related_id})"
-    )
+    expected_text = f"changed before it ended: scale feature-store to 5 ({thread_id}); scale checkout-api to 5 ({related_id})"
     assert describe_past_incident(reload_incident(runtime, incident)).endswith(expected_text)
 
 
