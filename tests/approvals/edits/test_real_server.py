@@ -13,6 +13,7 @@ from interlock.approvals.edits.manifests import (
 from interlock.approvals.execution.mutator import HttpMutator
 from interlock.approvals.framework.field_merge import merge_fields
 from interlock.approvals.policy.effective_policy import ActionScope
+from interlock.approvals.registry import find_action
 from interlock.approvals.review.routine import describe_routine_change
 from tests.approvals.edits.shop import (
     ALL_VERBS,
@@ -97,9 +98,12 @@ def run_kubectl(stage, *arguments, stdin=None):
 
 
 def describe_patch(stage, kind, fields):
-    preview = stage.preview("patch-object", stage.named(kind=kind, name="web", fields=fields))
+    raw_args = stage.named(kind=kind, name="web", fields=fields)
+    preview = stage.preview("patch-object", raw_args)
     scope = ActionScope("patch-object", "medium", "", stage.namespace).apply_assessment(preview.assessment)
-    return describe_routine_change(preview, scope, stage.context)
+    return describe_routine_change(
+        find_action("patch-object").parse_args(raw_args), preview, scope, stage.context
+    )
 
 
 def test_what_kubectl_overwrote_or_removed_after_an_apply_is_an_earlier_value(edit_stage):
@@ -117,14 +121,15 @@ def test_what_kubectl_overwrote_or_removed_after_an_apply_is_an_earlier_value(ed
 def test_the_variable_of_a_completed_job_is_an_earlier_value(edit_stage):
     pod_template = merge_fields(template(), {"spec": {"restartPolicy": "Never"}})
     old_fields = build_app_fields(env=[{"name": "POOL", "value": "9"}])
-    old_template = merge_fields({"spec": {"template": pod_template}}, old_fields)
+    # The Job starts no pod, so only the test completes it.
+    old_template = merge_fields({"spec": {"template": pod_template, "parallelism": 0}}, old_fields)
     faulty_template = merge_fields(old_template, build_app_fields(env=[{"name": "POOL", "value": "0"}]))
     spec = {"schedule": "0 0 1 1 *", "jobTemplate": faulty_template}
     metadata = {"name": "web", "namespace": edit_stage.namespace}
     cron_job_type = {"apiVersion": "batch/v1beta1", "kind": "CronJob"}
     (cron_job,) = edit_stage.cluster.apply({**cron_job_type, "metadata": metadata, "spec": spec})
     metadata["ownerReferences"] = [{**cron_job_type, "name": "web", "uid": cron_job["metadata"]["uid"]}]
-    job_spec = {**old_template["spec"], "parallelism": 0}  # It starts no pod, so only the test completes it.
+    job_spec = old_template["spec"]
     (job,) = edit_stage.cluster.apply(
         {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": job_spec}
     )
