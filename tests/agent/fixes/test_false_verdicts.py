@@ -14,7 +14,10 @@ from interlock.approvals.state.follow_ups import Progress
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
 from interlock.surfaces.slack.change_status import describe_setback
-from tests.agent.fixes.test_thread_fix import (
+from tests.approvals.tasks.gate import IMAGE
+from tests.fakes.changing import ANA
+from tests.fakes.small_cluster import crashing
+from tests.support.fix_threads import (
     BROKEN,
     EDIT_SETTINGS,
     HEALTHY,
@@ -26,9 +29,6 @@ from tests.agent.fixes.test_thread_fix import (
     get_last_text,
     open_thread,
 )
-from tests.approvals.tasks.gate import IMAGE
-from tests.fakes.changing import ANA
-from tests.fakes.small_cluster import crashing
 from tests.support.follow_ups import list_stages
 from tests.tools.diagnose.dump import NOW
 

@@ -31,7 +31,7 @@ LOOKS = {
     ("looks", "stages", "words"),
     [
         ("xx.....", "gone held", "stayed gone for 3 minutes"),
-        ("x.x.", "", "look again"),
+        ("x.x.", "", "check again"),
         ("x.x.xx", "not_helped", "It did not help: the diagnosis still finds crashes in web"),
         ("...x", "gone not_helped", "It did not last: the diagnosis again finds crashes in web"),
         ("??????", "unknown", "cannot tell whether it helped: web could not be diagnosed"),

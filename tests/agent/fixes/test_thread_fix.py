@@ -2,26 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
 from contextlib import ExitStack
-from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
-from functools import lru_cache
+from datetime import timedelta
 from pathlib import Path
-from typing import Any
 
 import pytest
 
-from interlock.agent.alerts.alert import Alert
-from interlock.agent.follow_up.jobs import start_change_follow_up
 from interlock.agent.follow_up.report import list_follow_up_turns
 from interlock.agent.incidents.client import IncidentClient
-from interlock.agent.runtime import Runtime
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import SymptomToEnd
-from interlock.approvals.state.store import ChangeStore
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
-from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
@@ -30,134 +18,28 @@ from tests.agent.fixes.conftest import opened
 from tests.fakes.changing import ANA, bundle, sections
 from tests.fakes.faulty_network import forward_request
 from tests.fakes.http_service import served
-from tests.fakes.small_cluster import SmallCluster, ago, crashing, pod_name
-from tests.support.follow_ups import FollowUpClock, list_stages
-from tests.support.measured_fixes import SYMPTOM, Shop
-from tests.tools.diagnose.dump import NOW
-
-WEB = {"kind": "Deployment", "name": "web"}
-EDIT_SETTINGS = (
-    "patch-object",
-    {"kind": "ConfigMap", "name": "settings", "fields": {"data": {"POOL": "20"}}},
+from tests.fakes.small_cluster import SmallCluster, ago, crashing
+from tests.support.fix_threads import (
+    BROKEN,
+    EDIT_SETTINGS,
+    HEALTHY,
+    NOBODY_READS_CHANGES,
+    RAISE_LIMITS,
+    RESTART,
+    RESTARTED_AT,
+    Thread,
+    build_alert,
+    build_cluster,
+    build_diagnosed_symptom,
+    choose_start_time,
+    compute_age,
+    get_last_text,
+    open_thread,
 )
-RESTART = ("rollout-restart", WEB)
-RAISE_LIMITS = ("hpa-limits", {"name": "web", "max_replicas": 6})
-USES_SETTINGS = {"envFrom": [{"configMapRef": {"name": "settings"}}]}
-RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
-NOBODY_READS_CHANGES = """@id("no-changes") forbid(principal, action, resource)
-when { context has tool && context.tool == "recent_changes" };"""
-BROKEN, HEALTHY = 900, 1
-Request = tuple[str, dict[str, Any]]
+from tests.support.follow_ups import FollowUpClock, list_stages
+from tests.support.measured_fixes import Shop
 
-
-@lru_cache
-def choose_start_time() -> datetime:
-    """Return one time in the recent past, because the tools read changes by the real clock."""
-    return datetime.now(UTC).replace(microsecond=0) - timedelta(hours=4)
-
-
-def compute_age(minute: float) -> float:
-    """Convert a minute of the incident to the age that `SmallCluster` takes."""
-    return (NOW - choose_start_time()) / timedelta(minutes=1) - minute
-
-
-def build_cluster(restart_minute: float = -600, annotation: str = RESTARTED_AT) -> SmallCluster:
-    cluster = SmallCluster().node("node-a").settings("settings", "shop", {"POOL": "20"})
-    cluster.workload(
-        "web", "shop", age=compute_age(restart_minute), container=USES_SETTINGS, before=USES_SETTINGS
-    )
-    newest_replicaset = cluster.objects["shop", "replicasets"][-1]
-    newest_replicaset["spec"]["template"]["metadata"]["annotations"] = {annotation: "now"}
-    for number in range(2):
-        cluster.log("shop", pod_name("web", number), (1, "INFO served"))
-    return cluster.recorded("shop", "events", "horizontalpodautoscalers")
-
-
-@dataclass
-class Thread:
-    """One conversation, on a clock that begins with the incident."""
-
-    runtime: Runtime
-    shop: Shop
-    clock: FollowUpClock
-    symptom: SymptomToEnd | None = None
-    query: str = SYMPTOM["query"]
-
-    def request(self, request: Request, conversation: str = "cv_1") -> str:
-        action, args = request
-        change = self.runtime.approvals.change_client.request_change(
-            Principal(ANA),
-            action,
-            {"cluster": "toy", "namespace": "shop", **args},
-            reason="fix",
-            conversation=conversation,
-        )
-        baseline = SymptomSample(at=self.clock.now, value=BROKEN)
-        measured = MeasuredSymptom(
-            probe=SymptomProbe(**SYMPTOM | {"query": self.query}),
-            cluster="toy",
-            window_seconds=60,
-            baseline=baseline,
-        )
-        symptom = self.symptom or SymptomToEnd(measured=measured)
-        start_change_follow_up(self.runtime.store, change.id, symptom, FixedClock(self.clock.now))
-        return change.id
-
-    def move(self, change_id: str, *events: str) -> None:
-        store = ChangeStore(self.runtime.store, self.runtime.audit, FixedClock(self.clock.now))
-        outcome = {
-            "changed": True,
-            "verified": False,
-            "evidence": "",
-            "inverse": {"action": "scale", "args": {}},
-        }
-        with store.open_transaction(change_id) as transaction:
-            for event in events:
-                columns = {"outcome": outcome} if event in ("succeed", "fail") else {}
-                transaction.apply_transition(event, actor="executor", **columns)
-
-    def execute(self, request: Request, result: str = "succeed", conversation: str = "cv_1") -> str:
-        change_id = self.request(request, conversation)
-        self.move(change_id, "propose", "approve", "claim", result)
-        self.clock.passes(0, change_id)
-        return change_id
-
-    def wait(self, backlog: float | None, *minutes: float) -> None:
-        self.shop.backlog = backlog
-        (newest_change,) = self.runtime.approvals.change_client.list_visible_changes(Principal(ANA), limit=1)
-        for pause in minutes:
-            self.clock.passes(pause, newest_change.id)
-
-    def read(self, change_id: str) -> Change:
-        return self.runtime.approvals.change_client.get_redacted_change(change_id)
-
-
-OpenThread = Callable[..., Thread]
-
-
-@pytest.fixture
-def open_thread(tmp_path: Path, cache: Path) -> Iterator[OpenThread]:
-    with ExitStack() as stack:
-
-        def open_on_cluster(
-            cluster: SmallCluster, extra_policy: str = "", has_metrics: bool = True
-        ) -> Thread:
-            shop = Shop()
-            server = stack.enter_context(
-                create_replay_server(Replay.load(cluster.write(tmp_path / "cluster")))
-            )
-            metrics = {"sources": {"main": {"url": stack.enter_context(served(shop.answer_query))}}}
-            settings = sections(server.url, bundle(tmp_path, extra=extra_policy), split=True)
-            if has_metrics:
-                settings["metrics"] = metrics
-            runtime = stack.enter_context(opened(tmp_path, cache, settings, replay=None))
-            return Thread(runtime, shop, FollowUpClock(runtime, choose_start_time()))
-
-        yield open_on_cluster
-
-
-def get_last_text(change: Change) -> str:
-    return change.follow_up.milestones[-1].text
+__all__ = ["open_thread"]
 
 
 @pytest.mark.parametrize(("scaled_size", "stage"), [(6, "gone"), (9, "unknown")])
@@ -316,12 +198,6 @@ def test_a_bad_verdict_stays_unless_the_symptom_was_seen_before_the_next_change(
     assert set(edit.to_json()["follow_up"]) == {"milestones", "waiting"}
 
 
-def build_diagnosed_symptom(*names: str, seen_minute: float = 0) -> SymptomToEnd:
-    subjects = tuple(f"Deployment shop/{name}" for name in names)
-    seen_at = choose_start_time() + timedelta(minutes=seen_minute)
-    return SymptomToEnd(kind="crash", subjects=subjects, seen_at=seen_at)
-
-
 @pytest.mark.parametrize(
     ("seen_minute", "edit_minute", "verdict"),
     [(-1, -2, "The symptom is gone: "), (-1, -0.5, "another change"), (-30, -40, "no check shows")],
@@ -371,12 +247,6 @@ def test_stopping_a_workload_is_a_fix_only_for_the_symptom_of_another(
     change = thread.read(change_id)
     assert list_stages(change)[1] == stage
     assert stage == "gone" or "batch is scaled to zero" in get_last_text(change)
-
-
-def build_alert(name: str, status: str, **labels: str) -> Alert:
-    return Alert(
-        name=name, status=status, labels={"alertname": name, "namespace": "shop", **labels}, fingerprint=name
-    )
 
 
 @pytest.mark.parametrize(("web_status", "stage"), [("resolved", "gone"), ("firing", "unknown")])

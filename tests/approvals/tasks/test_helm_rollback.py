@@ -15,7 +15,7 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_summary import format_request_lines
 from tests.approvals.tasks.gate import IMAGE, SETTINGS, build_scale_step, build_step
-from tests.approvals.tasks.test_stuck_pod import STATEFUL_SET, StatefulSetController
+from tests.support.stuck_pods import STATEFUL_SET, StatefulSetController
 
 HELM_SETTINGS = ApprovalsSettings.model_validate(
     SETTINGS | {"task_image": IMAGE, "tasks": {"rollback": {"uses": "helm-rollback", "namespace": "shop"}}}
