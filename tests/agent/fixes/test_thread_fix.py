@@ -27,6 +27,8 @@ from tests.support.fix_threads import (
     RAISE_LIMITS,
     RESTART,
     RESTARTED_AT,
+    OpenThread,
+    Request,
     Thread,
     build_alert,
     build_cluster,
