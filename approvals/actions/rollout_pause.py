@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from pydantic import JsonValue
 from typing_extensions import override
 
+from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import ActionContext, ObservedState
-from interlock.approvals.framework.model import BlastRadius, EffectStatus, ObjectArgs, WriteIntent
+from interlock.approvals.framework.model import EffectStatus, ObjectArgs, WriteIntent
 from interlock.approvals.framework.rollouts import check_rollout_after_write, get_rollout_timeout_timestamp
 from interlock.approvals.framework.switch import SwitchAction
 from interlock.approvals.framework.workloads import (
