@@ -47,11 +47,15 @@ def add_command_cautions(reply: CheckedReply, contexts: ClusterContexts) -> Chec
 
 
 def add_command_footnote(reply: CheckedReply, documents: str, *, can_request_changes: bool) -> CheckedReply:
-    """End a reply with one line about its unknown commands and ordinary changes, unless `documents` show them."""
+    """End a reply with one line about the unknown commands and ordinary changes in its blocks of code.
+
+    Commands that `documents` show get no line, and neither does a command that a sentence only mentions.
+    """
     snippets = find_snippets(reply.text)
     judgements = [
         judgement
         for snippet in snippets
+        if snippet.form in ("fence", "indented")
         for judgement in drop_documented_judgements(snippet, _list_quiet_judgements(snippet), documents)
     ]
     unknown_names = [judgement.consequence for judgement in judgements if judgement.effect is Effect.UNKNOWN]
