@@ -17,8 +17,9 @@ from interlock.agent.follow_up.other_changes import (
 )
 from interlock.agent.follow_up.outcome import NO_DOUBT, Doubt
 from interlock.agent.follow_up.presence import describe_missing_presence, get_last_seen_time
+from interlock.agent.follow_up.replaced_pods import find_pod_replacement
 from interlock.agent.follow_up.stopped_workloads import find_stop_doubt
-from interlock.core.errors import PolicyDenied
+from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
 from interlock.core.text.wording import format_time_of_day
 
 if TYPE_CHECKING:
@@ -96,9 +97,22 @@ class CreditCheck:
         # A change that the symptom outlasted by the grace period did not end it.
         start = max(first_change_time, (progress.judged_since or now) - grace_period)
         end = progress.clean_since or now
-        return _build_doubt(
-            find_other_change(self.tool_runner, self._namespace, executions, start=start, end=end), now
-        )
+        search = find_other_change(self.tool_runner, self._namespace, executions, start=start, end=end)
+        doubt = _build_doubt(search, now)
+        if doubt.reason or not executions:
+            return doubt
+        try:
+            replaced_at = find_pod_replacement(
+                self.tool_runner, self.symptom, executions, search.all_changes, start=start, end=end
+            )
+        except StoreFailed:
+            raise
+        except InterlockError:
+            return Doubt("I could not read whether a pod was replaced", is_temporary=True)
+        if replaced_at:
+            time_text = format_time_of_day(replaced_at, now)
+            return Doubt(f"it ended only after something else replaced a pod, at {time_text}")
+        return doubt
 
 
 def _merge_doubts(doubts: list[Doubt]) -> Doubt:

@@ -11,7 +11,6 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Protocol
 
-from interlock.agent.context.names import parse_object_ref
 from interlock.agent.follow_up.credit import CreditCheck
 from interlock.agent.follow_up.helm_release import list_rolled_back_workloads
 from interlock.agent.follow_up.incident_link import describe_firing_alert
@@ -33,6 +32,7 @@ from interlock.agent.follow_up.recovery import (
     add_sample,
     observe_samples,
 )
+from interlock.agent.follow_up.replaced_pods import list_symptom_objects
 from interlock.agent.follow_up.report import REPORTED_STAGES, RecoveryReport, store_recovery_report
 from interlock.agent.follow_up.side_effects import check_touched_workloads
 from interlock.agent.follow_up.symptom import (
@@ -51,7 +51,6 @@ from interlock.agent.follow_up.thread_fix import (
 from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
-from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.identity import Principal, PrincipalKind
 from interlock.core.identity.last_signins import LastSignIns
@@ -279,20 +278,23 @@ class ChangeFollower:
         tool_runner: ToolRunner,
         now: datetime,
     ) -> Progress:
-        fix_objects = [*_list_symptom_objects(symptom), *thread.list_fix_targets(progress)]
+        fix_objects = [*list_symptom_objects(symptom), *thread.list_fix_targets(progress)]
         firing_alert = describe_firing_alert(self._incidents, thread.change, fix_objects)
         other_problem = ""
         if firing_alert:
             other_problem = f"{firing_alert} {'fires again' if progress.gone_at else 'still fires'}"
         older_failure = ""
+        has_failing_workload = False
         if observation.state == "gone":
             side_effect = self._check_side_effects(thread, progress)
             if side_effect.state == "there":
                 other_problem = side_effect.description
+                has_failing_workload = True
             elif side_effect.state == "unread":
                 observation = side_effect
             else:
                 older_failure = side_effect.description
+        progress = progress.model_copy(update={"has_failing_workload": has_failing_workload})
         if progress.has_bad_verdict:
             return record_check_after_verdict(progress, observation, other_problem, now)
         doubt = NO_DOUBT
@@ -370,13 +372,6 @@ def _record_execution_result(change: Change, progress: Progress, now: datetime) 
         text = "It did not help: the change was made, and its effect did not come or did not last."
         return progress.copy_with_milestone("not_helped", now, text)
     return progress.copy_with_milestone("applied", now, "Made, and read back from the cluster.")
-
-
-def _list_symptom_objects(symptom: SymptomToEnd) -> list[ObjectRef]:
-    objects = list(filter(None, map(parse_object_ref, symptom.subjects)))
-    if symptom.measured and symptom.measured.probe.workload:
-        objects.append(ObjectRef("", symptom.measured.probe.namespace, symptom.measured.probe.workload))
-    return objects
 
 
 def _describe_recovery(change: Change, symptom: SymptomToEnd, observation: SymptomObservation) -> str:

@@ -41,6 +41,7 @@ class OtherChangeSearch:
 
     change: Change | None
     coverage: Literal["whole", "partial", "unread"]
+    all_changes: Sequence[Change] = ()
 
 
 @dataclass(frozen=True)
@@ -124,7 +125,7 @@ def find_other_change(
             continue
         if not any(execution.explains_change(change, changes) for execution in executions):
             return OtherChangeSearch(change, coverage)
-    return OtherChangeSearch(None, coverage)
+    return OtherChangeSearch(None, coverage, changes)
 
 
 def find_change_before_fix(

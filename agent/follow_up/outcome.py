@@ -106,10 +106,18 @@ def evaluate_change_outcome(
         return progress.copy_with_waiting_text(
             f"Not over yet: {status_text}. I wait for {awaited_change_id}."
         )
-    if observation.state == "there":
-        return progress.copy_with_milestone(
-            "not_helped", now, f"It did not {'last' if gone_at else 'help'}: {status_text}."
+    return _record_bad_verdict(progress, status_text, other_problem, now)
+
+
+def _record_bad_verdict(progress: Progress, status_text: str, other_problem: str, now: datetime) -> Progress:
+    if progress.last_state == "there":
+        text = f"It did not {'last' if progress.gone_at else 'help'}: {status_text}."
+        return progress.copy_with_milestone("not_helped", now, text)
+    if progress.has_failing_workload:
+        text = (
+            f"The symptom is gone, but {other_problem}. I suggest no undo, because the symptom could return."
         )
+        return progress.copy_with_milestone("unknown", now, text)
     return progress.copy_with_milestone("unknown", now, f"I cannot tell whether it helped: {status_text}.")
 
 

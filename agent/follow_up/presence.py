@@ -19,6 +19,7 @@ _MIN_CHECK_INTERVAL = timedelta(seconds=15)
 _MAX_INTERVAL_BEFORE_APPROVAL = timedelta(minutes=2)
 _MAX_INTERVAL_BEFORE_MERGE = timedelta(minutes=15)
 _MAX_CHECK_DELAY = timedelta(minutes=2)
+_MAX_AGE_OF_OFFER = timedelta(seconds=30)
 _LOG_ERROR_LOOKBACK = timedelta(days=1)
 """Before a change, every log error that the diagnosis calls ongoing counts."""
 _ROLLOUT_SYMPTOMS = (Symptom.STARTING, Symptom.NOT_READY)
@@ -77,9 +78,17 @@ def describe_missing_presence(
         return "it had ended before the change"
     seen_at = get_last_seen_time(progress, symptom)
     max_age = compute_check_interval(change, began_at) + _MAX_CHECK_DELAY
-    if seen_at is None or began_at - seen_at > max_age:
+    if seen_at is None or began_at - seen_at > max_age or _is_seen_only_in_offer(progress, symptom, began_at):
         return "no check shows that it was still there when the change ran"
     return ""
+
+
+def _is_seen_only_in_offer(progress: Progress, symptom: SymptomToEnd, began_at: datetime) -> bool:
+    """A change can run before its first check. What the offer saw then counts only while it is fresh."""
+    first_seen_at = symptom.measured.baseline.at if symptom.measured else symptom.seen_at
+    if first_seen_at is None or get_last_seen_time(progress, symptom) != first_seen_at:
+        return False
+    return began_at - first_seen_at > _MAX_AGE_OF_OFFER
 
 
 def _record_presence(progress: Progress, seen_at: datetime) -> Progress:

@@ -53,6 +53,8 @@ class FollowUp(StrictModel):
     """Whether the symptom was gone when it was last read, whatever ended it."""
     is_last_check_clean: bool = Field(default=False, exclude_if=lambda is_clean: not is_clean)
     """Whether the last check found no symptom, even if an alert still fires or no second check confirms it."""
+    has_failing_workload: bool = Field(default=False, exclude_if=lambda is_failing: not is_failing)
+    """Whether the last check found no symptom, but a workload that the change touched and that fails since."""
 
     @property
     def stage(self) -> Stage | None:

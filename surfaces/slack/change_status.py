@@ -52,6 +52,8 @@ def describe_setback(change: Change, *, hidden: bool) -> str:
 def _describe_bad_verdict(follow_up: FollowUp) -> str:
     if follow_up.stage == "not_helped":
         return "did not help"
+    if follow_up.stage == "unknown" and follow_up.has_failing_workload:
+        return "was followed by the failure of a workload that it touched"
     if follow_up.stage == "unknown" and not follow_up.is_symptom_gone and not follow_up.replaced_by:
         return "is not known to have helped"
     return ""

@@ -293,6 +293,8 @@ def _format_follow_up_lines(change: Change, follow_up: FollowUp, names: DisplayN
     The follow-up verdict comes first, because SUCCEEDED means only that the write was made.
     """
     headline = _HEADLINE_BY_STAGE[follow_up.stage]
+    if follow_up.stage == "unknown" and follow_up.has_failing_workload:
+        headline = "A workload fails since this change"
     if follow_up.together_with:
         headline += f", together with {', '.join(follow_up.together_with)}"
     approvals = (

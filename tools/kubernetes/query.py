@@ -86,6 +86,7 @@ class QueryRow(StrictModel):
     owner: str
     cells: dict[str, JsonValue]
     line: int
+    created: str = ""
 
 
 class QueryData(StrictModel):
@@ -207,6 +208,7 @@ def _build_query_data_with_rows(
                 if (value := match.attributes.get(key)) not in (None, [], "")
             },
             line=line,
+            created=str(match.attributes.get("created") or ""),
         )
         for line, match in enumerate(matches, len(header_lines))
     )

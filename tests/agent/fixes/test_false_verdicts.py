@@ -11,7 +11,7 @@ from interlock.agent.follow_up.follower import ChangeFollower
 from interlock.agent.follow_up.side_effects import check_touched_workloads
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.follow_ups import Progress
-from interlock.core.clock import FixedClock
+from interlock.core.clock import FixedClock, format_time
 from interlock.core.identity import Principal
 from interlock.surfaces.slack.change_status import describe_setback
 from tests.approvals.tasks.gate import IMAGE
@@ -25,6 +25,7 @@ from tests.support.fix_threads import (
     USES_SETTINGS,
     build_cluster,
     build_diagnosed_symptom,
+    choose_start_time,
     compute_age,
     get_last_text,
     open_thread,
@@ -53,7 +54,8 @@ def test_a_fix_that_breaks_a_workload_is_no_success(open_thread, crash_minute, s
     is_broken = stage == "unknown"
     assert ("back, which the change touched, now has crashes" in get_last_text(change)) is is_broken
     assert ("back, which the change touched, has 0 of 2 pods ready" in get_last_text(change)) is not is_broken
-    assert bool(describe_setback(change, hidden=False)) is is_broken
+    assert ("failure of a workload" in describe_setback(change, hidden=False)) is is_broken
+    assert "cannot tell whether it helped" not in get_last_text(change)
 
 
 def test_a_helm_rollback_touches_every_workload_of_its_release(open_thread):
@@ -120,6 +122,37 @@ def test_one_healthy_sample_before_a_change_takes_its_credit_unless_the_symptom_
     thread.wait(next_backlog, 0.1)
     thread.wait(HEALTHY, 2, 1)
     assert list_stages(thread.read(change_id)) == ["applied", stage]
+
+
+@pytest.mark.parametrize(("offer_minutes", "stage"), [(1.5, "unknown"), (0.2, "gone")])
+@pytest.mark.parametrize("is_measured", [True, False])
+def test_what_only_the_offer_saw_gives_credit_while_it_is_fresh(
+    open_thread, is_measured, offer_minutes, stage
+):
+    thread = open_thread(build_cluster(), has_metrics=is_measured)
+    thread.symptom = None if is_measured else build_diagnosed_symptom("web")
+    change_id = thread.request(RESTART)
+    thread.clock.now += timedelta(minutes=offer_minutes)
+    thread.move(change_id, "propose", "approve", "claim", "succeed")
+    thread.wait(HEALTHY, 0.1, 2, 1)
+    assert list_stages(thread.read(change_id)) == ["applied", stage]
+
+
+@pytest.mark.parametrize(
+    ("change_request", "pod_minute", "stage"),
+    [(EDIT_SETTINGS, 0.3, "unknown"), (EDIT_SETTINGS, -5, "gone"), (RESTART, 0.3, "gone")],
+)
+def test_a_pod_that_somebody_else_replaced_takes_the_credit(open_thread, change_request, pod_minute, stage):
+    cluster = build_cluster()
+    created_at = choose_start_time() + timedelta(minutes=pod_minute)
+    cluster.objects["shop", "pods"][0]["metadata"]["creationTimestamp"] = format_time(created_at)
+    thread = open_thread(cluster, has_metrics=False)
+    thread.symptom = build_diagnosed_symptom("web")
+    change_id = thread.request(change_request)
+    thread.move(change_id, "propose", "approve", "claim", "succeed")
+    thread.wait(HEALTHY, 0.4, 1, 1)
+    assert list_stages(thread.read(change_id))[:2] == ["applied", stage]
+    assert ("replaced a pod" in get_last_text(thread.read(change_id))) is (stage == "unknown")
 
 
 def advance_follow_up(thread, change):

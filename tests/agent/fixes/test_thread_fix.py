@@ -202,7 +202,7 @@ def test_a_bad_verdict_stays_unless_the_symptom_was_seen_before_the_next_change(
 
 @pytest.mark.parametrize(
     ("seen_minute", "edit_minute", "verdict"),
-    [(-1, -2, "The symptom is gone: "), (-1, -0.5, "another change"), (-30, -40, "no check shows")],
+    [(-0.4, -2, "The symptom is gone: "), (-0.4, -0.2, "another change"), (-30, -40, "no check shows")],
 )
 def test_a_diagnosis_credits_a_change_only_if_the_symptom_was_there_when_it_ran(
     open_thread: OpenThread, seen_minute: float, edit_minute: float, verdict: str
