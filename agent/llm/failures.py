@@ -70,6 +70,8 @@ _CONTENT_FILTER_PATTERN = re.compile(r"content_filter|content_policy_violation|R
 _INVALID_KEY_PATTERN = re.compile(r"API_KEY_INVALID|API key not valid")
 # OpenAI reports an empty account with HTTP 429, but waiting does not help.
 _NO_CREDIT_PATTERN = re.compile(r"insufficient_quota")
+# OpenAI also uses HTTP 429 for one request that exceeds the tokens of a whole minute.
+_OVERSIZED_REQUEST_PATTERN = re.compile(r"Request too large for")
 _MALFORMED_CALL_PATTERN = re.compile(r"invalid sequence as part of ToolUse")
 _RETRY_DELAY_PATTERN = re.compile(
     r"(?:retryDelay\W{1,6}|(?:retry|try again) (?:after|in) )(\d{1,9}(?:\.\d{1,9})?) ?s", re.IGNORECASE
@@ -118,6 +120,8 @@ def classify_provider_error(error: BaseException) -> Failure:
     text = _join_error_texts(causes)
     if _NO_CREDIT_PATTERN.search(text):
         return Failure.NO_CREDIT
+    if _OVERSIZED_REQUEST_PATTERN.search(text):
+        return Failure.OVERFLOW
     if _MALFORMED_CALL_PATTERN.search(text):
         return Failure.MALFORMED
     return _classify_by_status_and_text(causes, status, text)

@@ -6,8 +6,9 @@ its next bytes or at the library's timeout.
 
 from __future__ import annotations
 
+import json
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from contextvars import copy_context
 from queue import Empty, SimpleQueue
@@ -16,11 +17,18 @@ from typing import Any
 from langchain.agents.middleware import ModelRequest, ModelResponse
 from langchain_core.callbacks import BaseCallbackHandler
 from langchain_core.messages import AIMessage, AIMessageChunk
+from langchain_core.messages.ai import add_ai_message_chunks
 from langchain_core.runnables import RunnableLambda
 from langchain_core.runnables.config import ensure_config, merge_configs
 
 from interlock.agent.llm.draft import Draft
-from interlock.agent.llm.failures import Failure, ModelFailed, attach_response_headers, read_finish_reason
+from interlock.agent.llm.failures import (
+    Failure,
+    ModelFailed,
+    attach_response_headers,
+    is_output_truncated,
+    read_finish_reason,
+)
 from interlock.agent.llm.model_calls import ModelCalls, strip_model_reasoning
 from interlock.agent.llm.response_watch import CURRENT_WATCHER
 from interlock.agent.llm.waiting import STATUS_INTERVAL_SECONDS, format_time_after
@@ -116,8 +124,28 @@ def stream_model_reply(calls: ModelCalls, request: ModelRequest, handler: ModelH
     # A model object from the caller has no provider in its name, and follows no known protocol.
     if chunks and ":" in calls.fallbacks.name and not read_finish_reason(message) and not has_usage_chunk:
         raise ModelFailed(Failure.BROKEN)
+    if not is_output_truncated(message) and _count_unfinished_calls(chunks) > len(message.invalid_tool_calls):
+        raise ModelFailed(Failure.MALFORMED)
     draft.flush_remaining_text()
     return message
+
+
+def _count_unfinished_calls(chunks: Sequence[AIMessageChunk]) -> int:
+    """Count the tool calls whose arguments are no whole JSON.
+
+    LangChain completes such arguments, so `"replicas": 2` could be the start of 20. A gateway may cut a call
+    and still send the usual finish reason.
+    """
+    call_chunks = [chunk for chunk in chunks if chunk.tool_call_chunks]
+    if not call_chunks:
+        return 0
+    unfinished_count = 0
+    for call in add_ai_message_chunks(*call_chunks).tool_call_chunks:
+        try:
+            json.JSONDecoder(strict=False).raw_decode((call["args"] or "").strip() or "{}")
+        except ValueError:
+            unfinished_count += 1
+    return unfinished_count
 
 
 class _CallDeadline:

@@ -148,6 +148,21 @@ def test_an_unusable_call_does_not_run_and_the_model_is_asked_again(opened, prov
 
 
 @pytest.mark.system
+@pytest.mark.parametrize("provider", ["openai", "responses", "anthropic", "bedrock"])
+def test_a_call_that_is_cut_without_notice_is_not_completed(opened, provider):
+    reply = Answer(call=(LIST[0], '{"kind": "pods", "limit": 2'))
+    answer, _, server = ask_after_replies(opened, provider, [reply])
+    assert answer["usage"]["tool_calls"] == 1
+    assert CORRECTION_PROMPTS[Failure.MALFORMED] in json.dumps(server.requests[1].body)
+
+
+def test_a_request_that_exceeds_a_whole_minute_of_tokens_is_made_smaller():
+    error = ValueError("Request too large for gpt-5 on tokens per min (TPM): Limit 30000, Requested 41000")
+    error.status_code = 429
+    assert classify_provider_error(error) is Failure.OVERFLOW
+
+
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("provider", "choices"),
     [("openai", [None, "none"]), ("anthropic", [None, None, {"type": "none"}])],
