@@ -24,6 +24,7 @@ from interlock.tools.diagnose.model import Category
 
 UNVERIFIED_PREFIX = "unverified: "
 DANGER_PREFIX = "Danger: "
+NO_MODEL_TEXT_NOTICE = "the model wrote no answer, so this text is Interlock's own"
 CAUTION_PREFIX = "Caution: "
 _NO_USAGE = Usage(
     model_calls=0,

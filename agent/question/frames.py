@@ -32,9 +32,9 @@ _CHANGE_VERBS = parse_word_set("""
     replace revert scale set switch turn update upgrade
 """)
 _NON_DRAFT_WORDS = parse_word_set("history log logs revert scale status")
-_READING_VERBS = parse_word_set("compare describe open plan read review validate")
+_READING_VERBS = parse_word_set("compare describe explain open plan read review summarise summarize validate")
 _CAUSAL_WORDS = parse_word_set(
-    "after because blame cause caused causing due made make makes making reason since why"
+    "after because blame cause caused causing due how if made make makes making reason since whether why"
 )
 _POLITE_WORDS = parse_word_set("can could would you please pls")
 _COMPARISON_WORDS = parse_word_set("between compare differ differs difference differences same versus vs")
@@ -77,14 +77,14 @@ def choose_question_frame(text: str, *, has_live_sources: bool) -> Frame:
 def is_about_files_only(text: str) -> bool:
     """Return whether the text is one request about code or documents, with no sign of a running system or a fault.
 
-    A second clause may describe a symptom in words that no list has.
+    A question or a second clause may describe a symptom in words that no list has, so only an order to read counts.
     """
     english_text = strip_courtesy_phrases(translate_words_to_english(text))
     clauses = split_into_clauses(english_text)
     if len(clauses) != 1 or clauses[0].mentions_problem or not KIND_WORDS.isdisjoint(clauses[0].words):
         return False
-    is_request = clauses[0].is_question or clauses[0].words[0] in _READING_VERBS
-    if not is_request or not _CAUSAL_WORDS.isdisjoint(clauses[0].words):
+    verb = next((word for word in clauses[0].words if word not in _POLITE_WORDS), "")
+    if verb not in _READING_VERBS or not _CAUSAL_WORDS.isdisjoint(clauses[0].words):
         return False
     subjects = find_named_subjects(english_text)
     if not subjects or any(subject.is_live for subject in subjects):

@@ -8,10 +8,7 @@ from interlock.agent.answers.markers import wrap_in_evidence_markers
 from interlock.agent.backends.metrics import has_monitors
 from interlock.agent.backends.platforms import build_connected_platforms_evidence
 from interlock.agent.context.everyday import plan_cluster_reads, plan_knowledge_reads
-from interlock.agent.context.initial_context import build_initial_context
-from interlock.agent.context.quoted_alerts import select_referenced_alert
 from interlock.agent.context.reader import Reader
-from interlock.agent.context.telemetry import TELEMETRY_TOOLS
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.llm.offered_tools import find_first_subjects, has_live_sources, list_unavailable_tools
 from interlock.agent.question.discussion import DISCUSSION_PROMPT, convert_discussion_to_evidence
@@ -107,7 +104,8 @@ def _gather_frame_blocks(turn: ActiveTurn, reader: Reader, previous_question: st
         blocks = [_describe_incident(turn, reader, text)]
         calls = []
     else:
-        blocks = [f"It is {format_time(reader.now)}."]
+        is_live = has_live_sources(reader.calls.unavailable_tools)
+        blocks = [f"It is {format_time(reader.now)}.{' Nothing was checked for faults.' if is_live else ''}"]
         calls = list(plan_cluster_reads(reader, text, turn.frame))
     if failed_call := reader.names.find_missing_namespace(turn.question_text):
         turn.notices.append(f"there is {failed_call.error}")
@@ -163,8 +161,13 @@ def _can_send_knowledge(turn: ActiveTurn) -> bool:
 
 
 def _describe_incident(turn: ActiveTurn, reader: Reader, text: str) -> str:
+    from interlock.agent.context.initial_context import build_initial_context
+    from interlock.agent.context.telemetry import TELEMETRY_TOOLS
+
     alert = turn.alert
     if alert is None and turn.quoted_evidence:
+        from interlock.agent.context.quoted_alerts import select_referenced_alert
+
         names_object = any(mention.is_exact for mention in reader.names.find_object_mentions(text))
         quoted_subject = None if names_object else select_referenced_alert(turn.quoted_evidence, reader)
         if quoted_subject and quoted_subject[1]["labels"]:

@@ -6,8 +6,7 @@ from collections.abc import Callable, Generator, Sequence
 from dataclasses import replace
 from functools import partial
 
-from interlock.agent.answers.answer import CheckedReply
-from interlock.agent.builtin.reply_check import build_partial_reply, verify_and_render_reply
+from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
 from interlock.agent.checking import second_reading
 from interlock.agent.checking.agreement import (
     agrees_with_diagnosis,
@@ -127,6 +126,7 @@ def ask_language_models(
         return None
     text = redact(model_output.text)
     if not text:
+        turn.notices.append(NO_MODEL_TEXT_NOTICE)
         return _build_budget_exhausted_reply(turn)
     turn.notices += [f"stopped early: {turn.spend.stop_reason}"] if turn.spend.stop_reason else []
     yield StatusEvent(text="checking the answer against its evidence")
@@ -178,6 +178,8 @@ def _check_and_repair_reply(
 
 def _build_budget_exhausted_reply(turn: ActiveTurn) -> CheckedReply:
     """Build a partial reply from the evidence read so far, after a budget ended the question early."""
+    from interlock.agent.builtin.reply_check import build_partial_reply, verify_and_render_reply
+
     reply = build_partial_reply(turn.evidence, turn.spend.stop_reason)
     return verify_and_render_reply(
         reply, turn.evidence, turn.tool_runner.clock.now(), turn.runtime.redactor.clean_text

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
+from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE
 from interlock.agent.health import Health
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.spend import Usage
@@ -59,12 +60,13 @@ def _copy_model_call_records(runtime: Runtime, demo_runtime: Runtime) -> int:
 def _iter_findings(model_name: str, events: Sequence[Event]) -> Iterator[Health]:
     answer = next(event.answer for event in events if isinstance(event, AnswerEvent))
     usage_text = _describe_usage(Usage.model_validate(answer["usage"]))
-    has_answered = answer["mode"] == model_name
+    notices = JsonView(answer).get_string_list("notices")
+    has_answered = answer["mode"] == model_name and NO_MODEL_TEXT_NOTICE not in notices
     if has_answered:
         yield Health(CHECK_NAME, "ok", f"{model_name} answered in {usage_text}")
     else:
-        yield Health(CHECK_NAME, "fail", f"{model_name} gave no answer in {usage_text}")
-    for notice in JsonView(answer).get_string_list("notices"):
+        yield Health(CHECK_NAME, "fail", f"{model_name} gave no answer; the question took {usage_text}")
+    for notice in notices:
         yield Health(CHECK_NAME, "warn", notice)
     tool_calls = [event for event in events if isinstance(event, ToolFinished)]
     for call in tool_calls:

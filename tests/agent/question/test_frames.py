@@ -38,6 +38,9 @@ def test_the_wording_selects_the_frame(question, frame):
         ("did the last commit make the shop crawl?", False),
         ("review the last commit, baskets keep vanishing", False),
         ("which commit broke the shop?", False),
+        ("did the last commit break prod?", False),
+        ("are customers affected by the last commit?", False),
+        ("review whether the last commit tanked our sales", False),
         ("is the shop wonky since the merge?", False),
     ],
 )
@@ -88,6 +91,7 @@ def test_an_inventory_comes_with_its_table_and_without_a_diagnosis(ask_model):
 def test_a_question_about_code_is_diagnosed_only_if_it_names_a_workload(ask_model):
     request, called_tools = ask_model("review the last commit")
     assert "diagnose" not in called_tools
+    assert "Nothing was checked for faults." in request["messages"][-1]["content"]
     assert "iac_review" in list_offered_tools(request)
     _, called_tools = ask_model("review the last commit of orders")
     assert "diagnose" in called_tools

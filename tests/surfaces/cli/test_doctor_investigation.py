@@ -41,5 +41,19 @@ def test_the_report_names_the_tokens_and_what_failed(interlock, tmp_path, monkey
     assert sum(record["kind"] == "model.call" for record in records) == len(server.requests)
 
 
+def test_a_model_that_only_calls_tools_fails(interlock, tmp_path, monkeypatch):
+    def choose_reply(request):
+        if "read_test_word" in json.dumps(request.body):
+            return repeat_test_word(request)
+        return Answer(call=("kubernetes_list", {"kind": f"nonsense{len(request.results)}"}))
+
+    monkeypatch.setenv("MODEL_KEY", KEY)
+    with standing_in(choose_reply) as server:
+        section = build_agent_section("openai", server.url) | {"max_model_calls": 4}
+        (tmp_path / "settings.yaml").write_text(json.dumps({"agent": section}))
+        monkeypatch.setenv("INTERLOCK_CONFIG", str(tmp_path / "settings.yaml"))
+        assert run_investigation(interlock)[0].startswith("fail openai:gpt-5 gave no answer")
+
+
 def test_without_a_model_nothing_is_investigated(interlock):
     assert run_investigation(interlock) == ["fail not run: it needs a language model that passes its check"]
