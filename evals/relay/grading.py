@@ -17,7 +17,7 @@ from evals.lab.scenarios import load_app
 from evals.platforms.questions import PlatformCase
 from evals.relay.jobs import Job, JobFolder, Played
 from evals.relay.planting import KINDS, Planted, planted_in
-from evals.relay.ranking import build_prompt, parse_ranking, render_answer
+from evals.relay.ranking import build_prompt, parse_ranking, render_answer, render_own_answer
 from evals.rows import Counts, Measurement, Row, machine
 from evals.runner import read_cases
 from interlock.agent.answers.answer import UNVERIFIED_PREFIX
@@ -53,13 +53,20 @@ class Graded:
         """The answer in Markdown."""
         return str(self.played.answer["answer"])
 
+    @property
+    def shown_text(self) -> str:
+        """The answer as a user sees it."""
+        if self.job.kind == "interlock":
+            return render_own_answer(self.played.answer)
+        return render_answer(self.text)
+
     def __str__(self) -> str:
         sizes = self.played.sizes
         cost = f"{len(sizes)} calls, {self.played.tool_calls} tools, {sum(sizes)} bytes"
         rank = f", rank {self.rank}: {self.reason}" if self.rank else ""
         if self.states_fact is not None:
             cost += f"; deciding fact {'observed' if self.states_fact else 'not observed'}"
-        text = render_answer(self.text).replace("\n", "\n    ")
+        text = self.shown_text.replace("\n", "\n    ")
         return f"{self.number} {self.job.kind} {self.job.case}: {self.outcome} ({cost}){rank}\n  truth: {self.truth}\n    {text}"
 
 
@@ -79,7 +86,7 @@ def graded(folder: JobFolder) -> list[Graded]:
         texts: dict[str, str] = {answer.job.kind: answer.text for answer in group}
         if ranking := parse_ranking(group[0].job.question, texts, replies.get(prompt, "")):
             for answer in group:
-                rank = ranking.order.index(answer.job.kind) + 1
+                rank = ranking.get_rank(answer.job.kind)
                 states_fact = None
                 if answer.deciding_fact and ranking.observers is not None:
                     states_fact = answer.job.kind in ranking.observers
@@ -110,11 +117,11 @@ def _build_ranking_prompts(folder: JobFolder, answers: Sequence[Graded]) -> dict
         build_prompt(
             group[0].job.question,
             group[0].truth,
-            {answer.job.kind: answer.text for answer in group},
+            {answer.job.kind: answer.shown_text for answer in group},
             group[0].deciding_fact,
         ): group
         for case, group in by_case.items()
-        if len(group) == arms[case] > 1
+        if len(group) == arms[case]
     }
 
 
@@ -173,8 +180,10 @@ def figures(answers: Sequence[Graded], sentences: Sequence[Planted]) -> Iterator
     by_arm = {
         arm: group for arm in ARMS if (group := [answer for answer in answers if answer.job.kind == arm])
     }
-    for arm, group in by_arm.items():
-        yield from _measure_ranks(arm, [answer for answer in group if answer.rank], len(by_arm))
+    if len(by_arm) > 1:
+        ranked = [answer for answer in answers if answer.rank]
+        for arm in by_arm:
+            yield from _measure_ranks(arm, ranked, len(by_arm))
     yield from _measure_check(by_arm.get("interlock", []), sentences)
     for arm, group in by_arm.items():
         yield _share(f"{ARMS[arm]}: right", sum(answer.outcome == "right" for answer in group), len(group))
@@ -196,12 +205,15 @@ def figures(answers: Sequence[Graded], sentences: Sequence[Planted]) -> Iterator
             )
 
 
-def _measure_ranks(arm: str, ranked: Sequence[Graded], arms: int) -> Iterator[Measurement]:
+def _measure_ranks(arm: str, all_ranked: Sequence[Graded], arms: int) -> Iterator[Measurement]:
+    """A tie counts as a first place for both. On code, the target is the shell's share."""
+    ranked = [answer for answer in all_ranked if answer.job.kind == arm]
     if not ranked:
         return
     is_ours = arm == "interlock"
     first = _share(f"{ARMS[arm]}: ranked first", sum(answer.rank == 1 for answer in ranked), len(ranked))
-    target = 60 if ranked[0].job.repositories else 75
+    shell_count = sum(answer.rank == 1 for answer in all_ranked if answer.job.kind == "shell")
+    target = round(100 * shell_count / len(ranked), 1) if ranked[0].job.repositories else 75
     yield (
         first.model_copy(update={"target": f"at least {target}", "holds": first.value >= target})
         if is_ours

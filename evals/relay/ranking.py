@@ -7,6 +7,10 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from pydantic import JsonValue
+
+from interlock.agent.answers.answer import Answer
+from interlock.surfaces.answers import render_short_answer
 from interlock.surfaces.terminal_markdown import render_terminal_markdown
 
 SYSTEM = """\
@@ -26,7 +30,7 @@ You are an experienced platform engineer. You get a colleague's question about t
 case, and the answers of several assistants. Marks such as [E3] are links to evidence. Judge only what the answers say.
 
 Reply with one line for each answer: its letter, then `right`, `partly` or `wrong`. Then a line `ranking:` with the letters, \
-first the answer that you would most like to get in the chat; no ties. Then a line `why:` with two sentences.
+first the answer that you would most like to get in the chat. If you have no real preference, write `ranking: A = B`. Then a line `why:` with two sentences.
 """
 _GRADE = re.compile(r"^\W*([A-C])\W+(right|partly|wrong)\b", re.MULTILINE)
 _RANKING = re.compile(r"^\W*ranking\W(.*)", re.MULTILINE | re.IGNORECASE)
@@ -44,17 +48,27 @@ class Ranking:
     grades: Mapping[str, str]
     reason: str
     observers: frozenset[str] | None = None
+    is_tie: bool = False
+
+    def get_rank(self, arm: str) -> int:
+        """Return 1 for the best answer, and for all answers of a tie."""
+        return 1 if self.is_tie else self.order.index(arm) + 1
 
 
 def render_answer(markdown: str) -> str:
-    """Return an answer as a reader sees it. Every arm gets the same renderer."""
+    """Return Markdown as a terminal shows it. Every arm gets the same renderer."""
     return "\n".join(render_terminal_markdown(markdown))
 
 
+def render_own_answer(answer: Mapping[str, JsonValue]) -> str:
+    """Return all that `interlock ask` prints, with draft, references and notices, except the line that signs it."""
+    return "\n".join(render_short_answer(Answer.model_validate(answer))[:-1]).strip()
+
+
 def build_prompt(question: str, truth: str, answers: Mapping[str, str], deciding_fact: str = "") -> str:
-    """Return the prompt for the answers of one case, which are given by arm."""
+    """Return the prompt for the answers of one case, which are rendered and given by arm."""
     shown = (
-        f"--- ANSWER {letter} ---\n{render_answer(answers[arm])}"
+        f"--- ANSWER {letter} ---\n{answers[arm]}"
         for letter, arm in _assign_letters(question, answers).items()
     )
     case = [f"Question: {question}", f"What was really the case: {truth}"]
@@ -83,6 +97,7 @@ def parse_ranking(question: str, answers: Mapping[str, str], reply: str) -> Rank
         {arms[letter]: grade for letter, grade in grades.items()},
         f"{reason} ({legend})",
         observers,
+        is_tie=bool(line and "=" in line[1] and len(arms) == 2),
     )
 
 

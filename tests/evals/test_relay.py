@@ -13,7 +13,7 @@ import pytest
 from evals.relay import grading
 from evals.relay.forwarding import forward_ports
 from evals.relay.jobs import Job, JobFolder, Played, lab_jobs
-from evals.relay.ranking import build_prompt, parse_ranking
+from evals.relay.ranking import build_prompt, parse_ranking, render_answer
 from evals.relay.seat import Seat
 from evals.relay.server import Relay
 
@@ -71,7 +71,7 @@ def test_the_player_sees_each_tool_once_also_if_it_is_opened_later(tmp_path: Pat
 
 def test_a_reader_sees_no_program_and_no_markup_and_the_letters_lead_back_to_the_arms() -> None:
     answers = {"interlock": "**one**", "shell": "`two`", "holmes": "# three"}
-    prompt = build_prompt("why?", "because", answers)
+    prompt = build_prompt("why?", "because", {arm: render_answer(text) for arm, text in answers.items()})
     assert not re.search(r"interlock|shell|holmes|[*`#]", prompt)
     letters = {word: letter for letter, word in re.findall(r"ANSWER (\w) ---\n(\w+)", prompt)}
     reply = f"{letters['one']} right\n{letters['two']}: wrong\n{letters['three']} partly\nranking: "
@@ -81,6 +81,13 @@ def test_a_reader_sees_no_program_and_no_markup_and_the_letters_lead_back_to_the
     assert ranking.order == ("holmes", "interlock", "shell")
     assert ranking.grades == {"interlock": "right", "shell": "wrong", "holmes": "partly"}
     assert parse_ranking("why?", answers, reply + "A B") is None
+
+
+@pytest.mark.parametrize(("letters", "ranks"), [("A = B", [1, 1]), ("A, B", [1, 2])])
+def test_a_tie_gives_both_answers_the_first_place(letters, ranks):
+    answers = {"interlock": "Four.", "shell": "It is four."}
+    ranking = parse_ranking("how many?", answers, f"A right\nB right\nranking: {letters}\nwhy: A=B in facts.")
+    assert sorted(map(ranking.get_rank, answers)) == ranks
 
 
 @pytest.mark.parametrize(("line", "words"), [("observed: {one}, {two}", "one two"), ("Observed: none", "")])
