@@ -11,7 +11,6 @@ from interlock.core.evidence.model import Evidence
 from interlock.core.text.wording import capitalize_sentence, parse_time_or_none, shorten_with_ellipsis
 from interlock.tools.compare.model import ComparisonReport, Difference
 from interlock.tools.compare.series import choose_curve_step
-from interlock.tools.kubernetes.logs import PodLogReport
 from interlock.tools.logs.levels import detect_line_level, is_level_at_least
 from interlock.tools.metrics.report import MeasurementReport
 
@@ -114,6 +113,8 @@ def build_pod_log_chart(evidence: Evidence) -> Chart | None:
 
     The chart begins at the first line, because the time before it may not have been read.
     """
+    from interlock.tools.kubernetes.logs import PodLogReport
+
     log = evidence.parse_data(PodLogReport)
     texts = log.text.split("\n")
     if len(log.lines) != len(texts):  # redaction has joined the lines of a private key

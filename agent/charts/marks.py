@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
@@ -14,10 +15,11 @@ from interlock.core.text.linear_regex import contains_whole_name
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.changes.fields import shorten_old_and_new_values
 from interlock.tools.changes.model import Change
-from interlock.tools.dependencies.activity import Activity
-from interlock.tools.dependencies.tool import DependencyReport
 from interlock.tools.diagnose.problem import Problem, RemedyKind
 from interlock.tools.diagnose.report.data import DiagnosisReport
+
+if TYPE_CHECKING:
+    from interlock.tools.dependencies.activity import Activity
 
 _MAX_LABEL_LENGTH, _MAX_OTHER_CHANGES, _MAX_ALERTS = 90, 3, 3
 _MIN_MARKED_RELEVANCE = 0.45
@@ -72,6 +74,8 @@ def iter_diagnosis_marks(diagnosis: Evidence) -> Iterator[ChartMark]:
 
 def iter_activity_marks(dependencies: Evidence, model_text: str | None) -> Iterator[ChartMark]:
     """Yield the suspect, then the other changes near the onset."""
+    from interlock.tools.dependencies.tool import DependencyReport
+
     activities = dependencies.parse_data(DependencyReport).activities
     suspect = select_suspect_activity(activities, model_text)
     others = [row for row in activities if row is not suspect and row.relevance >= _MIN_MARKED_RELEVANCE]

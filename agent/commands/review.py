@@ -19,7 +19,6 @@ from interlock.agent.context.reader import Reader
 from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import NotFound, UnknownName
-from interlock.tools.knowledge.runbook_lint.programs import check_command_against_help, open_program_manuals
 
 MAX_COMMANDS, MAX_OBJECTS = 12, 4
 _GITOPS_NAMES = {"argocd": "Argo CD", "flux": "Flux"}
@@ -69,6 +68,11 @@ class CommandReviewer:
         A command of a program other than kubectl gets an entry only if it contradicts that program's help
         text.
         """
+        from interlock.tools.knowledge.runbook_lint.programs import (
+            check_command_against_help,
+            open_program_manuals,
+        )
+
         commands = list(dict.fromkeys(commands))[:MAX_COMMANDS]
         reviews, objects_may_be_new = {}, False
         with open_program_manuals({argv[0] for argv in commands}, self.cache_dir) as manuals_by_program:

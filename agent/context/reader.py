@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
+from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
@@ -19,12 +20,14 @@ from interlock.agent.context.diagnosis import (
     parse_cited_changes,
     parse_diagnosis,
 )
-from interlock.agent.context.logs import Log, parse_log_result
 from interlock.agent.context.names import LIST_TOOL, MAX_LISTED_OBJECTS, ROLLOUT_KINDS, NameDirectory
-from interlock.agent.context.objects import CitedObject, JobRun, Pod, parse_job_run, parse_pod_row
-from interlock.agent.context.search import Passage, parse_search_passages
 from interlock.agent.question.words import list_synonyms
 from interlock.core.clusters.objects import KubeObject, ObjectRef
+
+if TYPE_CHECKING:
+    from interlock.agent.context.logs import Log
+    from interlock.agent.context.objects import CitedObject, JobRun, Pod
+    from interlock.agent.context.search import Passage
 
 SimilarityScorer = Callable[[str, Sequence[str]], list[float]]
 """A function that returns the similarity of each text to a question, from -1 to 1."""
@@ -70,6 +73,8 @@ class Reader:
 
     def get_object(self, ref: ObjectRef) -> CitedObject:
         """Read one Kubernetes object."""
+        from interlock.agent.context.objects import CitedObject
+
         call = self.calls.call_tool(
             "kubernetes_get", kind=ref.kind.lower(), name=ref.name, namespace=ref.namespace
         )
@@ -85,6 +90,8 @@ class Reader:
         """Return the pods of a workload, the pods on a node, or the pod itself, depending on the kind of
         `ref`.
         """
+        from interlock.agent.context.objects import parse_pod_row
+
         selector = {} if ref.kind in ("Pod", "Node") else self._read_pod_selector(ref)
         labels = ",".join(f"{key}={value}" for key, value in sorted(selector.items()))
         call = self.list_objects("pods", ref.namespace, labels=labels)
@@ -103,6 +110,8 @@ class Reader:
 
     def list_job_runs(self, ref: ObjectRef) -> list[JobRun]:
         """Return the latest runs of a CronJob, newest first. For a Job, return its single run."""
+        from interlock.agent.context.objects import parse_job_run
+
         if ref.kind == "Job":
             jobs = [ref]
         else:
@@ -130,6 +139,8 @@ class Reader:
         If `previous` is set, or the pod is not ready and has logged nothing, return the lines of the previous
         container run if it has any.
         """
+        from interlock.agent.context.logs import parse_log_result
+
         log_args: dict[str, JsonValue] = {
             "namespace": pod.namespace,
             "pod": pod.name,
@@ -146,6 +157,8 @@ class Reader:
 
         If `words` is empty, return them unfiltered. At most `_MAX_PASSAGES` are returned.
         """
+        from interlock.agent.context.search import parse_search_passages
+
         synonym_groups: list[JsonValue] = ["|".join(list_synonyms(word)) for word in words[:40]]
         return parse_search_passages(
             self.calls.call_tool(

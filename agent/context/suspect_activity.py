@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from interlock.core.text.linear_regex import contains_whole_name
-from interlock.tools.dependencies.activity import Activity
+
+if TYPE_CHECKING:
+    from interlock.tools.dependencies.activity import Activity
 
 _MIN_SUSPECT_RELEVANCE = 0.65
 

@@ -16,8 +16,8 @@ from interlock.agent.context.comparison import SubjectComparison
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.search import parse_file_excerpts
 from interlock.core.clock import parse_time
+from interlock.core.text.whole_values import contains_whole_value
 from interlock.tools.dependencies.activity import Activity
-from interlock.tools.diagnose.causes.rollouts import contains_whole_value
 from interlock.tools.knowledge.history_report import (
     SHORT_SHA_LENGTH,
     CommitEntry,

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from interlock.agent.context.logs import rate_log_line_severity
 from interlock.core.text.variants import find_changed_words
 from interlock.core.text.wording import shorten_with_ellipsis
 
@@ -35,6 +34,8 @@ def collapse_repeated_lines(lines: Sequence[str]) -> Iterator[str]:
 
 def summarize_omitted_lines(full_text: str, shown_text: str) -> list[str]:
     """Return one line for each pattern or state that begins in the part that was cut. Errors and rare ones lead."""
+    from interlock.agent.context.logs import rate_log_line_severity
+
     lines = full_text.split("\n")
     shown_lines = set(shown_text.split("\n"))
     examples = sorted(

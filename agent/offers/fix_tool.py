@@ -14,7 +14,6 @@ from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.offers import PULL_REQUEST, Offer, describe_change_request
 from interlock.agent.follow_up.measurement import describe_value, measure_baseline
 from interlock.agent.offers.owners import GitOwnershipChecker, require_editable_in_git
-from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS, build_pull_request_args
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.errors import ManagedByGitOps
 from interlock.approvals.framework.pull_requests import PullRequestAction
@@ -220,6 +219,8 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
             targets.append(target)
         if len(steps) > 1:
             return "steps", {"cluster": cluster, "steps": [step.model_dump(mode="json") for step in steps]}
+        from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS, build_pull_request_args
+
         action_name = steps[0].action
         args: dict[str, JsonValue] = {"cluster": cluster, **steps[0].args}
         if action_name in GIT_CAPABLE_ACTIONS:

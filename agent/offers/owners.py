@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Protocol
 from pydantic import JsonValue
 
 from interlock.agent.interfaces import HasRepositories, HasSettings
-from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS, predict_diff_in_git
 from interlock.approvals.edits.arguments import EditArgs
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.ownership import (
@@ -38,6 +37,8 @@ class OwnershipServices(HasSettings, HasRepositories, Protocol):
 
 def require_editable_in_git(args: Mapping[str, JsonValue], context: ActionContext) -> None:
     """Raise EditRefused if the `pull-request` action with `args` would have to add or remove a field."""
+    from interlock.approvals.actions.pull_request import predict_diff_in_git
+
     diff = predict_diff_in_git(args, context)
     require_scalar_replacements(diff.changes, "the code in Git")
 
@@ -59,6 +60,8 @@ class GitOwnershipChecker:
         Raises PolicyDenied if GitOps would undo the change and no pull request can make it. With ownership
         by field, `check_direct_change` decides that.
         """
+        from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS
+
         runtime, cluster, owner = self.runtime, str(args["cluster"]), find_gitops_owner_in_metadata(subject)
         settings = runtime.settings.get_section(ApprovalsSettings)
         if owner is None:

@@ -10,10 +10,9 @@ from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.follow_up.symptom import describe_symptom_kind
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.text.whole_values import contains_whole_value
 from interlock.tools.changes.fields import describe_field_change
-from interlock.tools.compare.headline import describe_difference_kind
 from interlock.tools.compare.model import ComparisonReport, Difference
-from interlock.tools.diagnose.causes.rollouts import contains_whole_value
 from interlock.tools.diagnose.problem import Problem
 
 
@@ -38,6 +37,8 @@ def format_suggestion_reason(
     difference = find_cited_difference(reply, evidence, target, cluster)
     if difference is None:
         return reply.suggestion_reason
+    from interlock.tools.compare.headline import describe_difference_kind
+
     symptom = describe_difference_kind(difference)
     workload_name = _name_workload(difference.workload, target)
     return f"The comparison shows {symptom} in {workload_name}. {reply.suggestion_reason}"

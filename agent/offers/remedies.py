@@ -19,15 +19,13 @@ from interlock.agent.offers.reasons import (
     format_diagnosis_reason,
     format_suggestion_reason,
 )
-from interlock.agent.offers.symptoms import measure_difference
-from interlock.approvals.actions.pull_request import build_pull_request_args
 from interlock.approvals.registry import find_action
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.text.linear_regex import compile_linear
+from interlock.core.text.whole_values import contains_whole_value
 from interlock.core.text.wording import capitalize_sentence
 from interlock.tools.changes.model import Change
-from interlock.tools.diagnose.causes.rollouts import contains_whole_value
 from interlock.tools.diagnose.problem import Problem, RemedyKind, parse_problems
 from interlock.tools.registry import ToolRunner
 
@@ -102,6 +100,8 @@ def _add_measured_symptom(
     difference = find_cited_difference(reply, evidence, target, candidate.cluster)
     if difference is None or difference.workload.namespace != target.namespace:
         return offer
+    from interlock.agent.offers.symptoms import measure_difference
+
     return offer.model_copy(
         update={"measured": measure_difference(difference, candidate.cluster, tool_runner)}
     )
@@ -243,6 +243,8 @@ def _build_offer(
     object_evidence = tool_runner.call_tool("kubernetes_get", {**target_args, "cluster": candidate.cluster})
     live_object = KubeObject(object_evidence.data if isinstance(object_evidence.data, dict) else {})
     if git_ownership.should_use_pull_request(action_name, args, live_object):
+        from interlock.approvals.actions.pull_request import build_pull_request_args
+
         if candidate.has_smaller_alternative:
             raise BadInput("a smaller edit does the same")
         cause, quotes = candidate.reason if problem else "", _select_evidence_quotes(candidate, evidence)

@@ -49,6 +49,8 @@ class CloudSource(TelemetrySource):
         """Build the accounts of the settings, or those of the replay."""
         if replay := self.runtime.replay:
             return load_recorded_accounts(replay.cloud) if replay.cloud else []
+        if not self.runtime.settings.get_raw_value(self.name):
+            return []  # The validator of this section is slow to build.
         entries = self.runtime.settings.get_section(CloudsSettings).sources
         return [build_cloud_account(name, entry, self.runtime.environment) for name, entry in entries.items()]
 

@@ -14,7 +14,6 @@ from interlock.core.authorization import EVERY_NAMESPACE
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 from interlock.tools.logs.access import LOG_SOURCE_PREFIX, TOOL
-from interlock.tools.logs.jsonl import JsonLinesLogs
 from interlock.tools.logs.settings import PODS_SOURCE, LogsSettings
 from interlock.tools.logs.sources import LogSources
 from interlock.tools.registry import ToolRunner
@@ -37,6 +36,8 @@ class LogSource(NamedSource[LogSources]):
         A replay uses its recorded logs instead of any store.
         """
         if replay := self.runtime.replay:
+            from interlock.tools.logs.jsonl import JsonLinesLogs
+
             return [JsonLinesLogs(replay.logs)] if replay.logs else []
         return (
             [LogSources(self._log_settings, self.runtime.environment)] if self._log_settings.sources else []

@@ -25,7 +25,6 @@ from interlock.core.text.wording import format_name_list
 from interlock.tools.drafts.report import DRAFT_TOOL, DraftConversation, DraftReport
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import shipped_folder
-from interlock.tools.rendering.basis.environments import select_mentioned_environments
 
 _ALL_ENVIRONMENTS_PATTERN = re.compile(
     r"(?i)\beverywhere\b|\b(?:all|every|each|both) (?:\w+ ){0,2}(?:env|envs|environments?|clusters?)\b"
@@ -49,6 +48,8 @@ class TurnDrafts(DraftConversation):
         self._latest: tuple[Draft, AnswerDraft] | None = None
 
     def select_named_environments(self, environments: Sequence[str]) -> list[str]:
+        from interlock.tools.rendering.basis.environments import select_mentioned_environments
+
         names_all = _ALL_ENVIRONMENTS_PATTERN.search(self._people_text)
         return (
             list(environments)

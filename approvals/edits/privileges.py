@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.framework.model import Target
-from interlock.core.assessment.rights import list_gained_rights
 from interlock.core.clusters.object_diff import Object
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import PolicyDenied
@@ -15,6 +14,8 @@ _SETTING_BY_RIGHT = {"account": "service_accounts", "secret": "secrets", "host":
 
 def reject_new_privileges(target: Target, before: Object, after: Object, settings: EditSettings) -> None:
     """Raise PolicyDenied if `after` has an account, a Secret or host access that is new and that no setting names."""
+    from interlock.core.assessment.rights import list_gained_rights
+
     for right in list_gained_rights(KubeObject(before), KubeObject(after)):
         if right.kind not in _SETTING_BY_RIGHT:
             continue

@@ -13,7 +13,6 @@ from interlock.approvals.framework.model import Assessment, ObjectVersions
 from interlock.core.assessment.cluster import ClusterChange
 from interlock.core.assessment.live_objects import LiveObjects, Objects
 from interlock.core.assessment.model import ChangeFinding, sort_findings
-from interlock.core.assessment.objects import assess_cluster_change
 from interlock.core.clusters.object_diff import Object, diff_objects, normalize_object
 from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.core.clusters.revisions import list_revisions
@@ -76,6 +75,8 @@ def add_findings(assessment: Assessment, findings: Sequence[ChangeFinding]) -> A
 
 
 def _list_findings(versions: Sequence[ObjectVersions], live: LiveObjects) -> tuple[ChangeFinding, ...]:
+    from interlock.core.assessment.objects import assess_cluster_change
+
     old_objects = [KubeObject(normalize_object(before)) for before, _ in versions if before]
     new_objects = [KubeObject(normalize_object(after)) for _, after in versions if after]
     change = ClusterChange(

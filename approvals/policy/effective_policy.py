@@ -13,6 +13,7 @@ import threading
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from interlock.approvals.framework.model import Assessment
 from interlock.approvals.registry import load_all_actions
@@ -37,13 +38,14 @@ from interlock.core.identity.people import IdentityMap
 from interlock.core.policy import Policy
 from interlock.core.policy.access import USER_PREFIX, AccessPolicy
 from interlock.core.policy.active_policy import load_active_policy
-from interlock.core.policy.bundle import PolicyManifest
-from interlock.core.policy.cedar import CedarPolicy
 from interlock.core.policy.change_rules import ImpliedAction
 from interlock.core.policy.changes import ChangeAttributes, ChangePolicy, Risk, environments_of
 from interlock.core.policy.settings import PolicySettings
 from interlock.core.settings import Settings
 from interlock.core.store import Store
+
+if TYPE_CHECKING:
+    from interlock.core.policy.bundle import PolicyManifest
 
 
 @dataclass(frozen=True)
@@ -284,6 +286,8 @@ class PolicyReloader:
             return self._cached[1]
 
     def _load_effective_policy(self) -> EffectivePolicy:
+        from interlock.core.policy.cedar import CedarPolicy
+
         policy = load_active_policy(
             self._settings, self._store, self._audit, self._clock, load_all_actions
         ).policy

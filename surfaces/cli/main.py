@@ -64,6 +64,11 @@ _GC_THRESHOLDS_BY_COMMAND = {
 
 Lower ones for services: a question leaves its lists in reference cycles, which only a full collection frees.
 """
+_UNUSED_OPTIONAL_MODULES = ("httpx._main", "openai._vendor.httpx_aiohttp")
+"""Parts that a library loads unless their import fails.
+
+The command line of httpx brings rich and pygments. OpenAI's second transport brings aiohttp and its TLS contexts.
+"""
 
 
 class EntryPointCommands(click.Group):
@@ -153,8 +158,8 @@ def main(arguments: list[str] | None = None) -> None:
     """Run the command line and exit."""
     command = next(iter(sys.argv[1:] if arguments is None else arguments), "")
     gc.set_threshold(_GC_THRESHOLDS_BY_COMMAND.get(command, _DEFAULT_GC_THRESHOLD))
-    # httpx loads its own command line, with rich and pygments, unless that import fails.
-    sys.modules.setdefault("httpx._main", None)  # type: ignore[arg-type]
+    for module_name in _UNUSED_OPTIONAL_MODULES:
+        sys.modules.setdefault(module_name, None)  # type: ignore[arg-type]
     # Pydantic reads the metadata of every installed package to find its plug-ins, and we use none.
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     exit_code = run_cli(arguments)

@@ -6,14 +6,16 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import cached_property
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.changes.model import Change
-from interlock.tools.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.diagnose.problem import Category as Category  # noqa: PLC0414  re-exported
 from interlock.tools.diagnose.problem import Cause, Remedy, RemedyKind, Symptom
 from interlock.tools.tool import ToolCall
+
+if TYPE_CHECKING:
+    from interlock.tools.diagnose.log_lines import WorkloadLogLine
 
 State = Literal["active", "recovered", "expected"]
 Severity = Literal["critical", "warning", "info"]

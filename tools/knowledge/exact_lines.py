@@ -12,7 +12,6 @@ from interlock.core.evidence.model import FileLocator, Locator
 from interlock.core.formats.json_view import view_json
 from interlock.core.text.wording import format_count
 from interlock.tools.knowledge.file_selection import select_files
-from interlock.tools.knowledge.iac_grep import find_matches, shorten_line
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.repositories import add_source_locators
 from interlock.tools.tool import Result
@@ -31,6 +30,7 @@ def add_exact_lines(
 ) -> Result:
     """Add the matching lines outside `shown_locators`. Paths that contain words of `place` come first."""
     from interlock.index.code.line_search import LinePattern
+    from interlock.tools.knowledge.iac_grep import find_matches, shorten_line
 
     pattern = LinePattern(regex, is_regex=True)
     cited_lines = {

@@ -8,10 +8,13 @@ decides by namespace, it must also allow each line's namespace. Access is denied
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from interlock.core.authorization import EVERY_NAMESPACE
-from interlock.tools.logs.backend import LogPage, LogQuery
-from interlock.tools.logs.match import MaySee, list_line_namespaces
+
+if TYPE_CHECKING:
+    from interlock.tools.logs.backend import LogPage, LogQuery
+    from interlock.tools.logs.match import MaySee
 
 TOOL = "log_search"
 LOG_SOURCE_PREFIX = "logs:"
@@ -26,6 +29,8 @@ def search_and_collect_namespaces(
     A line without a namespace gives ''. If the page counts more lines than it contains and the query names no
     namespace, add every namespace that `may_see` allowed, or `EVERY_NAMESPACE` if `may_see` is None.
     """
+    from interlock.tools.logs.match import list_line_namespaces
+
     allowed_namespaces: set[str] = set()
 
     def check_and_record_namespace(namespace: str) -> bool:

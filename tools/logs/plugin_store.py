@@ -7,11 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from interlock.core.extensions.plugins import wrap_plugin_errors
 from interlock.tools.logs.backend import LogPage, LogQuery
 from interlock.tools.logs.match import MaySee, can_show_line
-from interlock.tools.logs.store import LogStore
+
+if TYPE_CHECKING:
+    from interlock.tools.logs.store import LogStore
 
 
 class PluginLogStore:

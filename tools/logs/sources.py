@@ -13,7 +13,7 @@ from copy import copy
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from functools import cache, partial
-from typing import Self, cast
+from typing import TYPE_CHECKING, Self, cast
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
@@ -27,14 +27,15 @@ from interlock.tools.logs.access import (
     TOOL,
     search_and_collect_namespaces,
 )
-from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
 from interlock.tools.logs.budget import ScanBudget
 from interlock.tools.logs.names import read_concept_value
-from interlock.tools.logs.plugin_store import PluginLogStore
-from interlock.tools.logs.sample import SAMPLE_SIZE, StoreSample
 from interlock.tools.logs.settings import LOG_STORE_KINDS, LogSourceSettings, LogsSettings
-from interlock.tools.logs.store import LogStore, MappedStore, add_notes_to_page
 from interlock.tools.named_sources import NamedSources
+
+if TYPE_CHECKING:
+    from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
+    from interlock.tools.logs.sample import StoreSample
+    from interlock.tools.logs.store import LogStore
 
 MAX_CONCURRENT_SEARCHES = 8
 _SAMPLE_CACHE_SECONDS = 300.0
@@ -131,6 +132,10 @@ class LogSources(NamedSources[LogSourceSettings]):
 
         Errors from the store are raised.
         """
+        from interlock.tools.logs.backend import LogQuery
+        from interlock.tools.logs.sample import SAMPLE_SIZE, StoreSample
+        from interlock.tools.logs.store import MappedStore
+
         store = self.get_or_open_store(name)
         # If the store charges for the bytes in the window, five minutes are enough.
         window_length = (
@@ -166,6 +171,9 @@ class LogSources(NamedSources[LogSourceSettings]):
 
         Raises BadInput if its settings are invalid.
         """
+        from interlock.tools.logs.plugin_store import PluginLogStore
+        from interlock.tools.logs.store import LogStore
+
         # queries run concurrently, and a duplicate store of the same name would never be closed.
         with self._open_lock:
             if name not in self._stores:
@@ -223,6 +231,8 @@ class LogSources(NamedSources[LogSourceSettings]):
             or store.capabilities.holds_machine_logs
         ):
             return page
+        from interlock.tools.logs.store import add_notes_to_page
+
         return add_notes_to_page(page, self._explain_empty_result(name, query))
 
     def _explain_empty_result(self, name: str, query: LogQuery) -> list[str]:

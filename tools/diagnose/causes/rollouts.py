@@ -11,6 +11,7 @@ from datetime import datetime, timedelta
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.revisions import RESTARTED_AT_ANNOTATION
 from interlock.core.text.linear_regex import compile_linear
+from interlock.core.text.whole_values import contains_whole_value
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.changes.fields import (
     describe_field_change,
@@ -306,20 +307,6 @@ def _find_field_linked_to_error(case: Case, root: Finding, change: Change) -> tu
     if _is_workload_named_in_error(root, change.subject):
         return field, "log"
     return (field, "address") if change.subject in case.list_suspect_peers(root) else (None, "none")
-
-
-def contains_whole_value(line: str, value: str) -> bool:
-    """Return whether a line contains the value as a separate word."""
-    start = line.find(value)
-    while value and start >= 0:
-        before, after = line[max(start - 1, 0) : start], line[start + len(value) : start + len(value) + 2]
-        word_continues = (
-            after[:1].isalnum() or after[:1] in ("_", "-") or (after[:1] == "." and after[1:].isdigit())
-        )
-        if not word_continues and not (before.isalnum() or before in ("_", ".", "-")):
-            return True
-        start = line.find(value, start + 1)
-    return False
 
 
 def _has_field_value_increased(field: FieldChange) -> bool:

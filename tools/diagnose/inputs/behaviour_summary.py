@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 from interlock.core.text.wording import format_count
 from interlock.tools.compare.model import Difference
-from interlock.tools.diagnose.inputs.server_failures import ServerFailures
 from interlock.tools.diagnose.problem import Symptom
 from interlock.tools.typed_tool import OMIT_NONE, ToolData, WholeSecondTime
+
+if TYPE_CHECKING:
+    from interlock.tools.diagnose.inputs.server_failures import ServerFailures
 
 _MIN_REFUSED_SHARE_RISE = 0.25
 
