@@ -67,7 +67,10 @@ SUBJECTS = (
         "queues", "queue_status", "backlog broker consumer kafka lag queue rabbitmq", follows_evidence=True
     ),
     _define_subject(
-        "cloud", "cloud_resources", "aws azure balancer bucket cloud ec2 rds s3", follows_evidence=True
+        "cloud",
+        "cloud_resources",
+        "aws azure balancer bucket cloud ec2 gpu quota rds s3 vcpu vm",
+        follows_evidence=True,
     ),
     _define_subject("images", "image_status", "cve digest image registry tag vulnerability vulnerable"),
     _define_subject("clusters", "fleet_find fleet_diff fleet_health", "everywhere fleet regions"),

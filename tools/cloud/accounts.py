@@ -82,6 +82,19 @@ class CloudAccount(Entry):
             }
         )
 
+    def read_quota_report(self, names: Sequence[str], region: str, now: datetime) -> AccountReport:
+        """Read the compute quotas. `names` are machine sizes."""
+        with wrap_parsing_errors():
+            quotas = self.provider.read_quotas(names, region, now)
+        return AccountReport(
+            source=self.name,
+            product=self.provider.product,
+            since=now,
+            until=now,
+            quotas=quotas.items,
+            not_read=quotas.limits,
+        )
+
     def _list_reads(
         self, scope: Scope, metric_names: Sequence[str]
     ) -> list[tuple[Part, Callable[[], Found[Any]]]]:

@@ -12,6 +12,7 @@ from pydantic import Field
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.strict_model import StrictModel
+from interlock.tools.cloud.quotas import CAPACITY_NOTE, RegionQuotas
 
 CLOUD_KIND = "CloudResource"
 """The kind of a cloud resource in the dependency map, the timeline and a diagnosis."""
@@ -201,17 +202,23 @@ class AccountReport(StrictModel):
     health: tuple[HealthEvent, ...] = ()
     alarms: tuple[Alarm, ...] = ()
     metrics: tuple[MetricSeries, ...] = ()
+    quotas: tuple[RegionQuotas, ...] = ()
     not_read: tuple[str, ...] = ()
 
     @property
     def heading(self) -> str:
         group = f", group {self.group}" if self.group else ""
         period = f"from {format_time(self.since)} to {format_time(self.until)}"
+        if self.since == self.until:
+            period = f"at {format_time(self.until)}"
         return f"{self.source} ({self.product}{group}), {period}"
 
     def list_lines(self) -> list[str]:
         """Return the report as text, with the gaps and events first."""
         lines = [self.heading, *(f"not read: {gap}" for gap in self.not_read)]
+        if self.quotas:
+            lines.append(CAPACITY_NOTE)
+        lines += [line for region in self.quotas for line in region.list_lines()]
         for part, noun in (("changes", "changes"), ("health", "health events"), ("alarms", "alerts")):
             records = getattr(self, part)
             lines += [record.line for record in records]

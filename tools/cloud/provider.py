@@ -11,7 +11,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from interlock.core.errors import NotServed
 from interlock.tools.cloud.model import Alarm, CloudResource, HealthEvent, MetricSeries, ResourceChange
+from interlock.tools.cloud.quotas import RegionQuotas
 from interlock.tools.platforms.shapes import Found
 from interlock.tools.telemetry.entries import LoginCheck
 
@@ -59,6 +61,13 @@ class CloudProvider(ABC):
         self, resource: CloudResource, names: Sequence[str], scope: Scope
     ) -> Found[MetricSeries]:
         """Return these metrics of a resource. Without names, return the few that matter for its kind."""
+
+    def read_quotas(self, names: Sequence[str], region: str, now: datetime) -> Found[RegionQuotas]:
+        """Return the compute quotas, with the named machine sizes or else with GPU sizes.
+
+        Without a region, read those that the account uses. Raises NotFound for a region that is not the account's.
+        """
+        raise NotServed("quotas: this source does not have them")
 
     @abstractmethod
     def check_login(self) -> LoginCheck:

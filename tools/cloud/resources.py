@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import timedelta
+from typing import Literal
 
 from pydantic import Field, JsonValue
 
@@ -29,7 +30,8 @@ class CloudResourcesArgs(Args):
     group: str = Field("", max_length=90, description="an Azure resource group; without name: all in it")
     minutes: int = Field(180, ge=1, le=MAX_MINUTES, description="how far back")
     metrics: str = Field("", max_length=1000, description="the cloud's metric names; empty: the usual ones")
-    what: tuple[Part, ...] = Field((), description="empty: all")
+    what: tuple[Literal[Part, "quotas"], ...] = Field((), description="empty: all but quotas")
+    region: str = Field("", max_length=40, description="for quotas; empty: the regions in use")
     source: str = Field("", description="names from the settings, separated by commas; empty: all")
     cluster: str = Field("", description="the cluster whose accounts are read; empty: the default")
 
@@ -41,7 +43,8 @@ class CloudResources(Tool[CloudResourcesArgs]):
     title = "Look at cloud resources"
     description = (
         "Azure or AWS resources, such as a database, node pool, Lambda, function app or resource group: state, who changed "
-        "what and when, health events, alerts, metrics, and the Terraform block that defines them."
+        "what and when, health events, alerts, metrics, and the Terraform block that defines them. With what=[quotas]: "
+        "vCPU quotas, their use, and how many more GPU machines fit, or machines of the sizes in `name`."
     )
     systems = (CloudAccounts.section,)
     cost = "moderate"
@@ -54,13 +57,22 @@ class CloudResources(Tool[CloudResourcesArgs]):
         accounts = backend.select_entries(args.source, context.resolve_cluster_name(args.cluster))
         names = _split_names(args.name, MAX_NAMES, "resources")
         metric_names = _split_names(args.metrics, _MAX_METRICS, "metrics")
+        asks_for_quotas = "quotas" in args.what
+        parts = [part for part in args.what if part != "quotas"]
+        if asks_for_quotas and (parts or args.group):
+            raise BadInput("quotas are read alone", hint="leave out group and the other values of what")
+        if args.region and not asks_for_quotas:
+            raise BadInput("region is only for quotas", hint="leave it out, or set what to quotas")
         now = context.clock.now()
-        scope = Scope(now - timedelta(minutes=args.minutes), now, group=args.group)
+        since = now if asks_for_quotas else now - timedelta(minutes=args.minutes)
+        scope = Scope(since, now, group=args.group)
         backend.report_reads(accounts)
 
         def read_account(account: CloudAccount) -> AccountReport | None:
             try:
-                return account.read_report(names, scope, args.what or ALL_PARTS, metric_names)
+                if asks_for_quotas:
+                    return account.read_quota_report(names, args.region, now)
+                return account.read_report(names, scope, parts or ALL_PARTS, metric_names)
             except NotFound:
                 return None
             except InterlockError as error:
@@ -75,12 +87,17 @@ class CloudResources(Tool[CloudResourcesArgs]):
         reports = [
             attach_terraform_code(report, context, with_resources=bool(names))
             for report in map_in_threads(read_account, accounts, MAX_ENTRIES_PER_CALL)
-            if report and (report.resources or report.not_read or not names)
+            if report and (report.resources or report.quotas or report.not_read or not names)
         ]
         account_names = ", ".join(account.name for account in accounts)
         if args.group and not names and not reports:
             raise NotFound(f"no resource group that you may read is named {args.group!r} in {account_names}")
+        if asks_for_quotas and not reports:
+            hint = "leave region out; each AWS region needs its own entry in cloud.sources"
+            raise NotFound(f"the region {args.region!r} is not one of {account_names}", hint=hint)
         resource_count = sum(len(report.resources) for report in reports)
+        summary = "compute quotas" if asks_for_quotas else format_count(resource_count, "cloud resource")
+        query = "quotas" if asks_for_quotas else "resources"
         return Result(
             kind="report",
             subject="",
@@ -89,16 +106,14 @@ class CloudResources(Tool[CloudResourcesArgs]):
                 "searched": account_names,
             },
             locators=tuple(
-                QueryLocator(
-                    system=backend.prefix + account.name, query="resources", start=scope.since, end=now
-                )
+                QueryLocator(system=backend.prefix + account.name, query=query, start=scope.since, end=now)
                 for account in accounts
             ),
             limits=tuple(
                 f"not read: {report.source}, {gap}" for report in reports for gap in report.not_read
             ),
-            summary=format_count(resource_count, "cloud resource"),
-            says_none_found=not resource_count,
+            summary=summary,
+            says_none_found=not (resource_count or asks_for_quotas),
         )
 
     def render_text(self, data: JsonValue) -> str:

@@ -18,7 +18,7 @@ from interlock.core.errors import NotFound
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
 from interlock.tools.cloud.accounts import build_cloud_account
-from interlock.tools.cloud.kinds.aws.clients import READ_OPERATIONS
+from interlock.tools.cloud.kinds.aws.clients import IAM_ACTIONS
 from interlock.tools.cloud.settings import CloudSettings
 from tests.fakes import aws_account
 from tests.fakes.aws_account import REGION, AwsAccount
@@ -339,11 +339,7 @@ def test_a_misplaced_login_is_refused(fields):
 
 def test_the_manual_lists_exactly_the_permitted_reads(repo_root):
     block = (repo_root / "docs/connect/aws.md").read_text().partition("```text")[2].partition("```")[0]
-    assert set(re.findall(r"\S+", block)) == {
-        f"{service}:{operation}"
-        for service, operations in READ_OPERATIONS.items()
-        for operation in operations
-    }
+    assert set(re.findall(r"\S+", block)) == set(IAM_ACTIONS)
 
 
 def test_a_cluster_has_the_events_of_its_members_and_parameter_groups(aws, resources, read_cloud):

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from datetime import datetime
 from functools import partial
 
 from interlock.core.errors import InterlockError, NotFound
-from interlock.tools.cloud.kinds.aws import changes, cloudwatch, health, resources, store_events
-from interlock.tools.cloud.kinds.aws.clients import READ_OPERATIONS, AwsClients
+from interlock.tools.cloud.kinds.aws import changes, cloudwatch, health, quotas, resources, store_events
+from interlock.tools.cloud.kinds.aws.clients import IAM_ACTIONS, AwsClients
 from interlock.tools.cloud.model import Alarm, CloudResource, HealthEvent, MetricSeries, ResourceChange
 from interlock.tools.cloud.provider import CloudProvider, Scope
+from interlock.tools.cloud.quotas import RegionQuotas
 from interlock.tools.cloud.settings import CloudSettings
 from interlock.tools.platforms.partial_reads import read_or_state_limit
 from interlock.tools.platforms.shapes import Found
@@ -60,6 +62,12 @@ class AwsProvider(CloudProvider):
         """Return CloudWatch metrics of a resource."""
         return cloudwatch.read_metrics(self._clients, resource, names, scope)
 
+    def read_quotas(self, names: Sequence[str], region: str, now: datetime) -> Found[RegionQuotas]:
+        """Return the vCPU quotas of EC2 in the entry's region."""
+        if region.lower() not in ("", self._clients.region):
+            raise NotFound(f"{self._clients.name} reads only {self._clients.region}")
+        return quotas.read_quotas(self._clients, names, now)
+
     def check_login(self) -> LoginCheck:
         """Call each service once. Raises the first error if none answers."""
         errors: list[InterlockError] = []
@@ -70,11 +78,10 @@ class AwsProvider(CloudProvider):
                 errors.append(error)
         if len(errors) == len(_LOGIN_PROBES):
             raise errors[0]
-        actions = [f"{service}:{name}" for service, names in READ_OPERATIONS.items() for name in names]
         return LoginCheck(
             f"{len(_LOGIN_PROBES) - len(errors)} of {len(_LOGIN_PROBES)} AWS services answer in {self._clients.region}",
             tuple(error.message for error in errors),
-            f"allow {', '.join(actions)}",
+            f"allow {', '.join(IAM_ACTIONS)}",
         )
 
     def close(self) -> None:

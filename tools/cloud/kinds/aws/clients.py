@@ -11,7 +11,7 @@ from interlock.tools.cloud.settings import CloudSettings
 READ_OPERATIONS: Mapping[str, tuple[str, ...]] = {
     "cloudtrail": ("LookupEvents",),
     "cloudwatch": ("DescribeAlarms", "DescribeAlarmHistory", "GetMetricData"),
-    "ec2": ("DescribeInstances",),
+    "ec2": ("DescribeInstances", "DescribeInstanceTypes"),
     "eks": ("ListClusters", "ListNodegroups", "DescribeNodegroup"),
     "elasticache": ("DescribeReplicationGroups", "DescribeCacheClusters", "DescribeEvents"),
     "health": ("DescribeEvents", "DescribeEventDetails", "DescribeAffectedEntities"),
@@ -22,7 +22,13 @@ READ_OPERATIONS: Mapping[str, tuple[str, ...]] = {
         "ListEventSourceMappings",
     ),
     "rds": ("DescribeDBInstances", "DescribeDBClusters", "DescribeEvents"),
+    "service-quotas": ("ListServiceQuotas",),
 }
+IAM_ACTIONS = tuple(
+    f"{service.replace('-', '')}:{operation}"
+    for service, operations in READ_OPERATIONS.items()
+    for operation in operations
+)
 _HEALTH_REGION_BY_PREFIX = {"cn-": "cn-northwest-1", "us-gov-": "us-gov-west-1", "": "us-east-1"}
 """AWS Health has one endpoint in each partition."""
 

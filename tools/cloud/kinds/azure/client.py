@@ -2,7 +2,7 @@
 
 Threat: the same API lists keys and changes resources, and a link to a next page may lead anywhere.
 
-Mechanism: GET is allowed for five collections of one subscription, and POST only for Resource Graph's query.
+Mechanism: GET is allowed for seven collections of one subscription, and POST only for Resource Graph's query.
 Of a link, only the parameters are used.
 """
 
@@ -29,12 +29,17 @@ ALERTS = "Microsoft.AlertsManagement/alerts"
 AVAILABILITY = "Microsoft.ResourceHealth/availabilityStatuses"
 METRICS = "Microsoft.Insights/metrics"
 SERVICE_HEALTH = "Microsoft.ResourceHealth/events"
+VM_SIZES = "Microsoft.Compute/skus"
+VM_USAGES = "Microsoft.Compute/locations/REGION/usages"
+REGION_PATTERN = re.compile(r"[a-z0-9]{1,40}")
 API_VERSIONS = {
     ACTIVITY_LOG: "2015-04-01",
     ALERTS: "2019-05-05-preview",
     AVAILABILITY: "2025-05-01",
     METRICS: "2024-02-01",
     SERVICE_HEALTH: "2025-05-01",
+    VM_SIZES: "2021-07-01",
+    VM_USAGES: "2026-04-01",
 }
 _GRAPH_PATH, _GRAPH_API_VERSION = "/providers/Microsoft.ResourceGraph/resources", "2021-03-01"
 _MAX_GRAPH_PAGE_ROWS, _MAX_GRAPH_PAGES, _MAX_QUOTA_WAIT_SECONDS = 1000, 10, 10.0
@@ -53,17 +58,17 @@ class ResourceManagerClient:
             post_path_pattern=re.escape(_GRAPH_PATH),
             default_url="https://management.azure.com",
         )
-        collections = "|".join(map(re.escape, API_VERSIONS))
+        collections = "|".join(map(re.escape, API_VERSIONS)).replace("REGION", REGION_PATTERN.pattern)
         self.reader = ServiceReader(
             replace(service, get_path_pattern=rf"{self.subscription_id}(/[^?#]+)?/providers/({collections})")
         )
         self._graph_quota = RateLimiter()
 
     def list_collection(
-        self, scope_id: str, collection: str, params: Mapping[str, str], max_items: int
+        self, scope_id: str, collection: str, params: Mapping[str, str], max_items: int, region: str = ""
     ) -> Listing:
         """List a collection of the subscription, a resource group or a resource."""
-        path = f"{quote(scope_id)}/providers/{collection}"
+        path = f"{quote(scope_id)}/providers/{collection.replace('REGION', region)}"
         first_params = {"api-version": API_VERSIONS[collection], **params}
         return fetch_paginated_list(
             self.reader, path, first_params, "value", paginate_by_next_link, max_items

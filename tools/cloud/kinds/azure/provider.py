@@ -6,15 +6,15 @@ Guarantee: if the entry lists `resource_groups`, nothing of another group is ret
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from datetime import timedelta
+from datetime import datetime, timedelta
 from functools import partial
 
 from interlock.core.clock import format_time
-from interlock.core.errors import InterlockError, NotFound
+from interlock.core.errors import InterlockError, NotFound, NotServed
 from interlock.core.formats.json_view import JsonView
 from interlock.core.http.pagination import Listing
 from interlock.core.text.wording import format_count
-from interlock.tools.cloud.kinds.azure import client, functions, monitoring
+from interlock.tools.cloud.kinds.azure import client, functions, monitoring, quotas
 from interlock.tools.cloud.kinds.azure.changes import build_change_query, build_changes
 from interlock.tools.cloud.kinds.azure.resource_types import (
     NODE_POOL_TYPE,
@@ -36,6 +36,7 @@ from interlock.tools.cloud.model import (
     ResourceChange,
 )
 from interlock.tools.cloud.provider import CloudProvider, Scope
+from interlock.tools.cloud.quotas import RegionQuotas
 from interlock.tools.cloud.settings import CloudSettings, is_resource_group_name
 from interlock.tools.platforms.partial_reads import read_or_state_limit
 from interlock.tools.platforms.shapes import Found
@@ -168,6 +169,14 @@ class AzureSubscription(CloudProvider):
                 for metric in failed_metrics
             ),
         )
+
+    def read_quotas(self, names: Sequence[str], region: str, now: datetime) -> Found[RegionQuotas]:
+        if self._allowed_groups:
+            hint = "add an entry without resource_groups to cloud.sources"
+            raise NotServed(
+                "quotas: their use includes resource groups that this entry may not read", hint=hint
+            )
+        return quotas.read_quotas(self._client, names, region)
 
     def check_login(self) -> LoginCheck:
         resources = self.find_resources((), "")
