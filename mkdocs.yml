@@ -21,7 +21,7 @@ nav:
       - Basics: [connect/kubernetes.md, connect/models.md, connect/slack.md, connect/runbooks.md, connect/connection-options.md]
       - Logs:
           [connect/logs.md, connect/loki.md, connect/elasticsearch.md, connect/opensearch.md, connect/victorialogs.md,
-           connect/cloudwatch.md, connect/datadog.md, connect/splunk.md, connect/log-files.md]
+           connect/cloudwatch.md, connect/cloud-logging.md, connect/datadog.md, connect/splunk.md, connect/log-files.md]
       - Metrics, traces and data: [connect/prometheus.md, connect/grafana.md, connect/traces.md, connect/databases.md, connect/queues.md, connect/registries.md]
       - Delivery:
           [connect/argo-cd.md, connect/flux.md, connect/github.md, connect/gitlab.md, connect/gitea.md, connect/jenkins.md,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
+from tests.fakes.cloud_logging import PROJECT, CloudLogging
 from tests.fakes.cloudwatch_server import CloudWatch
 from tests.fakes.datadog_server import Datadog
 from tests.fakes.splunk_server import Splunk
@@ -46,6 +47,14 @@ def fill_splunk() -> Store:
         server.add(minutes_ago(minutes), text, **own)
     server.add(minutes_ago(1), "salaries", index="payroll")
     return Store(server, {"kind": "splunk", "index": "main", "secret_variable": "LOKI_TOKEN"})
+
+
+def fill_cloud_logging() -> Store:
+    server = CloudLogging(token="loki-secret-7f3a")
+    for minutes, text, _, namespace, service in LINES:
+        server.add_container_line(minutes_ago(minutes), namespace, f"{service}-7f9c-x1", text)
+    server.add_container_line(minutes_ago(1), "web", "web-1", "salaries", project="payroll")
+    return Store(server, {"kind": "cloudlogging", "index": PROJECT, "secret_variable": "LOKI_TOKEN"})
 
 
 def fill_cloudwatch() -> Store:

@@ -39,7 +39,8 @@ class LogSourceSettings(ServiceAccess):
     tenant: str = Field("", description="the tenant to query")
     workspace: OptionalGuid = Field("", description="the ID of a Log Analytics workspace")
     index: str = Field(
-        "", description="comma-separated indexes, data streams or log groups; or one Log Analytics table"
+        "",
+        description="comma-separated indexes, data streams, log groups or Google projects; or one Log Analytics table",
     )
     labels: dict[str, str] = Field(default_factory=dict, description="labels or fields that each line has")
     names: dict[str, str] = Field(

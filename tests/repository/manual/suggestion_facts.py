@@ -207,6 +207,7 @@ CHATS = {
     "opensearch": build_log_chat(setups.open_empty_log_store, partial(ElasticShelf, "opensearch")),
     "victorialogs": build_log_chat(setups.open_empty_log_store, VictoriaShelf),
     "cloudwatch": build_log_chat(setups.open_filled_log_store, log_stores.fill_cloudwatch),
+    "cloud-logging": build_log_chat(setups.open_filled_log_store, log_stores.fill_cloud_logging),
     "datadog": build_log_chat(setups.open_filled_log_store, log_stores.fill_datadog),
     "splunk": build_log_chat(setups.open_filled_log_store, log_stores.fill_splunk),
     "azure-devops": build_forge_chat("azuredevops", "why did the deploy pipeline fail on main?"),

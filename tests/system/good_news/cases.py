@@ -20,6 +20,7 @@ from interlock.tools.platforms.settings import FORGES
 from interlock.tools.platforms.shapes import PullRequest
 from tests.agent.sources.services import JsonService, build_flags, build_prometheus
 from tests.fakes import azure, platforms
+from tests.fakes.cloud_logging import PROJECT, CloudLogging
 from tests.fakes.cloudwatch_server import CloudWatch
 from tests.fakes.datadog_server import Datadog
 from tests.fakes.faulty_network import FaultyNetwork, forward_request
@@ -261,6 +262,13 @@ def build_splunk(stage):
     return build_search(sections, "log_search", "ledger")
 
 
+def build_cloud_logging(stage):
+    store = CloudLogging(TOKEN)
+    store.add_container_line(list_recent_times()[0], "shop", "api-1", DISK_ERROR)
+    sections = stage.serve_source("logs", store, kind="cloudlogging", index=PROJECT, secret_variable="TOKEN")
+    return build_search(sections, "log_search", "ledger")
+
+
 def build_cloudwatch(stage):
     store = CloudWatch()
     store.add("/eks/prod", list_recent_times()[0], DISK_ERROR)
@@ -344,6 +352,7 @@ CASES = {
     "none found/clusters": build_pod_list,
     "none found/connectors": build_connector,
     "none found/grafana": build_grafana,
+    "none found/logs/cloudlogging": build_cloud_logging,
     "none found/logs/cloudwatch": build_cloudwatch,
     "none found/logs/datadog": build_datadog,
     "none found/logs/elasticsearch": partial(build_shelf_search, partial(ElasticShelf, "elasticsearch")),

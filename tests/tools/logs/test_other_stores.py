@@ -1,4 +1,4 @@
-"""Datadog, Splunk and CloudWatch Logs: the same questions get the same answers."""
+"""Datadog, Splunk, CloudWatch Logs and Cloud Logging: the same questions get the same answers."""
 
 from __future__ import annotations
 
@@ -11,7 +11,14 @@ from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.core.errors import BadInput, Forbidden, NotFound, Unreachable
 from tests.fakes.datadog_server import Datadog
 from tests.fakes.victoria_server import Victoria
-from tests.support.log_stores import LINES, Store, fill_cloudwatch, fill_datadog, fill_splunk
+from tests.support.log_stores import (
+    LINES,
+    Store,
+    fill_cloud_logging,
+    fill_cloudwatch,
+    fill_datadog,
+    fill_splunk,
+)
 from tests.tools.logs.conftest import Open, minutes_ago
 
 Serve = Callable[[Any], str]
@@ -32,7 +39,7 @@ def runtime_of(serve: Serve, product: Open, monkeypatch: pytest.MonkeyPatch) -> 
 STARTED, REFUSED, SLOW = (text for _, text, *_ in LINES[:3])
 
 
-@pytest.mark.parametrize("kind", [fill_datadog, fill_splunk, fill_cloudwatch])
+@pytest.mark.parametrize("kind", [fill_datadog, fill_splunk, fill_cloudwatch, fill_cloud_logging])
 def test_the_same_questions_get_the_same_answers(
     kind: Callable[[], Store], runtime_of: Callable[..., Any]
 ) -> None:
@@ -55,7 +62,7 @@ def test_the_same_questions_get_the_same_answers(
         assert [line.partition("-7f9c-x1 ")[2] for line in lines] == expected, args
 
 
-@pytest.mark.parametrize("kind", [fill_datadog, fill_splunk, fill_cloudwatch])
+@pytest.mark.parametrize("kind", [fill_datadog, fill_splunk, fill_cloudwatch, fill_cloud_logging])
 def test_no_value_of_a_question_gets_out_of_its_place(
     kind: Callable[[], Store], runtime_of: Callable[..., Any]
 ) -> None:
