@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal
 
 from interlock.agent.answers.evidence_list import EvidenceList
@@ -17,6 +17,7 @@ from interlock.agent.checking.blocks import (
     find_code_and_table_blocks,
     is_code_in_evidence,
 )
+from interlock.agent.checking.lead_ins import list_lead_ins_by_line
 from interlock.agent.checking.support import Statement
 from interlock.agent.citations.arithmetic import CALCULATION_PATTERN
 from interlock.agent.citations.sentences import (
@@ -120,9 +121,20 @@ def parse_answer_outline(markdown: str, evidence: EvidenceList) -> Outline:
     short_notes = tuple(
         sentence.text for sentence in sentences if sentence.role == "note" and _is_one_word_label(sentence)
     )
+    statements = _add_lead_ins(statements, prose)
     statements.sort(key=lambda placed: placed.start)
     commands.sort(key=lambda command: command.end)
     return Outline(text, blocks, statements, commands, short_notes)
+
+
+def _add_lead_ins(statements: Sequence[PlacedStatement], prose: str) -> list[PlacedStatement]:
+    lead_ins_by_line = list_lead_ins_by_line(prose)
+    placed_statements = []
+    for placed in statements:
+        line_number = prose.count("\n", 0, placed.start)
+        statement = replace(placed.statement, lead_ins=lead_ins_by_line[line_number])
+        placed_statements.append(replace(placed, statement=statement))
+    return placed_statements
 
 
 def _find_nearby_citations(sentence: Sentence, text: str) -> tuple[str, ...]:

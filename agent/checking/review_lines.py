@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from interlock.agent.checking.key_values import find_setting_indexes
 from interlock.agent.citations.file_lines import iter_enclosing_indexes
 from interlock.agent.citations.lookup import build_text_index, select_related_lines
 from interlock.agent.citations.values import extract_checkable_values
@@ -60,6 +61,8 @@ def select_review_lines(
     if not related_lines and not citing_statements:
         return []
     indexes = _find_line_indexes(lines, related_lines, keeps_repeats=evidence.kind == "log")
+    for statement in citing_statements:
+        indexes.update(find_setting_indexes(statement, evidence))
     if evidence.kind in ("document", "report"):
         indexes = _add_surrounding_indexes(lines, indexes)
     # The first line of a table names its columns, a report begins with its summary, and a log shows its period.

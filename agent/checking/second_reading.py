@@ -69,6 +69,8 @@ class ReadingItem:
     """Evidence lines that apply only to this statement."""
     preceding_text: str = ""
     """The statement before this one, if the reviewer does not get it otherwise."""
+    lead_ins: Sequence[str] = ()
+    """The headings and opening lines above it that the reviewer does not get otherwise."""
 
 
 @dataclass(frozen=True)
@@ -145,6 +147,8 @@ def review_statements_with_model(
 def _format_statement_for_review(number: int, statement: ReadingItem) -> str:
     citations = f" [{', '.join(statement.cited_ids)}]" if statement.cited_ids else ""
     lines = [f"{number}. {statement.text}{citations}"]
+    if statement.lead_ins:
+        lines.append(f"   (It stands under: {' > '.join(statement.lead_ins)})")
     if statement.preceding_text:
         lines.append(f"   (It follows this, which is not to be judged: {statement.preceding_text})")
     lines += (f"   | {line}" for line in statement.evidence_lines)

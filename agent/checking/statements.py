@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 from itertools import pairwise
 
@@ -23,6 +23,7 @@ from interlock.agent.answers.claim_support import (
     is_supported_by_citations,
 )
 from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.checking.key_values import has_unstated_setting
 from interlock.agent.checking.note_conflicts import cites_team_notes, format_competing_evidence
 from interlock.agent.checking.review_lines import select_review_lines, speaks_of_all_lines
 from interlock.agent.checking.second_reading import (
@@ -74,7 +75,7 @@ class Finding:
 
 @dataclass
 class StatementChecker:
-    """Checks the answers to one question. A statement that is submitted again unchanged keeps its finding.
+    """Checks the answers to one question. A statement that returns under the same lead-ins keeps its finding.
 
     `diagnosis` is the conclusion of the automatic checks. The reviewer says whether the answer agrees with
     that conclusion.
@@ -156,10 +157,11 @@ class StatementChecker:
                 for previous, statement in pairwise(supports)
                 if previous in settled_statements
             }
-        review_items = [
-            _build_review_item(statement, supports[statement], preceding_texts.get(statement, ""))
-            for statement in statements
-        ]
+        review_items: list[ReadingItem] = []
+        for index, statement in enumerate(statements):
+            lead_ins = _list_new_lead_ins(statement, statements[index - 1] if index else None)
+            preceding_text = preceding_texts.get(statement, "")
+            review_items.append(_build_review_item(statement, supports[statement], preceding_text, lead_ins))
         reading = review_statements_with_model(review_items, self.ask_reviewer, blocks, self.diagnosis)
         self.has_unreadable_review = reading.is_unreadable
         if reading.agrees_with_diagnosis is not None:
@@ -187,6 +189,12 @@ class StatementChecker:
             for evidence_id in statement.cited_ids
             if (evidence := self.evidence.find_by_display_id(evidence_id))
         ]
+        # The literal check finds the words of a key, whatever its value is.
+        has_open_setting = any(
+            has_unstated_setting(statement.text, evidence) for _, evidence in cited_evidence
+        )
+        if has_open_setting and not is_copied_from_evidence(statement.text, cited_evidence):
+            return False
         if len(statement.text) > _MAX_LITERAL_CHECK_LENGTH:
             return is_copied_from_evidence(statement.text, cited_evidence)
         return bool(cited_evidence) and is_supported_by_citations(statement.text, cited_evidence)
@@ -201,9 +209,11 @@ class StatementChecker:
         exemptions = verdict.exemptions if verdict else {}
         if verdict is None and self._matches_cited_evidence_literally(statement):
             return Finding(Outcome.VERIFIED, statement.cited_ids)
-        if unsupported_values := [
-            value.text for value in support.missing_values if value.text not in exemptions
-        ]:
+        if verdict is None and (earlier_failure := self._find_earlier_failure(statement)):
+            return earlier_failure
+        unsupported_values = [value.text for value in support.missing_values if value.text not in exemptions]
+        unsupported_values += [] if verdict else support.guessed_names
+        if unsupported_values:
             quoted_values = ", ".join(f"`{value}`" for value in unsupported_values)
             return _build_failed_finding(support, f"No evidence and no calculation gives {quoted_values}.")
         if verdict and not verdict.is_accepted:
@@ -222,6 +232,14 @@ class StatementChecker:
                 Outcome.ACCEPTED, evidence_ids, "advice" if "proposed" in exemptions.values() else "general"
             )
         return Finding(Outcome.VERIFIED, evidence_ids)
+
+    def _find_earlier_failure(self, statement: Statement) -> Finding | None:
+        """A new lead-in alone does not clear a statement that failed."""
+        for earlier_statement, finding in self._findings.items():
+            is_same = replace(earlier_statement, lead_ins=statement.lead_ins) == statement
+            if is_same and finding.outcome is Outcome.FAILED:
+                return finding
+        return None
 
     def _format_evidence_for_review(
         self, statements: Sequence[Statement], supports: Mapping[Statement, Support], *, is_english: bool
@@ -278,7 +296,16 @@ def _format_code_for_review(code: str) -> str:
     return "\n| ".join(["The answer proposes this code. It is not evidence:", *code.splitlines()])
 
 
-def _build_review_item(statement: Statement, support: Support, preceding_text: str) -> ReadingItem:
+def _list_new_lead_ins(statement: Statement, previous: Statement | None) -> tuple[str, ...]:
+    """Return the lead-ins of a statement, unless the previous item of the review already shows them."""
+    if previous and statement.lead_ins in (previous.lead_ins, (*previous.lead_ins, previous.text)):
+        return ()
+    return statement.lead_ins
+
+
+def _build_review_item(
+    statement: Statement, support: Support, preceding_text: str, lead_ins: Sequence[str]
+) -> ReadingItem:
     calculation_notes = "".join(f" (calculated as {expression})" for expression in statement.calculations)
     missing_values = [value.text for value in support.missing_values]
     return ReadingItem(
@@ -286,6 +313,7 @@ def _build_review_item(statement: Statement, support: Support, preceding_text: s
         support.evidence_ids,
         missing_values,
         preceding_text=preceding_text,
+        lead_ins=lead_ins,
     )
 
 

@@ -20,7 +20,7 @@ from interlock.agent.citations.arithmetic import (
     evaluate_calculation,
     is_same_amount,
 )
-from interlock.agent.citations.built_names import NameBuilder, SourceLine
+from interlock.agent.citations.built_names import BuiltName, NameBuilder, SourceLine
 from interlock.agent.citations.lookup import (
     IndexedText,
     build_text_index,
@@ -54,6 +54,8 @@ class Statement:
     calculations: tuple[str, ...] = ()
     nearby_citations: tuple[str, ...] = field(default=(), compare=False)
     """The citations of the surrounding paragraph. They apply if the statement has no citations of its own."""
+    lead_ins: tuple[str, ...] = ()
+    """The headings and opening lines above it. The same words under others are another statement."""
 
 
 @dataclass
@@ -67,6 +69,8 @@ class Support:
     """The reason why the statement fails regardless of the reviewer's verdict."""
     name_lines: list[SourceLine] = field(default_factory=list)
     """The lines from which code builds a name of the statement."""
+    guessed_names: list[str] = field(default_factory=list)
+    """The built names with a part that no line assigns to its variable. Only a reviewer can accept them."""
 
 
 class SupportFinder:
@@ -150,24 +154,25 @@ class SupportFinder:
         builder = NameBuilder(texts, self._question)
         for support in supports:
             for value in [value for value in support.missing_values if value.kind in ("code", "name")]:
-                lines = self._find_built_name_lines(value, support, builder)
-                if not lines:
+                built_names = self._find_built_names(value, support, builder)
+                if not built_names:
                     continue
+                if any(name.is_guessed for name in built_names):
+                    support.guessed_names.append(value.text)
+                lines = [line for name in built_names for line in name.lines]
                 support.missing_values.remove(value)
                 support.name_lines += lines
                 source_ids = [line.source_id for line in lines]
                 support.evidence_ids = list(dict.fromkeys([*support.evidence_ids, *source_ids]))
 
-    def _find_built_name_lines(
-        self, value: Value, support: Support, builder: NameBuilder
-    ) -> list[SourceLine]:
-        """Return the lines that build a value, or each of its names that the cited evidence lacks."""
-        if whole_lines := builder.find_name_lines(value.text):
-            return list(whole_lines)
+    def _find_built_names(self, value: Value, support: Support, builder: NameBuilder) -> list[BuiltName]:
+        """Return how code builds a value, or each of its names that the cited evidence lacks."""
+        if whole_name := builder.build_name(value.text):
+            return [whole_name]
         names = [Value("code", name) for name in _NAME_PATTERN.findall(value.text)]
         sources = [self._indexed_evidence[evidence_id] for evidence_id in support.evidence_ids]
-        line_groups = [builder.find_name_lines(name.text) for name in find_missing_values(names, sources)]
-        return [line for lines in line_groups for line in lines] if all(line_groups) else []
+        built_names = [builder.build_name(name.text) for name in find_missing_values(names, sources)]
+        return list(filter(None, built_names)) if all(built_names) else []
 
     def has_reversed_change_direction(self, statement: Statement, support: Support) -> bool:
         """Return whether a statement reports a change in the wrong direction."""

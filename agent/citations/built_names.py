@@ -4,6 +4,7 @@ Threat: a model invents a name from words that occur somewhere. Mechanism: the w
 Each variable is filled with a value that a line assigns to it, or else with a word of the texts. If the variable has
 assigned values, that word must be a value too, or come from a path or the question. A template that says little
 of the name itself may take only one such word. A second reading judges whether the word is the right one.
+Without that reading, only assigned values count.
 """
 
 from __future__ import annotations
@@ -42,6 +43,14 @@ class SourceLine:
 
 
 @dataclass(frozen=True)
+class BuiltName:
+    """The lines of a template and of its parts. `is_guessed` means that a part is not assigned to its variable."""
+
+    lines: tuple[SourceLine, ...]
+    is_guessed: bool
+
+
+@dataclass(frozen=True)
 class _Filling:
     """A template that is filled up to `end` of a name."""
 
@@ -68,10 +77,10 @@ class NameBuilder:
         ]
         self._remaining_steps = 0
 
-    def find_name_lines(self, name: str) -> tuple[SourceLine, ...]:
-        """Return the line of a template that gives the name, and those of its parts. Return none if none does."""
+    def build_name(self, name: str) -> BuiltName | None:
+        """Return how a template gives the name, or None if none does."""
         if len(name) > _MAX_NAME_LENGTH:
-            return ()
+            return None
         self._remaining_steps = _MAX_STEPS
         fillings = [
             filling
@@ -80,9 +89,10 @@ class NameBuilder:
             if filling.end == len(name) and filling.is_convincing
         ]
         if not fillings:
-            return ()
+            return None
         best_filling = min(fillings, key=lambda filling: filling.free_word_count)
-        return tuple(line for line in best_filling.lines if line is not self._question)
+        lines = tuple(line for line in best_filling.lines if line is not self._question)
+        return BuiltName(lines, is_guessed=best_filling.free_word_count > 0)
 
     def _fill_template(self, template: str, name: str, start: _Filling, nesting: int) -> list[_Filling]:
         fillings = [start]

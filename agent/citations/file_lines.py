@@ -38,6 +38,11 @@ class _FileLine:
         return is_same_file and self.sign == previous.sign and self.number == previous.number + 1
 
 
+def strip_line_place(line: str) -> str:
+    """Return a line without the path and number in front of it."""
+    return _FileLine.parse(line).text
+
+
 def unwrap_lines(text: str) -> str:
     """Return a text with each paragraph on one line, without places and comment marks."""
     pieces = []

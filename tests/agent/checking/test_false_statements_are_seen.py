@@ -1,0 +1,118 @@
+"""A false statement reaches the reviewer with the line that refutes it, or is marked if there is no reviewer."""
+
+import pytest
+
+from interlock.agent.checking.claims import verify_answer_against_evidence
+from tests.agent.checking.test_true_statements_stay import create_checker, list_failures
+
+NAME_CODE = """\
+main.tf:1 name = "pg-orders-${var.env}"
+main.tf:2 name = "logs-${var.env}-${var.region}"
+qa.tfvars:1 env = "qa"
+qa.tfvars:2 region = "weu"
+qa.tfvars:3 owner = "billing\""""
+
+
+def format_databases(protections):
+    lines = []
+    for index, protection in enumerate(protections):
+        lines += [
+            f'resource "aws_db_instance" "db{index}" {{',
+            f'  identifier = "shop-r{index}"',
+            '  engine = "postgres"',
+            '  instance_class = "db.t3.small"',
+            f"  deletion_protection = {protection}",
+            "}",
+        ]
+    return "\n".join(f"many.tf:{number} {line}" for number, line in enumerate(lines, 1))
+
+
+def collect_prompts(answer, text, **options):
+    prompts = []
+    list_failures(answer, text, prompts=prompts, **options)
+    return prompts
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "`shop-r17` has deletion protection",
+        "`shop-r17` has `deletion_protection = true`",
+        "The databases have `deletion_protection = true`",
+        "Deletion protection is always on",
+        "There isn't a database without deletion protection",
+    ],
+)
+def test_the_reviewer_gets_the_one_line_that_differs(statement):
+    text = format_databases(["true"] * 17 + ["false"] + ["true"] * 12)
+    (prompt,) = collect_prompts(f"{statement} [E1].", text)
+    assert "deletion_protection = false" in prompt
+    assert "are not shown" in prompt
+
+
+def test_the_reviewer_gets_the_value_in_the_block_that_is_named():
+    text = format_databases(["true", "false"] * 15)
+    (prompt,) = collect_prompts("`shop-r17` has deletion protection [E1].", text)
+    assert "107   deletion_protection = false" in prompt
+
+
+def test_the_reviewer_gets_the_one_row_that_differs():
+    rows = [f"shop-{index}  postgres  {'no' if index == 70 else 'yes'}" for index in range(150)]
+    text = "\n".join(["NAME  ENGINE  ENCRYPTED", *rows])
+    (prompt,) = collect_prompts("Storage is always encrypted [E1].", text, kind="table")
+    assert "shop-70  postgres  no" in prompt
+
+
+@pytest.mark.parametrize("value", ["false", '"Disabled"', "off", "0", "null", "[]", "true"])
+@pytest.mark.parametrize(
+    ("kind", "template"),
+    [
+        ("document", 'a.tf:1 identifier = "shop-r0"\na.tf:2 deletion_protection = {}'),
+        ("report", "shop-r0 deletionProtection={}"),
+        ("object", "name: shop-r0\ndeletionProtection: {}"),
+        ("table", "NAME  DELETION_PROTECTION\nshop-r0  {}"),
+    ],
+)
+def test_without_a_review_only_a_key_that_is_true_verifies_its_words(kind, template, value):
+    checker = create_checker(template.format(value), kind=kind)
+    checker.ask_reviewer = lambda _: ""
+    result = verify_answer_against_evidence("`shop-r0` has deletion protection [E1].", checker)
+    assert result.reply.claims[0].verified == (value == "true")
+
+
+@pytest.mark.parametrize(
+    "template",
+    [
+        "In {}:\n\n- Backups last a roomy 35 days [E1].",
+        "## {}\n\nSome notes:\n\nBackups last a roomy 35 days [E1].",
+        "**{}**\n\nIt is fine.\n\nBackups last a roomy 35 days [E1].",
+        "- {}\n  - It is fine.\n  - Backups last a roomy 35 days [E1].",
+        "This is {}.\n\n| backups last | days |\n|---|---|\n| a roomy | 35 [E1] |",
+    ],
+)
+def test_a_statement_under_another_lead_in_is_reviewed_again(template):
+    prompts = []
+    checker = create_checker("retention = 35", prompts=prompts)
+    for environment in ("prod", "prod", "qa"):
+        verify_answer_against_evidence(template.format(environment), checker)
+    assert len(prompts) == 2
+    assert "roomy" in prompts[1] and "qa" in prompts[1]
+
+
+def test_a_new_lead_in_does_not_clear_a_refused_statement_if_the_review_fails():
+    replies = iter(["1 no: it is off", ""])
+    checker = create_checker("public_access = false")
+    checker.ask_reviewer = lambda _: next(replies)
+    for heading in ("Access", "Network"):
+        assert verify_answer_against_evidence(f"## {heading}\n\nAnyone can connect [E1].", checker).failures
+
+
+@pytest.mark.parametrize(
+    ("name", "is_marked"),
+    [("pg-orders-qa", False), ("logs-qa-weu", False), ("pg-orders-billing", True), ("logs-weu-qa", True)],
+)
+def test_without_a_review_a_built_name_takes_only_assigned_values(name, is_marked):
+    checker = create_checker(NAME_CODE)
+    checker.ask_reviewer = lambda _: ""
+    reply = verify_answer_against_evidence(f"It is `{name}` [E1].", checker).reply
+    assert ("unverified" in reply.text) == is_marked
