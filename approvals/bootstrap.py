@@ -22,7 +22,7 @@ from interlock.approvals.client import ChangeClient, ChangeReader
 from interlock.approvals.framework.action import VersionFinder
 from interlock.approvals.notify import Notifier
 from interlock.approvals.policy.effective_policy import PolicyReloader
-from interlock.approvals.policy.source_readers import SourceFinder
+from interlock.approvals.policy.source_readers import SourceFinder, TargetReader
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.store import ChangeStore
@@ -128,6 +128,7 @@ def open_approval_services(
     open_history: Callable[[Principal], VersionFinder] | None = None,
     find_sources: SourceFinder = lambda _: (),
     map_restricted_repositories: Callable[[], SourcesByRepository] = dict,
+    read_target: TargetReader = lambda *_: None,
 ) -> Approvals:
     """Create the approval components for this process.
 
@@ -145,6 +146,7 @@ def open_approval_services(
     `open_history` gives the recorded versions that a principal may read.
     `find_sources` gives the sources that guard a draft's repository.
     `map_restricted_repositories` gives those that guard the lines on the card of another pull request.
+    `read_target` reads the target of a declared request.
 
     Raises BadInput if a key or a setting cannot be used.
     """
@@ -164,6 +166,7 @@ def open_approval_services(
                 open_history=open_history,
                 find_sources=find_sources,
                 map_restricted_repositories=map_restricted_repositories,
+                read_target=read_target,
             ),
             change_store,
         )
@@ -220,6 +223,7 @@ def open_approval_services(
         open_history=open_history,
         find_sources=find_sources,
         map_restricted_repositories=map_restricted_repositories,
+        read_target=read_target,
     )
     executor = Executor(
         change_store,

@@ -20,6 +20,7 @@ from typing import NoReturn
 
 from pydantic import JsonValue
 
+from interlock.approvals.actions.run_task import RunTaskArgs
 from interlock.approvals.framework.action import VersionFinder
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.model import (
@@ -36,12 +37,12 @@ from interlock.approvals.policy.change_readers import (
     select_change_view,
 )
 from interlock.approvals.policy.effective_policy import ActionScope, PolicyLoader, authorize_change_request
-from interlock.approvals.policy.source_readers import SourceFinder, require_source_reader
+from interlock.approvals.policy.source_readers import SourceFinder, TargetReader, require_source_reader
 from interlock.approvals.reader import ChangeReader, build_displayable_change
 from interlock.approvals.registry import find_action
 from interlock.approvals.state.changes import Change, list_shown_namespaces
 from interlock.approvals.state.prediction import Prediction
-from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal
+from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent
 from interlock.approvals.viewer import ChangeViewer, is_private_view
@@ -83,6 +84,7 @@ class ChangeClient(ChangeViewer):
         open_history: Callable[[Principal], VersionFinder] | None = None,
         find_sources: SourceFinder = lambda _: (),
         map_restricted_repositories: Callable[[], SourcesByRepository] = dict,
+        read_target: TargetReader = lambda *_: None,
     ) -> None:
         """Create the client without reading anything.
 
@@ -93,12 +95,14 @@ class ChangeClient(ChangeViewer):
         process that makes previews. `open_history` gives the recorded versions that a principal may read.
         `find_sources` gives the sources that guard a draft's repository.
         `map_restricted_repositories` gives those that guard the lines on the card of another pull request.
+        `read_target` reads the target of a declared request, with a login that the approvals service lacks.
         """
         super().__init__(change_store, get_policy, redactor)
         self._preview = preview or self.get_redacted_change
         self._open_history = open_history
         self._find_sources = find_sources
         self._map_restricted_repositories = map_restricted_repositories
+        self._read_target = read_target
         self._url = url.rstrip("/")
 
     def request_change(
@@ -144,7 +148,9 @@ class ChangeClient(ChangeViewer):
         sources = self._find_sources(clone_url) if clone_url else ()
         require_source_reader(effective_policy.policy, replace(principal, id=requester_id), sources)
         typed_args = known_action.resolve_source_args(typed_args, sources)
-        restricted_repositories: SourcesByRepository = {}
+        typed_args, restricted_repositories = self._add_seen_target(
+            replace(principal, id=requester_id), typed_args
+        )
         if isinstance(known_action, PullRequestAction) and not clone_url:
             restricted_repositories = self._map_restricted_repositories()
         find_version = self._open_history(principal) if self._open_history else _refuse_version_lookup
@@ -190,6 +196,28 @@ class ChangeClient(ChangeViewer):
         change = self.add_waiting_details(change, shows_names=is_private_view(principal))
         return select_change_view(effective_policy.policy, principal, change)
 
+    def _add_seen_target(
+        self, principal: Principal, args: ActionArgs
+    ) -> tuple[ActionArgs, SourcesByRepository]:
+        """Return the arguments with the target of a declared request, and the source that guards it."""
+        if not isinstance(args, RunTaskArgs):
+            return args, {}
+        if args.seen_target:
+            raise BadInput("Interlock reads seen_target itself", hint="leave it out")
+        reading = self._read_target(principal, args.task, args.parameters)
+        if reading is None:
+            return args, {}
+        seen_target, source = reading
+        return args.model_copy(update={"seen_target": seen_target}), {source.label: (source,)}
+
+    def find_declared_request(self, change: Change) -> RunTaskArgs | None:
+        """Return the unredacted arguments of a declared request, to read its outcome. Do not display them."""
+        if change.action != "run-task":
+            return None
+        row, _ = self._change_store.get(change.id)
+        args = parse_stored_request(row.request).args
+        return RunTaskArgs.model_validate(dict(args)) if args.get("seen_target") else None
+
     def predict_change(
         self, principal: Principal, action: str, args: Mapping[str, JsonValue], context: ActionContext
     ) -> Prediction:
@@ -209,9 +237,12 @@ class ChangeClient(ChangeViewer):
             return Prediction(target, scope.risk)
         find_version = self._open_history(principal) if self._open_history else _refuse_version_lookup
         typed_args = known_action.resolve_history_args(typed_args, find_version)
+        typed_args, target_sources = self._add_seen_target(principal, typed_args)
         preview = known_action.preview_offline(
             typed_args, context, allow_owned=self.can_bypass_gitops(target.cluster)
         )
+        if target_sources:  # A prediction goes to a model, which may not be allowed to see the source.
+            preview = replace(preview, diff=preview.public_diff)
         scope = scope.apply_assessment(preview.assessment)
         effective_policy = self._get_policy()
         attributes = effective_policy.build_change_attributes(

@@ -74,7 +74,7 @@ class ChangeReader:
         The chat side writes follow-ups, so one must not appear next to a change that people are still
         reviewing.
         """
-        if change.state not in ("SUCCEEDED", "FAILED"):
+        if change.state not in ("SUCCEEDED", "FAILED", "OUTCOME_UNKNOWN"):
             return None
         progress, _ = FollowUpStore(self._change_store.store, self._change_store.clock).get(change.id)
         return progress.to_follow_up() if progress.milestones else None
@@ -104,8 +104,10 @@ def _parse_change_row(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Ch
         id=row.id,
         state=row.state,
         action=request.action,
-        # Offers find their change by its arguments, and do not have this one, which the settings supply.
-        args={name: value for name, value in request.args.items() if name != "source_files"},
+        # Offers find their change by its arguments, and do not have these. Only a source's readers may see a target.
+        args={
+            name: value for name, value in request.args.items() if name not in ("source_files", "seen_target")
+        },
         cluster=row.cluster,
         namespace=row.namespace,
         target=_describe_change_target(request, row),

@@ -277,8 +277,10 @@ class ApprovalsSettings(StrictModel):
     def _require_task_image(self) -> ApprovalsSettings:
         if self.task_image:
             require_image_digest(self.task_image)
-        elif any(task.uses for task in self.tasks.values()):
-            raise ValueError("shipped tasks need task_image: Interlock's image, as NAME@sha256:...")
+        elif any(task.uses or task.request for task in self.tasks.values()):
+            raise ValueError(
+                "requests and shipped tasks need task_image: Interlock's image, as NAME@sha256:..."
+            )
         return self
 
     @property

@@ -162,10 +162,11 @@ def _describe_first_effect(card: Card | None) -> str:
 def _describe_values(change: Change, differences: Sequence[Difference]) -> str:
     action = change.action
     if action == "run-task" and not describe_release_rollback(JsonView(change.args)):
-        # The last difference is the digest of the task's Job.
+        # The last difference is the digest of the task's Job. Those of a declared request follow its parameters.
         parameters = [
             f"{field.name} {field.brief_values[1]}" if field.path else field.line
             for field in differences[:-1]
+            if not field.path.startswith(("Call", "Target."))
         ]
         return format_name_list(parameters)
     if action == "silence":

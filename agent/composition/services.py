@@ -48,6 +48,7 @@ if TYPE_CHECKING:
 
     from interlock.agent.builtin.exact.semantic_match import SemanticMatcher
     from interlock.approvals.bootstrap import Approvals
+    from interlock.approvals.tasks.requests.bound_request import SeenTarget
     from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
     from interlock.index.code.snapshots import CodeSnapshot
     from interlock.replay.demo.cluster import DemoCluster
@@ -266,6 +267,13 @@ def _open_approval_components(services: Services) -> Approvals | None:
 
         return map_restricted_repositories(services.knowledge, approvals_settings)
 
+    def read_target(
+        principal: Principal, task_name: str, parameters: Mapping[str, object]
+    ) -> tuple[SeenTarget, SourceAccess] | None:
+        from interlock.agent.backends.request_reads import read_request_target
+
+        return read_request_target(services, principal, task_name, parameters)
+
     owner_lookup = build_code_owner_lookup(get_code_index, services.knowledge.list_unsearched_sources)
     has_replay_cluster = services.replay is not None and services.replay.cluster is not None
     return open_approval_services(
@@ -285,6 +293,7 @@ def _open_approval_components(services: Services) -> Approvals | None:
         ),
         find_sources=find_sources,
         map_restricted_repositories=map_repositories,
+        read_target=read_target,
         can_decide=not approvals_settings.split,
         is_demo=services.demo is not None,
         editor=PreviewingEditor(

@@ -194,6 +194,12 @@ class ChangeFollower:
         awaits_merge = progress.find_stage_time("opened") and not progress.find_stage_time("merged", "synced")
         if symptom.is_checkable and (change.is_open or awaits_merge):
             progress = self._check_before_change(change, progress, symptom, now)
+        request_step = self._follow_declared_request(change, progress, now)
+        return request_step or self._follow_execution(change, progress, symptom, now)
+
+    def _follow_execution(
+        self, change: Change, progress: Progress, symptom: SymptomToEnd, now: datetime
+    ) -> StepResult:
         if change.is_open or change.state in ("CLAIMED", "OUTCOME_UNKNOWN"):
             return StepResult(progress, _compute_execution_pause(change, now))
         if _has_follow_up_ended(progress, now):
@@ -216,6 +222,31 @@ class ChangeFollower:
         if not symptom.is_checkable:
             return StepResult(progress.copy_with_waiting_text(""), None)
         return self._judge_fix(change, progress, symptom, now)
+
+    def _follow_declared_request(
+        self, change: Change, progress: Progress, now: datetime
+    ) -> StepResult | None:
+        """Read the outcome of a call that may have been sent. After its success, a symptom is judged as usual."""
+        if change.state not in ("SUCCEEDED", "FAILED", "OUTCOME_UNKNOWN"):
+            return None
+        if progress.request_outcome == "succeeded" and change.state == "SUCCEEDED":
+            return None
+        if progress.request_outcome not in ("", "awaited"):
+            return StepResult(progress, None)
+        if change.outcome and change.outcome.changed is False:
+            if not progress.request_outcome:
+                return None
+            progress = progress.copy_with_milestone("not_helped", now, "The call was not made.")
+            return StepResult(progress.model_copy(update={"request_outcome": "failed"}), None)
+        args = self._client.find_declared_request(change)
+        if args is None:
+            return None
+        from interlock.agent.follow_up.declared_request import SentRequest, poll_request_outcome
+
+        sent_request = SentRequest(change, args, self.resolve_requester_principal(change))
+        progress = poll_request_outcome(self._runtime, sent_request, progress, now)
+        pause = _compute_poll_interval(progress, now, _DECISION_POLL_INTERVAL)
+        return StepResult(progress, pause, needs_second_look=progress.request_outcome == "failed")
 
     def _judge_fix(
         self, change: Change, progress: Progress, symptom: SymptomToEnd, now: datetime

@@ -37,8 +37,11 @@ def investigate_again(runtime: RecoveryServices, requester: Principal, change: C
     if runtime.conversations.find_turn_by_delivery_key(key):
         return
     description = describe_change_request(change.action, change.args)
+    text = f"{change.id} ({description}) did not end the problem. Why is it still failing, and should we undo it?"
+    if change.follow_up and change.follow_up.request_outcome == "failed":
+        text = f"What {change.id} ({description}) started has failed. Why did this newest attempt fail?"
     question = Question(
-        f"{change.id} ({description}) did not end the problem. Why is it still failing, and should we undo it?",
+        text,
         requester,
         change.conversation,
         cluster=change.cluster,

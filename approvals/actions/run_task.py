@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -33,12 +34,15 @@ from interlock.approvals.framework.writes import Create
 from interlock.approvals.tasks.catalogue import Task
 from interlock.approvals.tasks.job import TASK_LABEL, build_task_job
 from interlock.approvals.tasks.output import read_task_output
+from interlock.approvals.tasks.requests.bound_request import BoundRequest, SeenTarget, build_seen_values
+from interlock.approvals.tasks.requests.ending import is_call_known_as_not_made
 from interlock.approvals.tasks.template import MAX_DEADLINE_SECONDS, ParameterName, TaskName
 from interlock.core.clock import format_time
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff, FieldChange, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, Forbidden, NotFound
 from interlock.core.formats.canonical_json import Digest
+from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import join_first_names
 
 _JOBS = "jobs.batch"
@@ -58,6 +62,11 @@ class RunTaskArgs(ActionArgs):
         "",
         pattern=r"^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)?$",
         description="set when the task is offered or requested; a Helm rollback refuses a revision that is newer",
+    )
+    seen_target: SeenTarget | None = Field(
+        None,
+        exclude_if=lambda seen_target: seen_target is None,
+        description="set by Interlock: what it read of a declared request's target",
     )
 
 
@@ -80,7 +89,8 @@ class RunTask(Action[RunTaskArgs]):
     undo_description = "nothing, unless the task reports the earlier value"
     risks = ("medium", "high")
     can_be_gitops_managed = False
-    previewed_args = ("seen_at",)
+    previewed_args = ("seen_at", "seen_target")
+    history_args = ("seen_target",)
     args = RunTaskArgs
 
     @override
@@ -125,6 +135,11 @@ class RunTask(Action[RunTaskArgs]):
         assert isinstance(observed, _ObservedTask)
         if observed.task.is_helm_rollback:
             return _list_rollback_warnings(args)
+        if observed.task.request:
+            return (
+                observed.task.description,
+                "the call has no dry run; it is sent once, and only if the target is still as it was read",
+            )
         return (
             observed.task.description,
             "a task has no dry run: only its Job was checked, not what it does",
@@ -140,6 +155,8 @@ class RunTask(Action[RunTaskArgs]):
             f"one Job as {task.account}, for at most {task.template.deadline_seconds} s, with no retry",
             f"it runs {' '.join(task.template.command)} in {task.template.image}",
         ]
+        if task.request:  # The command's last argument is the declaration, and the card has the call.
+            notes[-1] = f"it sends one call to {task.request.settings.url} from {task.template.image}"
         if task.settings.secret:
             notes.append(f"it can read secrets/{task.settings.secret}")
         if task.is_helm_rollback:
@@ -166,7 +183,10 @@ class RunTask(Action[RunTaskArgs]):
     def determine_write_outcome(
         self, args: RunTaskArgs, context: ActionContext, preconditions: Preconditions, digest: Digest
     ) -> WriteOutcome:
-        return "applied" if self.is_target_stamped(args, context, digest) else "not applied"
+        job = _find_job(args, context, digest)
+        if args.seen_target and _is_call_uncertain(job, context):
+            return "unknown"
+        return "not applied" if job is None else "applied"
 
     @override
     def is_target_stamped(self, args: RunTaskArgs, context: ActionContext, digest: Digest) -> bool:
@@ -176,12 +196,15 @@ class RunTask(Action[RunTaskArgs]):
     def check_effect(self, args: RunTaskArgs, context: ActionContext, intent: WriteIntent) -> EffectStatus:
         job = _find_job(args, context, intent.digest)
         if job is None:
-            return build_effect_status("failed", "the task's Job was deleted, so its result is not known")
+            evidence = Untrusted("the task's Job was deleted, so its result is not known")
+            return EffectStatus("unknown" if args.seen_target else "failed", evidence)
         if not job.has_condition("Complete") and not job.has_condition("Failed"):
             return build_effect_status(
                 "not yet", f"{job} has not ended", progress=_measure_progress(job, context)
             )
         output = read_task_output(context.cluster, job)
+        if args.seen_target:
+            return _judge_request_job(job, output.text, context)
         if job.has_condition("Failed"):
             return EffectStatus("failed", output.text, note="the task failed, and is not tried again")
         undo_request = None
@@ -200,7 +223,41 @@ def _build_job_values(task: Task, args: RunTaskArgs) -> dict[str, str]:
     values = task.template.validate_parameters(args.parameters)
     if task.is_helm_rollback:
         values["seen_at"] = args.seen_at
+    if task.request:
+        values |= build_seen_values(_require_seen_target(task.request, args))
+    elif args.seen_target:
+        raise BadInput(f"the task {task.name} is no declared request here; give both services the same tasks")
     return values
+
+
+def _require_seen_target(request: BoundRequest, args: RunTaskArgs) -> SeenTarget:
+    if args.seen_target is None:
+        raise BadInput(
+            "the target of this declared request was not read",
+            hint="request it alone, not as a step, and from the chat's service",
+        )
+    if args.seen_target.declaration != request.declaration_digest:
+        raise BadInput(
+            "the target was read with another version of the request's file",
+            hint="give both services the same file, and request it again",
+        )
+    return args.seen_target
+
+
+def _is_call_uncertain(job: KubeObject | None, context: ActionContext) -> bool:
+    if job is None:  # It may have run before it was deleted.
+        return True
+    return job.has_condition("Failed") and not is_call_known_as_not_made(context.cluster, job)
+
+
+def _judge_request_job(job: KubeObject, output: Untrusted, context: ActionContext) -> EffectStatus:
+    if job.has_condition("Complete"):
+        return EffectStatus("verified", output, note="the server accepted the call")
+    if _is_call_uncertain(job, context):
+        return EffectStatus("unknown", output)
+    return EffectStatus(
+        "failed", output, note="the call was not made, and is not tried again", has_changed=False
+    )
 
 
 def _list_release_pods(observed: _ObservedTask, context: ActionContext) -> tuple[str, ...]:
@@ -224,9 +281,33 @@ def _list_rollback_warnings(args: RunTaskArgs) -> tuple[str, ...]:
 
 def _summarize_job_diff(preview: Preview, args: RunTaskArgs, context: ActionContext) -> Preview:
     """Show the parameters, and replace the Job's many fixed fields with their digest."""
-    values = _build_job_values(context.tasks.load_task(args.task), args)
-    job_change = FieldChange(("Job",), None, f"sha256:{preview.diff.digest}")
-    return replace(preview, diff=diff_objects(None, values) + Diff((job_change,)))
+    task = context.tasks.load_task(args.task)
+    job_diff = Diff((FieldChange(("Job",), None, f"sha256:{preview.diff.digest}"),))
+    if task.request:
+        request_preview = _preview_request(preview, task.request, args)
+        return replace(request_preview, diff=request_preview.diff + job_diff)
+    return replace(preview, diff=diff_objects(None, _build_job_values(task, args)) + job_diff)
+
+
+def _preview_request(preview: Preview, request: BoundRequest, args: RunTaskArgs) -> Preview:
+    """Show the parameters, the exact call and the target. What was read is only for the source's readers."""
+    parameters = request.validate_parameters(args.parameters)
+    fields = _require_seen_target(request, args).fields
+    call = request.fill_call({**fields, **parameters})
+    call_lines = [FieldChange(("Call",), None, f"{call.method} {call.url}")]
+    if call.body:
+        call_lines.append(FieldChange(("Call", "body"), None, json.loads(call.body)))
+    target_lines = [
+        FieldChange(("Target", name), None, "(hidden: a secret or personal data)" if value is None else value)
+        for name, value in sorted(fields.items())
+    ]
+    quoted_lines = [*call_lines, *target_lines] if request.declaration.has_fields_in_call() else target_lines
+    return replace(
+        preview,
+        diff=diff_objects(None, parameters) + Diff((*call_lines, *target_lines)),
+        quoted_repository=request.settings.source,
+        quoted_lines=tuple(quoted_lines),
+    )
 
 
 def _require_account(task: Task, context: ActionContext) -> None:

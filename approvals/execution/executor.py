@@ -335,11 +335,13 @@ class Executor:
         status = self._verify_effect(id, validated, validated.action, validated.args, intent)
         if status.state == "not yet":
             return self._recorder.release_claim(id)
+        if status.state == "unknown":
+            return self._recorder.record_outcome_unknown(id, self._recorder.prepare_evidence(status.evidence))
         succeeded = status.state == "verified"
         failure_note = NOT_WORKING_NOTE if status.not_working else "made, but its effect is not there"
         note = "applied and read back" if succeeded else failure_note
         execution_result = ExecutionResult(
-            changed=True,
+            changed=status.has_changed,
             verified=succeeded,
             evidence=Untrusted(self._recorder.prepare_evidence(status.evidence)),
             note=status.note or note,

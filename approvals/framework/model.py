@@ -170,7 +170,7 @@ class Preview:
     """The redacted preview of a draft. The preconditions cover it."""
     quoted_repository: str = ""
     quoted_lines: tuple[FieldChange, ...] = ()
-    """The entries of `diff` that are lines of a file in `quoted_repository`."""
+    """The entries of `diff` that are lines of a file in `quoted_repository`, or fields read from that source."""
     address_changes: tuple[AddressChange, ...] = ()
     """Who a draft adds or removes. It follows from the signed bytes."""
     versions: tuple[ObjectVersions, ...] = field(default=(), repr=False)
@@ -180,6 +180,11 @@ class Preview:
     high_risk_steps: tuple[Preview, ...] = field(default=(), repr=False)
     """Of several steps, the previews of those that would be high risk alone."""
 
+    @property
+    def public_diff(self) -> Diff:
+        """The difference without `quoted_lines`."""
+        return Diff(tuple(change for change in self.diff.changes if change not in self.quoted_lines))
+
 
 @dataclass(frozen=True)
 class EffectStatus:
@@ -187,10 +192,11 @@ class EffectStatus:
 
     In the state "not yet", `progress` increases as the change gets closer to completion, or is None if it
     cannot be measured. `busy` means that the controller is still working and has not passed its own deadline.
-    In the state "failed", `not_working` means that the pods are not running properly.
+    In the state "failed", `not_working` means that the pods are not running properly. In the state "unknown", a
+    declared request may have been sent.
     """
 
-    state: Literal["verified", "not yet", "failed"]
+    state: Literal["verified", "not yet", "failed", "unknown"]
     evidence: Untrusted
     progress: int | None = None
     busy: bool = False
@@ -200,6 +206,8 @@ class EffectStatus:
     """Replaces the usual note on the finished change."""
     inverse: UndoRequest | None = None
     """The undo, if only the effect reveals it."""
+    has_changed: bool = True
+    """False if a failed task is known to have changed nothing."""
 
 
 @dataclass(frozen=True)

@@ -6,9 +6,10 @@ request, outside the arguments, where the requester cannot choose them.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import NoReturn
 
+from interlock.approvals.tasks.requests.bound_request import SeenTarget
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.policy import Policy
@@ -16,6 +17,8 @@ from interlock.core.policy.source_access import SourceAccess
 
 SourceFinder = Callable[[str], tuple[SourceAccess, ...]]
 """Returns the sources that guard the repository at a clone address."""
+TargetReader = Callable[[Principal, str, Mapping[str, object]], tuple[SeenTarget, SourceAccess] | None]
+"""Reads the target of the task with this name and these parameters. Returns None unless it is a declared request."""
 
 
 def require_source_reader(policy: Policy, principal: Principal, sources: Iterable[SourceAccess]) -> None:

@@ -26,8 +26,7 @@ from interlock.approvals.state.card_restriction import CardRestriction
 from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.approvals.state.proposal import ChangeRequest, Proposal
 from interlock.approvals.state.store import ChangeRow, ChangeStore
-from interlock.core.clusters.object_diff import Diff
-from interlock.core.errors import PolicyDenied
+from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.policy.changes import Freeze, frozen, over_cap, owned_allowed
 from interlock.core.redaction import Redactor
@@ -138,10 +137,11 @@ class ProposalBuilder:
             )
             return ProposalDraft(proposal, card, restriction)
         sources = request.restricted_repositories.get(preview.quoted_repository)
+        if not sources and request.args.get("seen_target"):
+            raise BadInput("both services need the same request.source for this task")
         if not sources or not preview.quoted_lines:
             return ProposalDraft(proposal, card)
-        field_changes = tuple(change for change in preview.diff.changes if change not in preview.quoted_lines)
-        public_diff = render_diff_lines(Diff(field_changes), self._redactor)
+        public_diff = render_diff_lines(preview.public_diff, self._redactor)
         return ProposalDraft(proposal, card, CardRestriction(sources=tuple(sources), public_diff=public_diff))
 
 

@@ -57,6 +57,8 @@ def parse_steps(args: SequenceArgs) -> list[SequenceStep]:
     for number, request in enumerate(args.steps, start=1):
         with name_step_in_errors(number):
             action = find_action(request.action)
+            if "seen_target" in request.args:
+                raise BadInput("a declared request cannot be a step", hint="request it alone")
             if action.name == SEQUENCE_ACTION or isinstance(action, StepsAction):
                 raise BadInput(f"{action.name} has steps of its own", hint="request it separately")
             step_args = action.parse_args({"cluster": args.cluster, **request.args})

@@ -1,4 +1,4 @@
-"""Keeps the lines that a card quotes from a repository to the readers of its knowledge sources.
+"""Keeps the lines that a card quotes from a repository or a request's target to the readers of its sources.
 
 Other people see the fields of the object, so they can still request and approve the change. The restriction is
 stored and sealed with the card.
@@ -14,7 +14,7 @@ from pydantic import JsonValue
 from interlock.approvals.state.card import Card
 from interlock.core.drafts.preview import AddressChange
 from interlock.core.errors import BadInput
-from interlock.core.policy.source_access import SourceAccess
+from interlock.core.policy.source_access import KNOWLEDGE_TOOL, SourceAccess
 from interlock.core.strict_model import StrictModel
 
 RESTRICTION_FIELD = "restriction"
@@ -22,6 +22,7 @@ _HIDDEN_ADDRESSES_WARNING = (
     "it changes e-mail addresses: see whose on the change's page, or with `interlock show`"
 )
 _OMISSION_WARNING = "the edited lines are left out: readers of the repository see them on the change's page"
+_TARGET_WARNING = "the target's fields are left out: readers of {} see them on the change's page"
 
 
 class CardRestriction(StrictModel):
@@ -49,7 +50,10 @@ class CardRestriction(StrictModel):
         return replace(card, preview=preview, warnings=(*summaries, *other_warnings))
 
     def hide_lines(self, card: Card) -> Card:
-        return replace(card, diff=self.public_diff, warnings=(*card.warnings, _OMISSION_WARNING))
+        warning = _OMISSION_WARNING
+        if self.sources and self.sources[0].tool != KNOWLEDGE_TOOL:
+            warning = _TARGET_WARNING.format(self.sources[0].label)
+        return replace(card, diff=self.public_diff, warnings=(*card.warnings, warning))
 
 
 def parse_card_restriction(stored_card: Mapping[str, JsonValue] | None) -> CardRestriction | None:

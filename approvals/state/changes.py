@@ -168,7 +168,8 @@ class Change:
         card_text = self.card.render_text() if self.card else ""
         closing_lines = (
             self.outcome.format_lines(is_demo=is_demo, with_undo=not self._is_undo_outdated)
-            if self.outcome and self.outcome.changed
+            if self.outcome
+            and (self.outcome.changed or (self.action == "run-task" and self.outcome.evidence))
             else [next_step]
         )
         lines = [

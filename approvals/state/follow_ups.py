@@ -23,6 +23,7 @@ from interlock.core.store.tables import change, follow_up, outbox
 from interlock.core.strict_model import StrictModel
 
 Stage = Literal["applied", "opened", "merged", "closed", "synced", "gone", "held", "not_helped", "unknown"]
+RequestOutcome = Literal["", "awaited", "succeeded", "failed", "unknown"]
 SymptomState = Literal["there", "better", "gone", "unread"]
 _INSERT_FOLLOW_UP_SQL = text(
     "INSERT INTO follow_up (change, at, ended, progress) VALUES (:change, :at, false, '{}') ON CONFLICT (change) DO NOTHING"
@@ -55,6 +56,8 @@ class FollowUp(StrictModel):
     """Whether the last check found no symptom, even if an alert still fires or no second check confirms it."""
     has_failing_workload: bool = Field(default=False, exclude_if=lambda is_failing: not is_failing)
     """Whether the last check found no symptom, but a workload that the change touched and that fails since."""
+    request_outcome: RequestOutcome = Field(default="", exclude_if=lambda outcome: not outcome)
+    """What was read of the run that a declared request started. Its success ends no symptom by itself."""
 
     @property
     def stage(self) -> Stage | None:

@@ -26,7 +26,7 @@ from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import Digest, compute_json_digest, encode_canonical_json
 from interlock.core.policy.change_rules import ImpliedAction
 from interlock.core.policy.night_rule import NightEffect
-from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
+from interlock.core.policy.source_access import KNOWLEDGE_TOOL, SourceAccess, SourcesByRepository
 
 DIGEST_MISMATCH_RULE = "digest"
 
@@ -166,7 +166,8 @@ def parse_and_verify_proposal(document: bytes, expected_digest: str) -> Proposal
 
 def convert_dataclass_to_json(instance: ChangeRequest | Proposal) -> dict[str, JsonValue]:
     """Convert a request or proposal to a JSON object. Times are in UTC with microseconds."""
-    document = {key: _convert_to_json_value(field_value) for key, field_value in asdict(instance).items()}
+    fields = asdict(instance, dict_factory=_omit_default_tool)
+    document = {key: _convert_to_json_value(field_value) for key, field_value in fields.items()}
     # Earlier releases signed proposals without these fields, and their digests must stay the same.
     for name, default in _OMITTED_DEFAULTS.items():
         if document.get(name) == default:
@@ -175,6 +176,11 @@ def convert_dataclass_to_json(instance: ChangeRequest | Proposal) -> dict[str, J
     if isinstance(preconditions, dict) and not preconditions["unscaled"]:
         del preconditions["unscaled"]
     return document
+
+
+def _omit_default_tool(fields: list[tuple[str, object]]) -> dict[str, object]:
+    """Keep a knowledge source in the form in which earlier releases stored it."""
+    return dict(field for field in fields if field != ("tool", KNOWLEDGE_TOOL))
 
 
 def _convert_to_json_value(value: object) -> JsonValue:

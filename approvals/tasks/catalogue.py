@@ -10,8 +10,10 @@ from pathlib import Path
 
 from pydantic import ValidationError
 
+from interlock.approvals.tasks.requests.bound_request import SEND_PROGRAM, BoundRequest, bind_request
+from interlock.approvals.tasks.requests.settings import RequestSettings
 from interlock.approvals.tasks.settings import HELM_ROLLBACK, TaskSettings, find_task_refusal
-from interlock.approvals.tasks.template import TaskTemplate
+from interlock.approvals.tasks.template import TaskTemplate, describe_validation_error
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.documents import parse_yaml
 from interlock.core.formats.text_file import read_text_file
@@ -19,6 +21,7 @@ from interlock.core.formats.text_file import read_text_file
 SHIPPED_COMMAND = ("python3", "-m", "interlock.approvals.tasks.programs")
 ACCOUNT_PREFIX = "interlock-task-"
 _MAX_FILE_BYTES = 64_000
+_REQUEST_DEADLINE_SECONDS = 300
 
 
 @dataclass(frozen=True)
@@ -28,6 +31,7 @@ class Task:
     name: str
     settings: TaskSettings
     template: TaskTemplate
+    request: BoundRequest | None = None
 
     @property
     def namespace(self) -> str:
@@ -40,7 +44,7 @@ class Task:
 
     @property
     def is_helm_rollback(self) -> bool:
-        """Whether it rolls back the Helm releases of its namespace. Only such a task's account has a Role."""
+        """Whether it rolls back the Helm releases of its namespace."""
         return self.settings.uses == HELM_ROLLBACK
 
     @property
@@ -67,6 +71,9 @@ class Task:
             if parameter.default is not None:
                 details.append(f"default {parameter.default}")
             lines.append(f"  {name}: {'; '.join(filter(None, details))}")
+        if self.request:
+            call = self.request.declaration.call
+            lines.append(f"  It sends {call.method} {call.path} once, and Interlock reports the outcome.")
         return "\n".join(lines)
 
 
@@ -87,9 +94,29 @@ class TaskCatalogue:
                 fallback_hint="enable it in approvals.tasks (docs/guides/tasks.md)",
             )
         settings = self.settings_by_name[name]
+        if settings.request:
+            return self._load_request_task(name, settings.request)
         if settings.uses:
             return Task(name, settings, load_shipped_template(settings.uses, self.image))
         return Task(name, settings, settings.template or load_template_file(Path(settings.file)))
+
+    def _load_request_task(self, name: str, request_settings: RequestSettings) -> Task:
+        try:
+            request = bind_request(request_settings)
+        except BadInput as error:
+            raise BadInput(f"the task {name} cannot be used: {error.message}", hint=error.hint) from None
+        template = TaskTemplate(
+            description=request.declaration.description,
+            image=self.image,
+            command=[*SHIPPED_COMMAND, SEND_PROGRAM, request.format_program_argument()],
+            parameters=dict(request.parameters),
+            risk=request.declaration.risk,
+            deadline_seconds=_REQUEST_DEADLINE_SECONDS,
+        )
+        return Task(name, self.settings_by_name[name], template, request)
+
+    def is_declared_request(self, name: str) -> bool:
+        return name in self.settings_by_name and self.settings_by_name[name].request is not None
 
     def load_all_tasks(self) -> list[Task]:
         """Return every enabled task. Raises BadInput if a file is invalid."""
@@ -121,11 +148,9 @@ def load_template_file(path: Path) -> TaskTemplate:
     try:
         return TaskTemplate.model_validate(parse_yaml(text, f"the task {path}"))
     except ValidationError as error:
-        problems = [
-            f"{'.'.join(map(str, detail['loc'])) or 'file'}: {detail['msg']}" for detail in error.errors()
-        ]
         raise BadInput(
-            f"the task {path} is invalid: {'; '.join(problems)}", hint="docs/guides/tasks.md has an example"
+            f"the task {path} is invalid: {describe_validation_error(error)}",
+            hint="docs/guides/tasks.md has an example",
         ) from None
 
 

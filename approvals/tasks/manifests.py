@@ -27,6 +27,11 @@ def build_task_manifests(tasks: Sequence[Task], *, namespace: str, account: str)
     job_rule: JsonValue = {"apiGroups": ["batch"], "resources": ["jobs"], "verbs": ["create"]}
     for task_namespace in sorted({task.namespace for task in tasks}):
         manifests += _build_role(name, task_namespace, [job_rule], executor)
+    # With an Event, the first pod of a request's Job keeps a second pod from sending the call again.
+    event_rule: JsonValue = {"apiGroups": [""], "resources": ["events"], "verbs": ["create"]}
+    for task in tasks:
+        if task.request:
+            manifests += _build_account_role(task, [event_rule])
     username = f"system:serviceaccount:{namespace}:{account}"
     manifests += _build_admission_policy(name, _build_job_policy_spec(tasks), username)
     if helm_tasks := [task for task in tasks if task.is_helm_rollback]:
@@ -37,8 +42,7 @@ def build_task_manifests(tasks: Sequence[Task], *, namespace: str, account: str)
                     f"the task {task.name} could read Interlock's own Secrets",
                     hint="remove it from approvals.tasks",
                 )
-            subject: Manifest = {"kind": "ServiceAccount", "namespace": task.namespace, "name": task.account}
-            manifests += _build_role(task.account, task.namespace, helm_grants["rules"], subject)
+            manifests += _build_account_role(task, helm_grants["rules"])
         manifests += _build_admission_policy(f"{name}.accounts", helm_grants["policy"], username)
     return manifests
 
@@ -53,8 +57,13 @@ def _build_task_account(task: Task) -> Manifest:
         "apiVersion": "v1",
         "kind": "ServiceAccount",
         "metadata": {"name": task.account, "namespace": task.namespace, "labels": {TASK_LABEL: task.name}},
-        "automountServiceAccountToken": task.is_helm_rollback,
+        "automountServiceAccountToken": task.is_helm_rollback or task.request is not None,
     }
+
+
+def _build_account_role(task: Task, rules: list[JsonValue]) -> list[Manifest]:
+    subject: Manifest = {"kind": "ServiceAccount", "namespace": task.namespace, "name": task.account}
+    return _build_role(task.account, task.namespace, rules, subject)
 
 
 def _build_role(name: str, namespace: str, rules: list[JsonValue], subject: Manifest) -> list[Manifest]:

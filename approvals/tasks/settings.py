@@ -6,6 +6,7 @@ from typing import Final, Literal
 
 from pydantic import Field, model_validator
 
+from interlock.approvals.tasks.requests.settings import RequestSettings
 from interlock.approvals.tasks.template import TaskTemplate
 from interlock.core.strict_model import StrictModel
 
@@ -34,11 +35,12 @@ def find_task_refusal(shipped_name: str | None, host: str) -> str:
 
 
 class TaskSettings(StrictModel):
-    """One task that may be requested. Name a shipped task in `uses`, or your own in `file` or `template`."""
+    """One task that may be requested. Name a shipped task in `uses`, your own in `file` or `template`, or a `request`."""
 
     uses: ShippedTaskName | None = None
     file: str = Field("", description="a YAML file with the fields of `template`")
     template: TaskTemplate | None = None
+    request: RequestSettings | None = Field(None, description="an HTTP call; see docs/guides/requests.md")
     namespace: str = Field(pattern=r"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$", description="where its Job runs")
     secret: str = Field(
         "",
@@ -53,8 +55,12 @@ class TaskSettings(StrictModel):
 
     @model_validator(mode="after")
     def _require_one_template(self) -> TaskSettings:
-        if sum(map(bool, (self.uses, self.file, self.template))) != 1:
-            raise ValueError("name exactly one of uses, file and template")
+        if sum(map(bool, (self.uses, self.file, self.template, self.request))) != 1:
+            raise ValueError("name exactly one of uses, file, template and request")
+        if self.request and not self.secret:
+            raise ValueError(
+                "name the secret whose key TOKEN, or USERNAME and PASSWORD, may send the request"
+            )
         if self.uses == HELM_ROLLBACK:
             if self.secret:
                 raise ValueError("helm-rollback takes no secret: it signs in as its own ServiceAccount")

@@ -96,22 +96,37 @@ class TaskTemplate(StrictModel):
 
     def validate_parameters(self, parameters: Mapping[str, object]) -> dict[str, str]:
         """Return the text of every parameter, with defaults. Raises BadInput with all problems."""
-        problems = [f"it has no parameter {name}" for name in parameters if name not in self.parameters]
-        values = {}
-        for name, parameter in self.parameters.items():
-            value = parameters.get(name, parameter.default)
-            if isinstance(value, str | int) and parameter.accepts_value(str(value)):
-                values[name] = str(value)
-            elif value is None and parameter.description:
-                problems.append(f"{name} is missing ({parameter.description})")
-            else:
-                problems.append(f"{name} must be {parameter.describe_type()}")
-        if problems:
-            raise BadInput(
-                f"the task cannot run: {'; '.join(problems)}",
-                hint="`interlock tasks list` shows the parameters; a word has only letters, digits and _.,:/@+=-",
-            )
-        return values
+        return validate_parameter_values(self.parameters, parameters)
+
+
+def validate_parameter_values(
+    parameters: Mapping[str, TaskParameter], given_values: Mapping[str, object]
+) -> dict[str, str]:
+    """Return the text of every parameter, with defaults. Raises BadInput with all problems."""
+    problems = [f"it has no parameter {name}" for name in given_values if name not in parameters]
+    values = {}
+    for name, parameter in parameters.items():
+        value = given_values.get(name, parameter.default)
+        if isinstance(value, str | int) and parameter.accepts_value(str(value)):
+            values[name] = str(value)
+        elif value is None and parameter.description:
+            problems.append(f"{name} is missing ({parameter.description})")
+        else:
+            problems.append(f"{name} must be {parameter.describe_type()}")
+    if problems:
+        raise BadInput(
+            f"the task cannot run: {'; '.join(problems)}",
+            hint="`interlock tasks list` shows the parameters; a word has only letters, digits and _.,:/@+=-",
+        )
+    return values
+
+
+def describe_validation_error(error: ValidationError) -> str:
+    """Name each invalid field of a file, with its problem."""
+    problems = [
+        f"{'.'.join(map(str, detail['loc'])) or 'file'}: {detail['msg']}" for detail in error.errors()
+    ]
+    return "; ".join(problems)
 
 
 def format_variable_name(parameter_name: str) -> str:

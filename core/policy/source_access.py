@@ -1,4 +1,4 @@
-"""The rule for reading a knowledge source, in a form that a process without the source can check."""
+"""The rule for reading a source, in a form that a process without the source can check."""
 
 from __future__ import annotations
 
@@ -10,6 +10,8 @@ from pydantic import ConfigDict, with_config
 from interlock.core.authorization import AuthzRequest, Policy
 from interlock.core.identity import Principal
 from interlock.core.policy.groups import is_among_readers
+
+KNOWLEDGE_TOOL = "knowledge"
 
 
 @with_config(ConfigDict(strict=False))  # it is read from JSON inside the strict arguments of a draft
@@ -34,13 +36,15 @@ class SourceAccess:
     label: str
     readers: tuple[str, ...]
     files: tuple[SourceFiles, ...] = ()
+    tool: str = KNOWLEDGE_TOOL
+    """The tool for which the policy is asked."""
 
     def allows_reader(self, policy: Policy, principal: Principal) -> bool:
         """Return whether both the groups and the policy admit the principal. A policy that fails does not."""
         if not is_among_readers(policy, principal, self.readers):
             return False
         try:
-            request = AuthzRequest("knowledge", self.label, kind="Source", source=self.label)
+            request = AuthzRequest(self.tool, self.label, kind="Source", source=self.label)
             return policy.rule(principal, request).allowed
         except Exception:
             return False

@@ -27,6 +27,8 @@ _PROGRAM_SETTINGS = (
     "terraform.terragrunt",
     "mcp_servers.servers.*.command",
 )
+_FREELY_NAMED_SETTINGS = ("approvals.tasks.*.request.declaration.*", "approvals.tasks.*.request.choices.*")
+"""A team chooses these keys, so one that is called `file` names no path."""
 _SQLITE_PREFIX = "sqlite:///"
 PathMapper = Callable[[str, str], str]
 """A function of a dotted setting and its path that returns the path to use."""
@@ -44,6 +46,8 @@ def map_setting_paths(value: JsonValue, setting: str, map_path: PathMapper) -> J
     if isinstance(value, list):
         return [map_setting_paths(child, setting, map_path) for child in value]
     if not isinstance(value, str) or "-----BEGIN" in value:
+        return value
+    if any(fnmatchcase(setting, pattern) for pattern in _FREELY_NAMED_SETTINGS):
         return value
     if setting == "audit.checkpoints" and value in ("database", "log"):
         return value

@@ -56,6 +56,7 @@ approvals:                      # the service that previews, takes decisions and
   #   cancel-query: {uses: postgres-cancel-query, namespace: ops-tasks, secret: postgres}
   #   park-message: {uses: rabbitmq-park-message, namespace: ops-tasks, secret: rabbitmq}
   #   helm-rollback-shop: {uses: helm-rollback, namespace: shop}   # no secret; its account can read that namespace's Secrets
+  # A task with `request` sends one HTTP call, such as the retry of an Airflow task (docs/guides/requests.md).
   tasks: {}
   taskImage: ""                 # Interlock's image with its digest, for shipped tasks; empty: `image`
   serviceAccountAnnotations: {} # this service's workload identity

@@ -28,7 +28,7 @@ from interlock.agent.visibility.audience import can_all_see_answer
 from interlock.agent.visibility.changes import can_all_see_change
 from interlock.approvals.client import ChangeClient
 from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import FollowUp, Stage
+from interlock.approvals.state.follow_ups import FollowUp, RequestOutcome, Stage
 from interlock.core.errors import BadInput, NotFound, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames, load_display_names
@@ -76,6 +76,12 @@ _HEADLINE_BY_STAGE: Mapping[Stage | None, str] = {
     "held": "Fixed",
     "not_helped": "This did not help",
     "unknown": "Not known whether this helped",
+}
+_HEADLINE_BY_REQUEST_OUTCOME: Mapping[RequestOutcome, str] = {
+    "awaited": "Waits for the outcome",
+    "succeeded": "Succeeded",
+    "failed": "Failed",
+    "unknown": "Outcome unknown",
 }
 
 
@@ -293,6 +299,10 @@ def _format_follow_up_lines(change: Change, follow_up: FollowUp, names: DisplayN
     The follow-up verdict comes first, because SUCCEEDED means only that the write was made.
     """
     headline = _HEADLINE_BY_STAGE[follow_up.stage]
+    if follow_up.request_outcome and (
+        follow_up.request_outcome != "succeeded" or follow_up.stage == "applied"
+    ):
+        headline = _HEADLINE_BY_REQUEST_OUTCOME[follow_up.request_outcome]
     if follow_up.stage == "unknown" and follow_up.has_failing_workload:
         headline = "A workload fails since this change"
     if follow_up.together_with:

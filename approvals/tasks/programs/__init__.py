@@ -1,6 +1,6 @@
 """The programs of the shipped tasks. They run only inside a task's Job; no service of Interlock imports them.
 
-Each checks its target again, makes one change, and prints what it did. Of Interlock, they import only `core.process`.
+Each checks its target again, makes one change, and prints what it did. They open no store and no settings.
 """
 
 from __future__ import annotations

@@ -38,5 +38,16 @@ def _mask_password(message: str, url: str) -> str:
     return message
 
 
+def run_request(argument: str) -> int:
+    """Send a declared request, print its result and return the exit code."""
+    from interlock.approvals.tasks.programs.send_request import send_request
+
+    exit_code, output = send_request(argument, os.environ)
+    sys.stdout.write(f"{output}\n")
+    return exit_code
+
+
 if __name__ == "__main__":
+    if sys.argv[1] == "send-request":
+        sys.exit(run_request(sys.argv[2]))
     sys.exit(run_program(sys.argv[1]))

@@ -8,7 +8,9 @@
 {{- $helm := .Files.Get "files/task-helm.yaml" | fromYaml }}
 {{- $hasHelmTask := false }}
 {{- range $taskName, $task := .Values.approvals.tasks }}
-{{- $template := $task.template | default (dict "image" $image "command" (list "python3" "-m" "interlock.approvals.tasks.programs" $task.uses)) }}
+{{- $arguments := list $task.uses }}
+{{- with $task.request }}{{ $arguments = list "send-request" (toRawJson . | replace "$" "\\u0024") }}{{ end }}
+{{- $template := $task.template | default (dict "image" $image "command" (concat (list "python3" "-m" "interlock.approvals.tasks.programs") $arguments)) }}
 {{- if not (contains "@sha256:" $template.image) }}
 {{- fail (printf "the task %s needs an image with its digest (NAME@sha256:...): set approvals.taskImage, or the image of its template" $taskName) }}
 {{- end }}
@@ -22,17 +24,23 @@ metadata:
   name: interlock-task-{{ $taskName }}
   namespace: {{ quote $task.namespace }}
   labels: {interlock.io/task: {{ quote $taskName }}}
-automountServiceAccountToken: {{ $isHelmTask }}
-{{- if $isHelmTask }}
+{{- $rules := list }}
+{{- if $task.request }}
+{{- $rules = list (dict "apiGroups" (list "") "resources" (list "events") "verbs" (list "create")) }}
+{{- else if $isHelmTask }}
 {{- if eq $task.namespace $.Release.Namespace }}
 {{- fail (printf "the task %s could read Interlock's own Secrets: remove it from approvals.tasks" $taskName) }}
 {{- end }}
 {{- $hasHelmTask = true }}
+{{- $rules = $helm.rules }}
+{{- end }}
+automountServiceAccountToken: {{ not (empty $rules) }}
+{{- if $rules }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: interlock-task-{{ $taskName }}, namespace: {{ quote $task.namespace }}}
-rules: {{- toYaml $helm.rules | nindent 2 }}
+rules: {{- toYaml $rules | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

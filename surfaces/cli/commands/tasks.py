@@ -23,7 +23,14 @@ def tasks() -> None:
 @add_config_option
 def list_tasks(config: Path | None) -> None:
     """Check the enabled tasks, and list them with their parameters."""
-    click.echo("\n\n".join(task.render_text() for task in _load_tasks(config)))
+    from interlock.agent.backends.request_reads import list_source_rules
+    from interlock.core.settings import load_settings
+
+    enabled_tasks = _load_tasks(config)
+    for task in enabled_tasks:
+        if task.request:
+            list_source_rules(load_settings(config), task.request.settings.source)
+    click.echo("\n\n".join(task.render_text() for task in enabled_tasks))
 
 
 @tasks.command("manifests", epilog="\b\nExamples:\n  interlock tasks manifests | kubectl apply -f -")
@@ -39,7 +46,7 @@ def list_tasks(config: Path | None) -> None:
 def print_manifests(config: Path | None, cluster: str, namespace: str, account: str) -> None:
     """Print the tasks' accounts, the role that starts them, and their admission policy.
 
-    Apply them again when a task's image, command or Secret changes. The policy needs Kubernetes 1.30.
+    Apply them again when a task's image, command, request or Secret changes. The policy needs Kubernetes 1.30.
     """
     import yaml
 

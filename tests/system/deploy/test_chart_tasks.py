@@ -6,9 +6,11 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
+from evals.places import ROOT
 from interlock.surfaces.cli.commands.tasks import tasks
 from tests.approvals.tasks.gate import IMAGE, SETTINGS
 from tests.support.chart import TEAM, render_release, run_helm
+from tests.support.declared_requests import build_request_task
 
 pytestmark = pytest.mark.system
 
@@ -18,6 +20,19 @@ def test_the_chart_generates_what_the_command_prints(tmp_path):
     shipped_task = {"uses": "postgres-end-session", "namespace": "data", "secret": "orders"}
     helm_task = {"uses": "helm-rollback", "namespace": "shop"}
     values["approvals"]["tasks"] = {**SETTINGS["tasks"], "end-session": shipped_task, "rollback": helm_task}
+    declaration = yaml.safe_load(
+        (ROOT / "approvals/tasks/requests/shipped/databricks-repair-run.yaml").read_text()
+    )
+    declaration["description"] = "Répare <a> & $(TOKEN)"
+    declaration["parameters"]["job"]["maximum"] = declaration["parameters"]["run"]["maximum"] = 2**53 - 1
+    own_request = build_request_task(
+        "http://jobs.example.com", declaration=declaration, choices={"job": ["7"]}
+    )
+    del own_request["request"]["uses"]
+    values["approvals"]["tasks"] |= {
+        "retry": build_request_task("http://airflow:8080"),
+        "repair": own_request,
+    }
     assert (
         "set approvals.taskImage" in run_helm("template", "interlock", values=yaml.safe_dump(values)).stderr
     )
@@ -31,7 +46,7 @@ def test_the_chart_generates_what_the_command_prints(tmp_path):
         .output
     )
     manifests = list(yaml.safe_load_all(output))
-    assert len(manifests) == 13
+    assert len(manifests) == 21
     assert [manifest for manifest in manifests if manifest not in release.objects] == []
 
 

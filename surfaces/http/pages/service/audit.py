@@ -39,6 +39,8 @@ _LABEL_BY_KIND = {
     "change.succeed": "recorded that a change succeeded",
     "change.fail": "recorded that a change failed",
     "change.followed": "measured the effect of a change",
+    "request.read": "read the target of a declared request",
+    "request.refused": "was refused the target of a declared request",
     "change.lose": "recorded that the outcome of a change is unknown",
     "configuration.changed": "the settings are new",
     "evidence.read": "opened evidence",

@@ -1,0 +1,222 @@
+"""A declaration together with the team's settings: it builds the call, and judges what the reads return.
+
+Its messages quote no value that was read, because people who may not read the source can see them.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+from typing import Annotated, Literal
+
+from pydantic import Field, JsonValue, StringConstraints, ValidationError
+
+from interlock.approvals.tasks.requests.declaration import MAX_FIELDS, Conditions, Read, RequestDeclaration
+from interlock.approvals.tasks.requests.placeholders import (
+    Values,
+    fill_address,
+    fill_body,
+    fill_text,
+    find_field,
+    format_field_value,
+)
+from interlock.approvals.tasks.requests.settings import RequestSettings
+from interlock.approvals.tasks.template import (
+    ParameterName,
+    TaskParameter,
+    describe_validation_error,
+    validate_parameter_values,
+)
+from interlock.core.errors import BadInput, NotFound
+from interlock.core.formats.documents import parse_yaml
+from interlock.core.formats.text_file import read_text_file
+from interlock.core.strict_model import StrictModel
+
+SEND_PROGRAM = "send-request"
+NOT_MADE_EXIT_CODE = 3
+"""The Job sent nothing, or the server refused the call. After any other failure, the outcome is unknown."""
+_MAX_FIELD_LENGTH = 200
+_MAX_FILE_BYTES = 64_000
+
+FetchJson = Callable[[str], JsonValue]
+"""Reads a path with its query. Raises NotFound for status 404."""
+RequestState = Literal["running", "succeeded", "failed"]
+
+
+class SeenTarget(StrictModel):
+    """The target as the requester's side read it. A field that holds a secret or personal data is None."""
+
+    declaration: str = Field(pattern=r"^[0-9a-f]{64}$")
+    fields: dict[ParameterName, Annotated[str, StringConstraints(max_length=300)] | None] = Field(
+        max_length=MAX_FIELDS
+    )
+
+
+@dataclass(frozen=True)
+class FilledCall:
+    """The call as it is sent. `body` is JSON, or '' if there is none."""
+
+    method: str
+    url: str
+    body: str
+
+
+@dataclass(frozen=True)
+class BoundRequest:
+    """A request that can be used. `parameters` are narrowed to the team's choices."""
+
+    settings: RequestSettings
+    declaration: RequestDeclaration
+    parameters: Mapping[str, TaskParameter]
+
+    @property
+    def declaration_digest(self) -> str:
+        return _compute_digest(self.declaration.model_dump(mode="json", exclude_unset=True))
+
+    def format_program_argument(self) -> str:
+        """Return the settings as the Job receives them. The chart writes the same text into the admission policy."""
+        document = self.settings.model_dump(mode="json", exclude_unset=True, exclude={"file"})
+        if self.settings.file:
+            document["declaration"] = self.declaration.model_dump(mode="json", exclude_unset=True)
+        text = json.dumps(document, ensure_ascii=False, sort_keys=True, separators=(",", ":"))
+        return text.replace("$", "\\u0024")  # The kubelet would replace $(NAME) with a variable.
+
+    def validate_parameters(self, given_values: Mapping[str, object]) -> dict[str, str]:
+        return validate_parameter_values(self.parameters, given_values)
+
+    def fill_call(self, values: Values) -> FilledCall:
+        """Build the call from the parameters and the target's fields. Raises BadInput if a value does not fit."""
+        call = self.declaration.call
+        address = fill_address(call.path, call.query, values, self._list_chosen_names())
+        body = "" if call.body is None else json.dumps(fill_body(call.body, values), sort_keys=True)
+        return FilledCall(call.method, self.settings.url.rstrip("/") + address, body)
+
+    def read_target(self, fetch_json: FetchJson, parameters: Mapping[str, str]) -> dict[str, str]:
+        """Return the target's fields. Raises BadInput if the call must not be sent in this state."""
+        target = self.declaration.target
+        fields = self._read_fields(target.reads, fetch_json, parameters)
+        if wrong_names := [
+            name for name in target.require if not _has_value(name, target.require, fields, parameters)
+        ]:
+            requirements = [_describe_condition(name, target.require, parameters) for name in wrong_names]
+            raise BadInput(
+                f"the target is not in the state that the request needs: {'; '.join(requirements)}"
+            )
+        if self.read_outcome(fetch_json, parameters, fields) != "running":
+            raise BadInput(
+                "the outcome can already be read before the call, so there is nothing to do",
+                hint="if it is that of an earlier attempt, set outcome.changed in the request's file",
+            )
+        return fields
+
+    def read_outcome(
+        self, fetch_json: FetchJson, parameters: Mapping[str, str], earlier_fields: Values
+    ) -> RequestState:
+        """Return the state of what the call started. Status 404 and an earlier attempt both count as running."""
+        outcome = self.declaration.outcome
+        values = {**earlier_fields, **parameters}
+        if outcome.changed and earlier_fields.get(outcome.changed) is None:
+            raise BadInput(
+                f"{outcome.changed} holds a secret or personal data, so it cannot tell attempts apart"
+            )
+        try:
+            fields = self._read_fields(self.declaration.outcome_reads, fetch_json, values)
+        except NotFound:
+            return "running"
+        if outcome.changed and fields[outcome.changed] in ("", earlier_fields[outcome.changed]):
+            return "running"
+        if all(_has_value(name, outcome.succeeded, fields, values) for name in outcome.succeeded):
+            return "succeeded"
+        if any(_has_value(name, outcome.failed, fields, values) for name in outcome.failed):
+            return "failed"
+        return "running"
+
+    def _read_fields(self, reads: Sequence[Read], fetch_json: FetchJson, values: Values) -> dict[str, str]:
+        fields = {}
+        for read in reads:
+            document = fetch_json(fill_address(read.path, read.query, values, self._list_chosen_names()))
+            for name, field_path in read.fields.items():
+                fields[name] = _shorten_field(find_field(document, field_path, values))
+        return fields
+
+    def _list_chosen_names(self) -> list[str]:
+        return [name for name, parameter in self.parameters.items() if parameter.choices]
+
+
+def bind_request(settings: RequestSettings) -> BoundRequest:
+    """Load the declaration, and narrow its parameters. Raises BadInput with the fix if it cannot be used."""
+    if settings.uses:
+        declaration = _load_shipped_declaration(settings.uses)
+    else:
+        declaration = settings.declaration or _load_declaration(Path(settings.file))
+    parameters = dict(declaration.parameters)
+    for name, choices in settings.choices.items():
+        parameters[name] = _narrow_parameter(name, declaration, choices)
+    if open_names := [name for name in declaration.listed if not parameters[name].choices]:
+        example = ", ".join(f"{name}: [...]" for name in open_names)
+        raise BadInput(f"list what may be requested: add {{{example}}} to request.choices")
+    return BoundRequest(settings, declaration, parameters)
+
+
+def build_seen_values(seen_target: SeenTarget) -> dict[str, str]:
+    """Return the variables with which the Job compares the target with the card, without holding its fields."""
+    names = sorted(seen_target.fields)
+    return {
+        "seen_declaration": seen_target.declaration,
+        "seen_mask": "".join("0" if seen_target.fields[name] is None else "1" for name in names) or "0",
+        "seen_fields": _compute_digest(dict(seen_target.fields)),
+    }
+
+
+def _narrow_parameter(name: str, declaration: RequestDeclaration, choices: list[str]) -> TaskParameter:
+    parameter = declaration.parameters.get(name)
+    if parameter is None:
+        raise BadInput(f"request.choices names {name}: use one of {', '.join(declaration.parameters)}")
+    if not 1 <= len(choices) <= 100 or not all(map(parameter.accepts_value, choices)):
+        raise BadInput(f"give request.choices.{name} 1 to 100 values, each {parameter.describe_type()}")
+    default = parameter.default if str(parameter.default) in choices else None
+    return TaskParameter(description=parameter.description, choices=choices, default=default)
+
+
+@cache
+def _load_shipped_declaration(name: str) -> RequestDeclaration:
+    return _load_declaration(Path(__file__).with_name("shipped") / f"{name}.yaml")
+
+
+def _load_declaration(path: Path) -> RequestDeclaration:
+    text = read_text_file(path, "the request", max_bytes=_MAX_FILE_BYTES)
+    try:
+        return RequestDeclaration.model_validate(parse_yaml(text, f"the request {path}"))
+    except ValidationError as error:
+        raise BadInput(
+            f"the request {path} is invalid: {describe_validation_error(error)}",
+            hint="docs/guides/requests.md has an example",
+        ) from None
+
+
+def _list_accepted_values(name: str, conditions: Conditions, values: Values) -> list[str]:
+    return [fill_text(format_field_value(value), values) for value in conditions[name]]
+
+
+def _has_value(name: str, conditions: Conditions, fields: Mapping[str, str], values: Values) -> bool:
+    return fields[name] in _list_accepted_values(name, conditions, values)
+
+
+def _describe_condition(name: str, conditions: Conditions, values: Values) -> str:
+    accepted_values = [value or "empty" for value in _list_accepted_values(name, conditions, values)]
+    return f"{name} must be {' or '.join(accepted_values)}"
+
+
+def _shorten_field(text: str) -> str:
+    """Leave out all of a long text, because the redactor would not recognize a secret that is cut."""
+    if len(text) <= _MAX_FIELD_LENGTH:
+        return text
+    return f"({len(text):,} characters are left out)"
+
+
+def _compute_digest(document: JsonValue) -> str:
+    return hashlib.sha256(json.dumps(document, sort_keys=True).encode()).hexdigest()

@@ -1,0 +1,148 @@
+"""The format of a declared request: its call, the reads of its target, and how its outcome is recognized."""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Annotated, Literal
+
+from pydantic import Field, JsonValue, StringConstraints, model_validator
+
+from interlock.approvals.tasks.requests.placeholders import (
+    FIELD_PATH_REGEX,
+    PATH_REGEX,
+    list_placeholder_names,
+)
+from interlock.approvals.tasks.template import ParameterName, TaskParameter
+from interlock.core.strict_model import StrictModel
+
+MAX_FIELDS = 24
+RESERVED_PREFIX = "seen_"
+_MAX_DECLARATION_LENGTH = 8_000
+_MAX_BODY_LENGTH = 2_000
+FieldPath = Annotated[str, StringConstraints(pattern=FIELD_PATH_REGEX, max_length=200)]
+Conditions = dict[ParameterName, Annotated[list[str | bool | int], Field(min_length=1)]]
+"""The accepted values of each field. '' stands for a field that is missing."""
+
+
+class Address(StrictModel):
+    """A place below the server's URL."""
+
+    path: str = Field(max_length=300, description="starts with `/`; `{name}` is one whole segment")
+    query: dict[str, str] = Field(default_factory=dict, description="texts, which may hold `{name}`")
+
+    @model_validator(mode="after")
+    def _validate_path(self) -> Address:
+        if not re.fullmatch(PATH_REGEX, self.path):
+            raise ValueError(
+                "write the path as /fixed/{name}: no host, each {name} a whole segment, and the query under `query`"
+            )
+        return self
+
+
+class Call(Address):
+    """The one request that changes something."""
+
+    method: Literal["POST", "PUT", "PATCH", "DELETE"] = Field(description="the HTTP method")
+    body: JsonValue = Field(None, description="sent as JSON; `{name:number}` gives a number")
+    statuses: list[Annotated[int, Field(ge=200, le=399)]] = Field(
+        min_length=1, description="the statuses with which the server accepts the call"
+    )
+
+
+class Read(Address):
+    """A GET request, and the fields to take from its JSON answer."""
+
+    fields: dict[ParameterName, FieldPath] = Field(
+        min_length=1, max_length=8, description="each field's name, and its path: `a.b[key=value].c`"
+    )
+
+
+class Target(StrictModel):
+    """What the call changes. The card shows these fields."""
+
+    reads: list[Read] = Field(min_length=1, max_length=3, description="sent in this order")
+    require: Conditions = Field(default_factory=dict, description="the values that each field must have")
+
+
+class Outcome(StrictModel):
+    """How the end of what the call started is recognized."""
+
+    reads: list[Read] = Field(default_factory=list, max_length=3, description="empty: those of the target")
+    changed: str = Field("", description="a field that must differ from the card before any result counts")
+    succeeded: Conditions = Field(min_length=1, description="success: every field has one of its values")
+    failed: Conditions = Field(
+        default_factory=dict, description="otherwise failure: any field has one of its values"
+    )
+    within_minutes: int = Field(60, ge=1, le=10_080, description="after that, the outcome is not known")
+
+
+class RequestDeclaration(StrictModel):
+    """One HTTP call that people may request; see docs/guides/requests.md."""
+
+    description: str = Field(min_length=1, max_length=400, description="for people and the model")
+    risk: Literal["medium", "high"] = Field("high", description="selects the approval rule")
+    parameters: dict[ParameterName, TaskParameter] = Field(
+        default_factory=dict, max_length=12, description="what a requester fills in"
+    )
+    listed: list[str] = Field(default_factory=list, description="the parameters that need `choices`")
+    token_path: str = Field(
+        "",
+        pattern=r"^(/[A-Za-z0-9_-]+)*$",
+        description="where the Job exchanges its user name and password for a token, as in Airflow 3",
+    )
+    call: Call = Field(description="what is sent once after the approval")
+    target: Target = Field(description="what is read before the approval, and again before the call")
+    outcome: Outcome = Field(description="what is read after the call")
+
+    @property
+    def outcome_reads(self) -> list[Read]:
+        return self.outcome.reads or self.target.reads
+
+    @model_validator(mode="after")
+    def _validate_names(self) -> RequestDeclaration:
+        target_names = _list_field_names(self.target.reads)
+        outcome_names = _list_field_names(self.outcome_reads)
+        all_names = [*self.parameters, *target_names]
+        if len(set(all_names)) < len(all_names) or len(set(outcome_names)) < len(outcome_names):
+            raise ValueError("give each parameter and each field a name of its own")
+        if any(name.startswith(RESERVED_PREFIX) for name in self.parameters):
+            raise ValueError(f"rename the parameter that starts with {RESERVED_PREFIX}")
+        _require_names("listed", self.listed, [*self.parameters])
+        _require_names("target", _list_used_names(self.target), [*self.parameters])
+        _require_names("call", _list_used_names(self.call), all_names)
+        _require_names("outcome", _list_used_names(self.outcome), all_names)
+        _require_names("target.require", [*self.target.require], target_names)
+        _require_names("outcome", [*self.outcome.succeeded, *self.outcome.failed], outcome_names)
+        if self.outcome.changed:
+            shared_names = [name for name in outcome_names if name in target_names]
+            _require_names("outcome.changed", [self.outcome.changed], shared_names)
+        return self
+
+    @model_validator(mode="after")
+    def _validate_size(self) -> RequestDeclaration:
+        if len(json.dumps(self.call.body)) > _MAX_BODY_LENGTH:
+            raise ValueError(
+                f"shorten call.body to {_MAX_BODY_LENGTH:,} characters, so that a card can show it"
+            )
+        if len(self.model_dump_json(exclude_unset=True)) > _MAX_DECLARATION_LENGTH:
+            raise ValueError(f"shorten the declaration to {_MAX_DECLARATION_LENGTH:,} characters")
+        return self
+
+    def has_fields_in_call(self) -> bool:
+        """Return whether the call holds a value that was read from the target."""
+        return not set(_list_used_names(self.call)).issubset(self.parameters)
+
+
+def _list_field_names(reads: list[Read]) -> list[str]:
+    return [name for read in reads for name in read.fields]
+
+
+def _list_used_names(part: StrictModel) -> list[str]:
+    return list_placeholder_names(part.model_dump(mode="json"))
+
+
+def _require_names(place: str, names: list[str], known_names: list[str]) -> None:
+    for name in names:
+        if name not in known_names:
+            raise ValueError(f"{place} uses {name}: declare it, or use one of [{', '.join(known_names)}]")
