@@ -10,7 +10,7 @@ evidence that it cites, and a pointer to the rest. It has at most twelve lines, 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from pydantic import JsonValue
 
@@ -22,6 +22,7 @@ from interlock.agent.citations.sentences import extract_cited_ids
 from interlock.agent.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.core.evidence.model import FileLocator, Locator
 from interlock.core.text.invisible_chars import escape_invisible_chars
+from interlock.core.text.wording import shorten_with_ellipsis
 
 MAX_SHORT_ANSWER_LINES = 12
 MAX_PART_LINES = 24
@@ -44,13 +45,11 @@ def render_short_answer(answer: Answer, more_hint: str = "") -> list[str]:
     listed. `more_hint` tells the user how to see the rest.
     """
     requests = [format_change_request_line(change) for change in answer.requests[:2]]
+    cited_evidence = filter(None, map(answer.find_evidence, extract_cited_ids(answer.first_paragraph)))
     references = [
         line
-        for evidence in filter(None, map(answer.find_evidence, extract_cited_ids(answer.first_paragraph)))
-        for line in (
-            format_evidence_reference(evidence, width=_MAX_REFERENCE_WIDTH),
-            find_cited_page_url(evidence, answer.answer),
-        )
+        for evidence in drop_evidence_named_in_text(answer, cited_evidence)
+        for line in (_format_short_reference(answer, evidence), find_cited_page_url(evidence, answer.answer))
         if line
     ]
     footer = " · ".join(part for part in (more_hint, describe_answer_author(answer)) if part)
@@ -73,6 +72,33 @@ def render_short_answer(answer: Answer, more_hint: str = "") -> list[str]:
             *(["", *references[:_MAX_REFERENCE_LINES]] if references else []),
         ]
     return [*body, *_format_note(answer), "", *format_answer_notices(answer), footer]
+
+
+def drop_evidence_named_in_text(answer: Answer, evidence_list: Iterable[Shown]) -> list[Shown]:
+    """Leave out evidence from files if a model's text gives the file itself. A row would only repeat it."""
+    return [
+        evidence
+        for evidence in evidence_list
+        if answer.is_built_in or not _is_named_in_text(answer, evidence)
+    ]
+
+
+def _is_named_in_text(answer: Answer, evidence: Shown) -> bool:
+    paths = [locator.path for locator in evidence.locators if isinstance(locator, FileLocator)]
+    if not paths or len(paths) < len(evidence.locators):
+        return False
+    if find_cited_page_url(evidence, answer.answer) not in answer.answer:
+        return False
+    file_paths = [path for path in paths if path != "."]
+    return not file_paths or any(path in answer.answer for path in file_paths)
+
+
+def _format_short_reference(answer: Answer, evidence: Shown) -> str:
+    if answer.is_built_in:
+        return format_evidence_reference(evidence, width=_MAX_REFERENCE_WIDTH)
+    from interlock.surfaces.evidence_excerpts import format_evidence_title
+
+    return shorten_with_ellipsis(f"[{evidence.id}] {format_evidence_title(evidence)}", _MAX_REFERENCE_WIDTH)
 
 
 def render_full_answer(answer: Answer) -> list[str]:

@@ -7,10 +7,13 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+import click
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
-from interlock.surfaces.answers import render_short_answer
+from interlock.surfaces.answers import CORRECTION_HINT
+from interlock.surfaces.cli.answer_layout import lay_out_answer
+from interlock.surfaces.cli.terminal_text import get_text_width
 from interlock.surfaces.terminal_markdown import render_terminal_markdown
 
 SYSTEM = """\
@@ -57,12 +60,14 @@ class Ranking:
 
 def render_answer(markdown: str) -> str:
     """Return Markdown as a terminal shows it. Every arm gets the same renderer."""
-    return "\n".join(render_terminal_markdown(markdown))
+    return "\n".join(render_terminal_markdown(markdown, width=get_text_width()))
 
 
 def render_own_answer(answer: Mapping[str, JsonValue]) -> str:
-    """Return all that `interlock ask` prints, with draft, references and notices, except the line that signs it."""
-    return "\n".join(render_short_answer(Answer.model_validate(answer))[:-1]).strip()
+    """Return what `interlock ask` shows in a terminal, except the last line, which names the program."""
+    parsed_answer = Answer.model_validate(answer)
+    rows = lay_out_answer(parsed_answer, full=False, shows_author=False)
+    return click.unstyle("\n".join([*rows, CORRECTION_HINT] if parsed_answer.outdated_runbook else rows))
 
 
 def build_prompt(question: str, truth: str, answers: Mapping[str, str], deciding_fact: str = "") -> str:

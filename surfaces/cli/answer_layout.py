@@ -27,6 +27,7 @@ from interlock.surfaces.answers import (
     MAX_PART_LINES,
     PATCH_HINT,
     describe_answer_author,
+    drop_evidence_named_in_text,
     find_cited_page_url,
     format_change_request_line,
     split_sentences,
@@ -84,7 +85,8 @@ def has_hidden_details(answer: Answer) -> bool:
     """Return whether the full form shows more than the short one, which has a language model's whole text."""
     if answer.is_built_in:
         return bool(answer.sections or answer.evidence)
-    return bool(answer.limits or answer.charts[1:] or answer.evidence[_MAX_LISTED_EVIDENCE:])
+    listed_count = min(len(drop_evidence_named_in_text(answer, answer.evidence)), _MAX_LISTED_EVIDENCE)
+    return bool(answer.limits or answer.charts[1:] or len(answer.evidence) > listed_count)
 
 
 def lay_out_evidence_list(answer: Answer, evidence_list: Sequence[Shown]) -> list[str]:
@@ -118,7 +120,8 @@ def _lay_out_leading_evidence(answer: Answer) -> list[str]:
     shown_text = answer.first_paragraph if answer.is_built_in else answer.answer
     shown_ids = {*extract_cited_ids(shown_text), *(name for part in answer.parts for name in part.evidence)}
     shown_ids.update(name for chart in answer.charts[:1] for name in chart.evidence)
-    shown_evidence = [evidence for evidence in answer.evidence if evidence.id in shown_ids]
+    cited_evidence = [evidence for evidence in answer.evidence if evidence.id in shown_ids]
+    shown_evidence = drop_evidence_named_in_text(answer, cited_evidence)
     rows = lay_out_evidence_list(answer, shown_evidence[:_MAX_LISTED_EVIDENCE])
     if omitted_evidence := shown_evidence[_MAX_LISTED_EVIDENCE:]:
         rows += wrap_line(f"and {', '.join(evidence.id for evidence in omitted_evidence)}", dim=True)

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import click
 from hypothesis import given
 from hypothesis import strategies as st
 
 from interlock.agent.answers.answer import parse_stored_answer
 from interlock.surfaces.answers import MAX_SHORT_ANSWER_LINES, render_full_answer, render_short_answer
+from interlock.surfaces.cli.answer_layout import lay_out_answer
 from tests.fakes.answers import build_evidence
 
 EVIDENCE = [build_evidence(f"E{n}", args={"contains": "a\nb"}) for n in range(1, 9)]
@@ -63,3 +65,21 @@ def test_the_whole_view_leaves_nothing_out() -> None:
         )
     )
     assert all(part in shown for part in ("One.\nTwo.", "[E8]", "logs were cut"))
+
+
+def test_a_models_answer_lists_only_the_files_that_its_text_does_not_name() -> None:
+    def build_file_evidence(display_id, path, url=""):
+        locator = {"kind": "file", "path": path, "start_line": 3, "end_line": 3, "url": url}
+        return build_evidence(display_id, tool="iac_grep", args={"pattern": "days"}, locators=[locator])
+
+    evidence = [
+        build_file_evidence("E1", "."),
+        build_file_evidence("E2", "prod/rds.tf"),
+        build_file_evidence("E3", "modules/rds.tf"),
+        build_file_evidence("E4", "prod/rds.tf", url="https://git.example.com/rds.tf"),
+    ]
+    text = "Seven days (`prod/rds.tf:3`). [E1, E2, E3, E4]"
+    answer = parse_stored_answer({"answer": text, "evidence": evidence, "mode": "openai:gpt-5"})
+    for rows in (render_short_answer(answer), lay_out_answer(answer, full=False)):
+        references = [click.unstyle(row) for row in rows if click.unstyle(row).startswith("[E")]
+        assert references == ["[E3] modules/rds.tf:3", "[E4] prod/rds.tf:3"]
