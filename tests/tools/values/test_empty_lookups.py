@@ -37,3 +37,11 @@ def test_a_module_is_found_by_the_name_that_it_is_given(open_values):
 
 def test_a_list_with_entries_is_not_shown_as_not_set(open_values):
     assert 'prod: {"[0].port": 80}' in open_values(FILES)(setting="rules").text
+
+
+def test_modules_beyond_the_limit_share_one_note():
+    calls = "".join(f'module "m{number}" {{ source = "./m{number}" }}\n' for number in range(43))
+    files = {f"m{number}/main.tf": b'variable "size" { default = 1 }\n' for number in range(43)}
+    (note,) = evaluate_root_module({"main.tf": calls.encode(), **files}, "", [], {}).notes
+    assert note.count("more than 40 module instances") == 1
+    assert len(note.split(", ")) == 3

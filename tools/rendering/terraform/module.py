@@ -6,6 +6,7 @@ import json
 import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import starmap
 
 from pydantic import JsonValue
 
@@ -103,6 +104,7 @@ class _Run:
     faults: list[CodeFault] = field(default_factory=list)
     remote_calls: dict[str, RemoteCall] = field(default_factory=dict)
     notes: list[str] = field(default_factory=list)
+    skipped_folders_by_reason: dict[str, list[str]] = field(default_factory=dict)
     results: dict[object, list[Setting]] = field(default_factory=dict)
     is_complete: bool = True
 
@@ -133,7 +135,7 @@ def evaluate_root_module(
     prefixes = {f"{setting.subject}." for setting in settings}
     return ModuleEvaluation(
         tuple(settings),
-        notes=tuple(run.notes),
+        notes=(*run.notes, *starmap(_describe_skipped_modules, run.skipped_folders_by_reason.items())),
         is_complete=run.is_complete,
         faults=tuple(run.faults),
         remote_calls={name: call for name, call in run.remote_calls.items() if name in prefixes},
@@ -395,9 +397,16 @@ class _ModuleInstance:
                     run, code, inputs, prefix, provider_scope
                 ).compute_settings()
             except BadInput as error:
-                run.notes.append(f"module {folder} was not evaluated: {error.message}")
+                run.skipped_folders_by_reason.setdefault(error.message, []).append(folder)
                 run.is_complete = False
         return run.results[call]
+
+
+def _describe_skipped_modules(reason: str, folders: Sequence[str]) -> str:
+    first_folder, *other_folders = dict.fromkeys(folders)
+    if not other_folders:
+        return f"module {first_folder} was not evaluated: {reason}"
+    return f"the modules {', '.join([first_folder, *other_folders])} were not evaluated: {reason}"
 
 
 def _select_code_files(files: Files, folder: str) -> dict[str, bytes]:
