@@ -135,11 +135,7 @@ def describe_quoted_commands(markdown: str, contexts: ClusterContexts) -> str:
 
 def format_warning(judgements: Sequence[Judgement], notes: Sequence[str] = ()) -> str:
     """Say what is lost or interrupted. Return '' for reads, ordinary changes and unknown commands."""
-    sentences = [
-        f"This {judgement.consequence}."
-        for judgement in judgements
-        if judgement.consequence and judgement.effect is not Effect.UNKNOWN
-    ]
+    sentences = [f"This {judgement.consequence}." for judgement in judgements if judgement.needs_warning]
     if sentences:
         sentences.append("Pasting it skips approval.")
     text = " ".join([*sentences, *notes])
@@ -151,7 +147,9 @@ def format_warning(judgements: Sequence[Judgement], notes: Sequence[str] = ()) -
 def _judge_snippet(snippet: Snippet) -> list[Judgement]:
     judgements = judge_code(snippet.code, snippet.language)
     if snippet.form == "line":
-        return [judgement for judgement in judgements if judgement.effect is not Effect.UNKNOWN]
+        # The line may be prose, so only known commands count.
+        uncertain_effects = (Effect.UNKNOWN, Effect.MAY_DESTROY)
+        return [judgement for judgement in judgements if judgement.effect not in uncertain_effects]
     return judgements
 
 

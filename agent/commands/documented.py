@@ -31,10 +31,18 @@ def drop_documented_judgements(
 
 
 def _is_documented(words: Sequence[str], documents: str) -> bool:
-    """Return whether the documents run the program with the same first argument, or with a placeholder there."""
+    """Return whether the documents run the program with the same first argument, or with a placeholder there.
+
+    The same must hold for the command that it runs after `--`.
+    """
     command = [word for word in words if not _ASSIGNMENT_PATTERN.match(word)]
     if not command:
         return False
+    if "--" in command:
+        separator_index = command.index("--")
+        inner_command = command[separator_index + 1 :][:2]
+        if inner_command and not _is_documented(inner_command, documents):
+            return False
     program = re.escape(command[0].removeprefix("./"))
     arguments: list[str] = re.findall(rf"(?<![\w-]){program}(?![\w.-]) *+(?=([^\s`]{{0,200}}))", documents)
     if len(command) == 1 or _PLACEHOLDER_PATTERN.search(command[1]):

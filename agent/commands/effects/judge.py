@@ -1,4 +1,7 @@
-"""Judges a piece of code, and follows wrappers such as `sudo`, `sh -c` and `kubectl exec` to what they run."""
+"""Judges a piece of code, and follows wrappers such as `sudo`, `sh -c` and `kubectl exec` to what they run.
+
+Any unknown program may be a wrapper, so its arguments are searched for known commands and for SQL.
+"""
 
 from __future__ import annotations
 
@@ -12,10 +15,19 @@ from interlock.agent.commands.effects.model import Effect, Judgement, quote_name
 from interlock.agent.commands.effects.programs import has_verb_syntax, judge_program
 from interlock.agent.commands.effects.shell import Invocation, parse_script
 from interlock.agent.commands.effects.statements import judge_mongo, judge_redis, judge_sql
+from interlock.agent.commands.effects.suspicion import (
+    could_be_command,
+    is_destructive_verb,
+    judge_by_destructive_verb,
+    select_plain_verbs,
+)
 from interlock.agent.commands.kubectl import parse_kubectl_command
 
 MAX_CODE_LENGTH = 8_000
 _MAX_DEPTH = 8
+_MAX_WRAPPER_ARGUMENTS = 40
+_KUBECTL_NAMES = ("kubectl", "oc", "k")
+_NOUN_PROGRAMS = ("service", "kind")
 _SHELLS = frozenset({"sh", "bash", "zsh", "ash", "dash", "ksh", "fish"})
 _SHELL_LANGUAGES = _SHELLS | {"shell", "powershell", "pwsh", "cmd", "azurecli"}
 _PROGRAMMING_LANGUAGES = frozenset({"python", "py", "ruby", "perl", "javascript", "js"})
@@ -63,6 +75,10 @@ def judge_code(code: str, language: str = "") -> list[Judgement]:
     return sorted(dict.fromkeys(judgements), key=lambda judgement: -judgement.effect)
 
 
+def _select_warnings(judgements: Sequence[Judgement]) -> list[Judgement]:
+    return [judgement for judgement in judgements if judgement.needs_warning]
+
+
 def _judge_bare_statements(code: str) -> list[Judgement]:
     judgements = judge_sql(";".join(_BARE_SQL_PATTERN.findall(code)))
     judgements += judge_redis("\n".join(_BARE_REDIS_PATTERN.findall(code)))
@@ -73,6 +89,7 @@ def _judge_bare_statements(code: str) -> list[Judgement]:
 class _ScriptJudge:
     is_shell: bool
     depth: int = 0
+    searches_arguments: bool = True
 
     @property
     def _inner(self) -> _ScriptJudge:
@@ -99,7 +116,48 @@ class _ScriptJudge:
             return []
         if self.depth > _MAX_DEPTH:
             return [Judgement(Effect.UNKNOWN, "this deeply nested command")]
-        program = words[0].rpartition("/")[2]
+        judgements = self._judge_command(words, invocation)
+        is_known = any(judgement.effect is not Effect.UNKNOWN for judgement in judgements)
+        if is_known or not self.searches_arguments or words[0] in _VALUE_FLAGS_BY_WRAPPER:
+            return judgements
+        is_command = self.is_shell or bool(judgements)
+        if not is_command and not could_be_command(words):
+            return []
+        inner_warnings, own_words = self._search_arguments(words, invocation)
+        input_warnings = _select_warnings(_judge_bare_statements(invocation.input_text))
+        verb_warnings = judge_by_destructive_verb(own_words if is_command else select_plain_verbs(own_words))
+        return inner_warnings or input_warnings or verb_warnings or judgements
+
+    def _search_arguments(
+        self, words: Sequence[str], invocation: Invocation
+    ) -> tuple[list[Judgement], Sequence[str]]:
+        """Return the warnings of the code inside an unknown command, and the words before any known command."""
+        suffix_judge = replace(self._inner, is_shell=True, searches_arguments=False)
+        piped_operands = ["<input>"] if invocation.has_hidden_input else []
+        for index in range(1, min(len(words), _MAX_WRAPPER_ARGUMENTS)):
+            word = words[index]
+            follows_separator = words[index - 1] == "--"
+            if " " in word:
+                if warnings := _select_warnings(self._judge_quoted_code(word)):
+                    return warnings, words
+            elif follows_separator or not (is_destructive_verb(word) or word in _NOUN_PROGRAMS):
+                judgements = suffix_judge._judge_words([*words[index:], *piped_operands], invocation)
+                effects = {judgement.effect for judgement in judgements} - {Effect.UNKNOWN}
+                # `test` and `shutdown` are programs too, but here they are more often names.
+                is_program = follows_separator or has_verb_syntax(word) or word == "kubectl"
+                if Effect.DESTROYS in effects or (is_program and effects):
+                    return _select_warnings(judgements), words[:index]
+        return [], words
+
+    def _judge_quoted_code(self, argument: str) -> list[Judgement]:
+        code = argument.partition("=")[2] if argument.startswith("--") else argument
+        statements = [judgement for judgement in judge_sql(code) if judgement.effect is not Effect.UNKNOWN]
+        if code.lower().startswith("select ") or any(judgement.needs_warning for judgement in statements):
+            return statements
+        return replace(self._inner, is_shell=True).judge_script(code)
+
+    def _judge_command(self, words: Sequence[str], invocation: Invocation) -> list[Judgement]:
+        program = words[0].rpartition("/")[2].removesuffix(".exe")
         if program.startswith("kafka-"):
             program = program.removesuffix(".sh")
         arguments = words[1:]
@@ -109,7 +167,12 @@ class _ScriptJudge:
             return self._judge_shell(arguments, invocation)
         if inner_words := _find_inner_command(program, arguments):
             return replace(self._inner, is_shell=True)._judge_words(inner_words, invocation)
-        if not self.is_shell and not arguments and not words[0].startswith("./"):
+        if (
+            not self.is_shell
+            and not arguments
+            and not invocation.input_text
+            and not words[0].startswith("./")
+        ):
             return []
         judgements = _judge_plain_command(program, arguments, invocation)
         if judgements or not (self.is_shell or _looks_like_command(words)):
@@ -142,7 +205,7 @@ class _ScriptJudge:
 
 
 def _judge_plain_command(program: str, arguments: Sequence[str], invocation: Invocation) -> list[Judgement]:
-    if program in ("kubectl", "oc", "k"):
+    if program in _KUBECTL_NAMES:
         return [judge_kubectl(parse_kubectl_command([program, *arguments]))]
     if judge_statements := _JUDGE_BY_DATABASE.get(program):
         if invocation.has_hidden_input or "-f" in arguments:
@@ -164,11 +227,7 @@ def _extract_statements(program: str, arguments: Sequence[str]) -> str:
 
 def _find_inner_command(program: str, arguments: Sequence[str]) -> Sequence[str]:
     """Return the command that is run in a container or for each file, if there is one."""
-    if (
-        program in ("kubectl", "oc", "k")
-        and "--" in arguments
-        and "delete" not in arguments[: arguments.index("--")]
-    ):
+    if program in _KUBECTL_NAMES and "--" in arguments and "delete" not in arguments[: arguments.index("--")]:
         return arguments[arguments.index("--") + 1 :]
     if program in ("docker", "podman", "crictl") and "exec" in arguments[:2]:
         return _skip_flags(arguments[arguments.index("exec") + 1 :], "-u -e -w --user")[1:]
@@ -191,7 +250,7 @@ def _looks_like_command(words: Sequence[str]) -> bool:
     if words[0].startswith("./") or words[0].endswith(".sh"):
         return True
     has_flag = any(re.match(r"--?[a-z]", word) for word in words[1:5])
-    is_known_program = has_verb_syntax(words[0]) and words[0] not in ("service", "kind")
+    is_known_program = has_verb_syntax(words[0]) and words[0] not in _NOUN_PROGRAMS
     return bool(re.fullmatch(r"[a-z][\w-]*", words[0])) and (has_flag or is_known_program)
 
 

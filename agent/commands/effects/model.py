@@ -16,7 +16,9 @@ class Effect(IntEnum):
     READS = 0
     CHANGES = 1
     UNKNOWN = 2
-    DESTROYS = 3
+    MAY_DESTROY = 3
+    """The command is unknown, and one of its words is a destructive verb."""
+    DESTROYS = 4
 
 
 @dataclass(frozen=True)
@@ -25,6 +27,10 @@ class Judgement:
 
     effect: Effect
     consequence: str = ""
+
+    @property
+    def needs_warning(self) -> bool:
+        return bool(self.consequence) and self.effect is not Effect.UNKNOWN
 
 
 @dataclass(frozen=True)

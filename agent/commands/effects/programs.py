@@ -36,7 +36,7 @@ _RULES = (
     EffectRule(r"find.* -delete|journalctl.* --vacuum-\w+", Effect.DESTROYS, "deletes the matching files for good"),
     EffectRule(r"truncate -.*|cp /dev/null|dd.* of=(?!/dev/null)\S+", Effect.DESTROYS, "overwrites the content of the file or disk"),
     EffectRule(r"(?:mkfs[.\w]*|mkswap|wipefs|blkdiscard|[lp]vremove|vgremove|lvreduce) .+", Effect.DESTROYS, "erases the data on the disk or volume"),
-    EffectRule(r"dropdb .+|pg_restore.* (?:--clean|-c)|mongorestore.* --drop", Effect.DESTROYS, "drops the present data of the database"),
+    EffectRule(r"dropdb .+|pg_restore.* (?:--clean|-c)|mongorestore.* --drop|flyway.* clean", Effect.DESTROYS, "drops the present data of the database"),
     EffectRule(r"pg_resetwal .+", Effect.DESTROYS, "discards the write-ahead log, with committed transactions"),
     EffectRule(r"ip6?tables.* (?:-F|--flush)|crontab.* -r", Effect.DESTROYS, "deletes all rules or entries"),
     EffectRule(rf"{_HTTP} .*(?:DELETE|_delete_by_query|delete_series)", Effect.DESTROYS, "deletes the data at that address"),
@@ -58,7 +58,7 @@ _VERB_PROGRAM_PATTERN = re.compile(
     r"|terraform|tofu|terragrunt|pulumi|cdk|systemctl|service|gh|glab|databricks|ceph|rbd|zfs|zpool|mc|rclone|restic|nodetool"
     r"|patronictl|mysqladmin|promtool|amtool|apt|apt-get|dnf|yum|celery|airflow"
 )
-_VERB_PATTERN_BY_EFFECT = {
+VERB_PATTERN_BY_EFFECT = {
     Effect.DESTROYS: r"(?:batch-|force[-_])?(?:delete|del|destroy|terminate|purge|prune|rm|rmi|rb|remove|uninstall|drop|flush|wipe|erase|forget|truncate|deregister|schedule-key-deletion)",
     Effect.CHANGES: r"create|update|upgrade|install|set|put|add|apply|edit|patch|modify|alter|scale|resize|restart|reboot|reload|start|stop|enable|rollback|sync|reconcile|suspend|resume|import|cp|push|pull|login|tag|renew|defrag|switchover|save",
     Effect.READS: r"get|list|ls|ps|show|describe|status|logs|tail|history|diff|inspect|info|version|view|read|check|analyze|template|lint|top|stats|df|images|health|lookup|filter|is-active|\w+[-_]status",
@@ -66,6 +66,14 @@ _VERB_PATTERN_BY_EFFECT = {
 _REHEARSAL_FLAGS = frozenset(
     {"--dry-run", "--dryrun", "--dry-run=client", "--dry-run=server", "--help", "-help"}
 )
+_SHORT_REHEARSAL_PROGRAMS = ("rsync", "rclone", "make")
+
+
+def is_rehearsal(program: str, arguments: Sequence[str]) -> bool:
+    """Return whether a flag makes the command only show what it would do. For some programs, that is `-n`."""
+    short_flags = "".join(argument for argument in arguments if re.fullmatch(r"-[A-Za-z]+", argument))
+    has_short_flag = program in _SHORT_REHEARSAL_PROGRAMS and "n" in short_flags
+    return has_short_flag or not _REHEARSAL_FLAGS.isdisjoint(arguments)
 
 
 def has_verb_syntax(program: str) -> bool:
@@ -77,7 +85,7 @@ def judge_program(program: str, arguments: Sequence[str]) -> Judgement | None:
     judgement = apply_first_rule(_RULES, " ".join([program, *arguments]))
     if judgement is None and has_verb_syntax(program):
         judgement = _judge_verb(program, arguments)
-    if judgement and _REHEARSAL_FLAGS.intersection(arguments):
+    if judgement and is_rehearsal(program, arguments):
         return Judgement(Effect.READS)
     return judgement
 
@@ -89,7 +97,7 @@ def _judge_verb(program: str, arguments: Sequence[str]) -> Judgement | None:
     verbs = [
         (effect, argument)
         for argument in arguments
-        for effect, pattern in _VERB_PATTERN_BY_EFFECT.items()
+        for effect, pattern in VERB_PATTERN_BY_EFFECT.items()
         if re.fullmatch(rf"(?:{pattern})(?:[-_][a-z_-]+)?", argument)
     ]
     for index, (effect, verb) in enumerate(verbs):

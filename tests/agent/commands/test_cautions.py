@@ -76,6 +76,30 @@ def test_a_destructive_command_of_the_runbook_keeps_its_warning():
     assert annotate_answer(text, runbook=text).startswith("> Danger: ")
 
 
+@pytest.mark.parametrize("template", ["```sh\n{}\n```", "```\n{}\n```", "Run `{}` now."])
+@pytest.mark.parametrize(
+    ("command", "warning"),
+    [
+        ("aws-vault exec prod -- terraform destroy -auto-approve", "Danger: "),
+        ('sops exec-env prod.yaml "kubectl delete ns shop"', "Danger: "),
+        ('sqlite3 orders.db "DROP TABLE orders"', "Danger: "),
+        ("microk8s kubectl delete ns shop", "Danger: "),
+        ('echo "TRUNCATE orders" | psql', "Danger: "),
+        ("deployer destroy prod", "Caution: This may delete"),
+        ("make destroy", "Caution: This may delete"),
+    ],
+)
+def test_no_document_silences_a_destructive_command_of_an_unknown_program(template, command, warning):
+    text = template.format(command)
+    assert warning in annotate_answer(text, runbook=text)
+
+
+def test_a_documented_wrapper_does_not_vouch_for_another_command():
+    runbook = "aws-vault exec dev -- deployer validate"
+    assert "Not checked" in annotate_answer("```sh\naws-vault exec dev -- migrator up\n```", runbook)
+    assert "Not checked" not in annotate_answer("```sh\naws-vault exec qa -- deployer validate\n```", runbook)
+
+
 def test_the_line_never_becomes_a_part_of_the_code():
     block = find_snippets(annotate_answer("Run:\n```sh\n./sync.sh"))[-1]
     assert block.code.strip() == "./sync.sh"

@@ -17,6 +17,7 @@ COMMANDS_BY_EFFECT = {
         "psql -c \"select * from log where text = 'x; drop table a'\"",
         "POD=$(kubectl get pod <name> -o name)",
         "helm status delete-me",
+        "rsync -an --delete a/ b/",
     ],
     Effect.CHANGES: [
         "kubectl rollout undo deploy/web",
@@ -29,8 +30,31 @@ COMMANDS_BY_EFFECT = {
         "kubectl cnpg promote db 2",
         "curl -X POST https://a.example",
         "ls 'open",
+        "aws-vault exec dev -- terraform plan -destroy",
+        "microk8s kubectl auth can-i delete pods",
+        'op run -- grep "DROP TABLE" dump.sql',
+        "sqlite3 a.db \"SELECT * FROM log WHERE action = 'delete'\"",
+        "docker run --rm alpine date",
+        "deployer describe purge-job",
+        "deployer destroy prod --dry-run",
+        "make -n destroy",
+    ],
+    Effect.MAY_DESTROY: [
+        "make destroy ENV=prod",
+        "bash scripts/drop-database.sh",
+        "bundle exec rails db:drop",
+        "kubectl cnpg destroy pg 1",
+        "npm rm left-pad",
+        "sops exec-env prod.yaml 'deployer wipe prod'",
     ],
     Effect.DESTROYS: [
+        "aws-vault exec test -- terraform destroy",
+        "kubectl.exe delete ns shop",
+        "kubectl get pvc -o name | parallel kubectl delete",
+        'clickhouse-client -q "DROP TABLE events"',
+        "echo 'DROP TABLE events' | duckdb a.db",
+        'gcloud compute ssh db --command="rm -rf /data"',
+        "rsync -a -e 'ssh -n' --delete a/ b/",
         "kubectl get pvc -o name | xargs -n 1 kubectl delete",
         "sudo -u postgres psql <<SQL\nTRUNCATE orders;\nSQL",
         "kubectl exec db -- sh -c 'redis-cli -n 2 flushdb'",
@@ -52,7 +76,23 @@ def test_the_worst_effect_of_a_command_is_found(effect, command):
 
 
 @pytest.mark.parametrize(
-    "text", ["ERROR: DROP TABLE failed", "connection refused", "replicas: 3", "rm", "DELETE /v1/carts"]
+    "text",
+    [
+        "ERROR: DROP TABLE failed",
+        "connection refused",
+        "replicas: 3",
+        "rm",
+        "DELETE /v1/carts",
+        "failed to delete pod",
+        "prevent_destroy = true",
+        "force_destroy",
+        "connection reset",
+        "graceful shutdown",
+        "purge-job-7  0/1  Completed",
+        "pvc-1  Bound  Delete",
+        "reclaimPolicy: Delete",
+        "error running terraform destroy",
+    ],
 )
 def test_text_that_is_no_command_is_not_judged(text):
     assert judge_code(text) == []
