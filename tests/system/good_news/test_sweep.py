@@ -25,6 +25,7 @@ pytestmark = pytest.mark.system
 QUICK_FAULTS = ("503", "unknown shape")
 SHORT_TIMEOUT_SECONDS = 0.2
 SOURCES_THAT_ACCEPT_EMPTY_OBJECTS = {
+    "cloudlogging": "the JSON of proto3 leaves out empty lists",
     "cloudwatch": "botocore's models of FilterLogEvents and DescribeLogGroups require no field",
     "connectors": "the kind `http` passes on the JSON of any service",
     "databricks": "its SDK tests for the list in each page",
