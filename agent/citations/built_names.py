@@ -15,6 +15,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from interlock.agent.citations.file_lines import strip_line_place
+
 _VARIABLE = r"\$\{[^{}\n]{1,80}\}|\{\{[^{}\n]{1,80}\}\}|\$\(\w{1,60}\)|\$[A-Z_]{2,60}\b|%[sd]"
 _VARIABLE_PATTERN = re.compile(f"({_VARIABLE})")
 _TEMPLATE = rf"(?:[\w./-]|{_VARIABLE})++"
@@ -90,9 +92,9 @@ class NameBuilder:
         ]
         if not fillings:
             return None
-        best_filling = min(fillings, key=lambda filling: filling.free_word_count)
+        best_filling = min(fillings, key=lambda filling: (filling.free_word_count, _is_guessed(filling)))
         lines = tuple(line for line in best_filling.lines if line is not self._question)
-        return BuiltName(lines, is_guessed=best_filling.free_word_count > 0)
+        return BuiltName(lines, is_guessed=_is_guessed(best_filling))
 
     def _fill_template(self, template: str, name: str, start: _Filling, nesting: int) -> list[_Filling]:
         fillings = [start]
@@ -150,7 +152,10 @@ class NameBuilder:
                 declared_key = declaration[1]
             for assignment in _ASSIGNMENT_PATTERN.finditer(line.text):
                 key = declared_key if assignment["key"] == "default" else assignment["key"]
-                assignments[key.lower()].setdefault(assignment["value"], line)
+                values = assignments[key.lower()]
+                earlier_line = values.get(assignment["value"])
+                if earlier_line is None or _is_comment(earlier_line):
+                    values[assignment["value"]] = line
         return assignments
 
     @cached_property
@@ -169,6 +174,15 @@ class NameBuilder:
         for values in self._assignments.values():
             words.update(values)
         return words | dict.fromkeys(_iter_words(self._question.text), self._question)
+
+
+def _is_guessed(filling: _Filling) -> bool:
+    """An assignment in a comment assigns nothing."""
+    return filling.free_word_count > 0 or any(map(_is_comment, filling.lines[1:]))
+
+
+def _is_comment(line: SourceLine) -> bool:
+    return strip_line_place(line.text).lstrip().startswith(("#", "//"))
 
 
 def _iter_words(text: str) -> Iterator[str]:

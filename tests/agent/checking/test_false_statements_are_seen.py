@@ -10,7 +10,8 @@ main.tf:1 name = "pg-orders-${var.env}"
 main.tf:2 name = "logs-${var.env}-${var.region}"
 qa.tfvars:1 env = "qa"
 qa.tfvars:2 region = "weu"
-qa.tfvars:3 owner = "billing\""""
+qa.tfvars:3 # env = "dev"
+qa.tfvars:4 owner = "billing\""""
 
 
 def format_databases(protections):
@@ -109,7 +110,13 @@ def test_a_new_lead_in_does_not_clear_a_refused_statement_if_the_review_fails():
 
 @pytest.mark.parametrize(
     ("name", "is_marked"),
-    [("pg-orders-qa", False), ("logs-qa-weu", False), ("pg-orders-billing", True), ("logs-weu-qa", True)],
+    [
+        ("pg-orders-qa", False),
+        ("logs-qa-weu", False),
+        ("pg-orders-billing", True),
+        ("logs-weu-qa", True),
+        ("pg-orders-dev", True),
+    ],
 )
 def test_without_a_review_a_built_name_takes_only_assigned_values(name, is_marked):
     checker = create_checker(NAME_CODE)
