@@ -2,6 +2,8 @@
 
 import pytest
 
+from interlock.tools.rendering.terraform.module import evaluate_root_module
+
 pytestmark = pytest.mark.system
 FILES = {
     "shop/main.tf": """variable "stage" {}
