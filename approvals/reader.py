@@ -74,7 +74,8 @@ class ChangeReader:
         The chat side writes follow-ups, so one must not appear next to a change that people are still
         reviewing.
         """
-        if change.state not in ("SUCCEEDED", "FAILED", "OUTCOME_UNKNOWN"):
+        is_unsettled_task = change.state == "OUTCOME_UNKNOWN" and change.action == "run-task"
+        if change.state not in ("SUCCEEDED", "FAILED") and not is_unsettled_task:
             return None
         progress, _ = FollowUpStore(self._change_store.store, self._change_store.clock).get(change.id)
         return progress.to_follow_up() if progress.milestones else None

@@ -117,6 +117,17 @@ class ChangeViewer(ChangeReader):
         row, _ = self._change_store.get(change.id)
         return all(_can_read_sources(self._get_policy().policy, reader, row) for reader in readers)
 
+    def add_request_target(self, change: Change, readers: Sequence[Principal]) -> Change:
+        """Return a declared request with its target on the card, if all may read the target's source."""
+        if change.action != "run-task":
+            return change
+        policy = self._get_policy().policy
+        shared_view = self._build_redacted_change(
+            *self._change_store.get(change.id),
+            lambda source: all(source.allows_reader(policy, reader) for reader in readers),
+        )
+        return replace(change, card=shared_view.card)
+
     def is_eligible_approver(self, principal: Principal, change: Change) -> bool:
         """Return whether the principal should be asked to decide on the change.
 

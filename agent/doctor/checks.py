@@ -189,20 +189,22 @@ def _check_approvals_setup(runtime: SourceServices, *, is_demo: bool) -> Iterato
     yield from check_starting_policy(settings)
     yield from check_night_rule(settings)
     yield from check_forge_health(runtime)
-    yield from _check_tasks(settings, approvals_settings)
+    yield from _check_declared_requests(settings, approvals_settings)
 
 
-def _check_tasks(settings: Settings, approvals_settings: ApprovalsSettings) -> Iterator[Health]:
+def _check_declared_requests(settings: Settings, approvals_settings: ApprovalsSettings) -> Iterator[Health]:
     from interlock.agent.backends.request_reads import list_source_rules
 
-    for name in sorted(approvals_settings.tasks):
+    for name, task_settings in sorted(approvals_settings.tasks.items()):
+        if task_settings.request is None:
+            continue
         try:
-            request = approvals_settings.task_catalogue.load_task(name).request
-            if request:
-                list_source_rules(settings, request.settings.source)
-                yield Health("changes", "ok", f"the request {name} is valid; its server was not asked")
+            approvals_settings.task_catalogue.load_task(name)
+            list_source_rules(settings, task_settings.request.source)
         except InterlockError as error:
             yield Health("changes", "fail", error.message, error.hint or f"see {name} in approvals.tasks")
+        else:
+            yield Health("changes", "ok", f"the request {name} is valid; its server was not asked")
 
 
 def _check_alert_handling(runtime: SourceServices) -> Iterator[Health]:

@@ -112,6 +112,7 @@ class TaskCatalogue:
             parameters=dict(request.parameters),
             risk=request.declaration.risk,
             deadline_seconds=_REQUEST_DEADLINE_SECONDS,
+            memory="256Mi",
         )
         return Task(name, self.settings_by_name[name], template, request)
 

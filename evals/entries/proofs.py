@@ -79,6 +79,20 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-requests",
+        "In the lab, from a question in Slack's stand-in to the retry of a task in real Airflow",
+        "evals.lab.requests.proof",
+        servers=True,
+    ),
+    Entry(
+        "proof",
+        "prove-request-calls",
+        "The shipped requests beside what their vendors' libraries send",
+        "evals.platforms.request_calls",
+        servers=True,
+    ),
+    Entry(
+        "proof",
         "lab-history",
         "In the lab, an old value, its manager and a dead pod's log outlast a restart, and a restore helps",
         "evals.lab.history",

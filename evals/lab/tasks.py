@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -63,12 +64,13 @@ def set_up_tasks(cluster: Cluster, *namespaces: str) -> dict[str, Any]:
     return settings
 
 
-def load_task_image(cluster: Cluster) -> str:
+def load_task_image(cluster: Cluster, more_files: Mapping[str, bytes] | None = None) -> str:
     """Load an image with this checkout's task programs into the node, and return its name with its digest."""
     environment = {**os.environ, "LAB": str(cluster.kubeconfig.parents[1])}
     base = Path(run([KIT / "images.sh", "tasks"], environment=environment).splitlines()[-1])
     paths = sorted((ROOT / "approvals/tasks/programs").glob("*.py"))
     files = {f"app/interlock/{path.relative_to(ROOT)}": path.read_bytes() for path in paths}
+    files |= more_files or {}
     archive = cluster.scratch / "tasks.tar"
     [image] = write_layered_images({"interlock/tasks@{digest}": files}, base, archive)
     run([KIT / "load.sh", archive], environment=environment)

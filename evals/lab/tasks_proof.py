@@ -215,7 +215,7 @@ def _deploy_servers(cluster: Cluster, namespace: str) -> None:
     )
 
 
-def _create_executor_login(cluster: Cluster, namespace: str) -> Path:
+def create_executor_login(cluster: Cluster, namespace: str) -> Path:
     """Return the kubeconfig of an account that may patch, but gets the right to start Jobs only from the tasks' role."""
     cluster.kubectl("-n", namespace, "create", "serviceaccount", "executor")
     cluster.kubectl(
@@ -259,7 +259,7 @@ def _open_task_lab(cluster: Cluster) -> Iterator[TaskLab]:
             "secret": "task-rabbitmq",
         }
         reader: dict[str, Any] = {"kubeconfig": str(cluster.kubeconfig)}
-        writer = {"kubeconfig": str(_create_executor_login(cluster, namespace))}
+        writer = {"kubeconfig": str(create_executor_login(cluster, namespace))}
         section |= {
             "enabled": True,
             "stable_seconds": 0,

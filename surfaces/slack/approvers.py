@@ -65,8 +65,9 @@ class SlackApprovers:
                 with suppress(BadInput):  # this user cannot receive a direct message
                     approver = self._people.resolve_person(user).principal
                     notes = list_notes_about_change(self._runtime, [approver], redacted_change)
+                    shown_change = self._client.add_request_target(redacted_change, [approver])
                     content = build_change_message(
-                        redacted_change, link, intro=APPROVAL_REQUEST_MESSAGE, names=names, notes=notes
+                        shown_change, link, intro=APPROVAL_REQUEST_MESSAGE, names=names, notes=notes
                     )
                     self._poster.post_content_once(
                         Thread(self._poster.open_direct_channel(user)),

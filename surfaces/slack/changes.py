@@ -154,6 +154,8 @@ class SlackChangeNotifier:
         readers = self._channels.list_reader_principals(thread.channel)
         is_visible = readers is not None and can_all_see_change(self._runtime, readers, change)
         change = self._client.add_waiting_details(change, shows_names=is_visible)
+        if readers and is_visible:
+            change = self._client.add_request_target(change, readers)
         turns = self._list_visible_turns(change, readers)
         good_news_keys = {
             build_turn_key(change.id, occasion) for occasion in _list_good_news_occasions(change)

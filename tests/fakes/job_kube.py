@@ -30,6 +30,7 @@ class JobKube:
     runs_jobs: bool = True
     exit_code: int | None = None
     event_status: int = 201
+    job_status: int = 201
     jobs: list[Json] = field(default_factory=list)
     pods: list[Json] = field(default_factory=list)
     events: dict[str, Request] = field(default_factory=dict)
@@ -86,6 +87,7 @@ class JobKube:
             job["status"] = {"conditions": [{"type": "Complete", "status": "True"}]}
             if self.runs_jobs:
                 self._run_job(job)
+            return Reply.of(job, self.job_status)
         return Reply.of(job, 201)
 
     def _run_job(self, job: Json) -> None:

@@ -179,7 +179,9 @@ def _narrow_parameter(name: str, declaration: RequestDeclaration, choices: list[
     if not 1 <= len(choices) <= 100 or not all(map(parameter.accepts_value, choices)):
         raise BadInput(f"give request.choices.{name} 1 to 100 values, each {parameter.describe_type()}")
     default = parameter.default if str(parameter.default) in choices else None
-    return TaskParameter(description=parameter.description, choices=choices, default=default)
+    return parameter.model_copy(
+        update={"choices": choices, "default": default, "pattern": "", "maximum": None}
+    )
 
 
 @cache

@@ -120,7 +120,7 @@ def start_team(
         slack.add_channel(CHANNEL, *PEOPLE, "U0BOT")
         url = f"http://localhost:{port}"
         settings = settings | {
-            "approvals": settings["approvals"] | {"url": url},
+            "approvals": {"url": url} | settings["approvals"],
             "serve": {"port": port, "public_url": url},
             "slack": {
                 "bot_token": slack.app.bot_token,

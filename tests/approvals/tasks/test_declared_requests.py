@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from interlock.agent.doctor.checks import run_health_checks
 from interlock.approvals.actions.run_task import RunTaskArgs
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.core.identity import Principal
@@ -50,6 +51,8 @@ def test_only_readers_of_the_source_see_the_target_or_request_the_call(open_desk
     views = [change, *(desk.client.get(Principal(person), change.id) for person in (CY, DEE))]
     assert events and ENDED not in repr([events, [view.to_json() for view in views], desk.kube.jobs])
     assert "readers of platform:airflow see them" in change.card.render_text()
+    assert ENDED in repr(desk.client.add_request_target(change, [Principal(ANA), Principal(BO)]))
+    assert ENDED not in repr(desk.client.add_request_target(change, [Principal(ANA), Principal(CY)]))
     with pytest.raises(PolicyDenied, match="you may not read platform:airflow"):
         desk.request_retry(CY)
 
@@ -79,6 +82,12 @@ def test_a_request_that_cannot_work_is_refused_before_the_approval(open_desk):
     desk.airflow.read_status = 404
     with pytest.raises(InterlockError, match="airflow answered 404"):
         desk.request_retry()
+
+
+@pytest.mark.system
+def test_the_doctor_names_what_a_request_lacks(open_desk):
+    desk = open_desk(lambda settings: settings["approvals"]["tasks"]["retry"]["request"].pop("choices"))
+    assert "add {dag: [...]} to request.choices" in repr(list(run_health_checks(desk.runtime)))
 
 
 def test_the_arguments_of_other_tasks_are_stored_as_before():
@@ -121,6 +130,15 @@ def test_no_answer_causes_a_second_call(open_desk, reply, state):
     desk.kube.jobs.clear()
     desk.runtime.approvals.executor.recover_abandoned_changes()
     assert (desk.client.get_redacted_change(change.id).state, len(desk.airflow.calls)) == (state, 1)
+
+
+def test_an_executor_that_misses_the_answer_to_its_job_starts_no_second_one(open_desk):
+    desk = open_desk()
+    desk.kube.job_status = 504
+    change = desk.run_change(desk.request_retry())
+    desk.runtime.approvals.executor.recover_abandoned_changes()
+    assert desk.client.get_redacted_change(change.id).state == "SUCCEEDED"
+    assert (len(desk.kube.jobs), len(desk.airflow.calls)) == (1, 1)
 
 
 def test_two_pods_of_one_job_send_one_call(open_desk):

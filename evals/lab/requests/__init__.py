@@ -1,0 +1,1 @@
+"""A declared request in the lab, against real Airflow."""
