@@ -19,9 +19,7 @@ from interlock.core.text.truncation import DEFAULT_MAX_RESULT_BYTES
 from interlock.tools.tool import Args
 
 PAGING_TOOL = "evidence_read"
-PAGING_TOOL_DESCRIPTION = (
-    "Reads the lines that were left out of evidence, or evidence of an earlier question."
-)
+PAGING_TOOL_DESCRIPTION = "Reads lines left out of evidence, or evidence of an earlier question."
 _TRUNCATION_SUFFIX = "; page them by the handle ...]"
 _EMPTY_CHECK_PATTERN = re.compile(r"^checked \w+: (?!\d+ active$)|^\w+ of .+ led to \w+ of ")
 _PLACE_PATTERN = re.compile(r"([^\s:]{1,500}:)\d{1,9}(?:[ @]|$)")

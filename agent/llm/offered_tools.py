@@ -74,11 +74,11 @@ _SHORT_DESCRIPTIONS = {
     "kubernetes_query": "Counts, filters, groups and orders objects, exactly.",
     "kubernetes_related": "Follows owners and references through custom resources, with conditions and events.",
     "kubernetes_search": "Finds words in settings, ConfigMaps, labels, notes, events and recent logs.",
-    "log_search": "Lines of the log stores, or without one of all pods of a workload or namespace; filtered, or counted.",
+    "log_search": "Filters or counts lines of the log stores, or else of a workload's or namespace's pods.",
     "object_history": "Earlier versions of a ConfigMap, Service or workload: old and new values, and the field manager.",
     "pod_logs": "The newest lines of one container.",
     "recent_changes": "Rollouts, scalings, creations, edits and node conditions, newest first. With a workload's name also commits and pull requests.",
-    "rollout_history": "The revisions of a workload, and the fields that each changed.",
+    "rollout_history": "A workload's revisions, and the fields that each changed.",
     "runbook_search": "The best sections of the runbooks.",
 }
 """Descriptions for the model that are shorter than those in the manual, because these tools are part of every
@@ -105,6 +105,7 @@ _SELF_EXPLANATORY_ARGUMENTS = frozenset(
 Their name, type and default are enough.
 """
 _SHORT_ARGUMENT_DESCRIPTIONS = {
+    "pod_logs": {"pod": "or a workload", "previous": "the run before, after a crash"},
     "log_search": {
         "service": "",
         "level": "this or worse, such as warn",
@@ -114,10 +115,10 @@ _SHORT_ARGUMENT_DESCRIPTIONS = {
         "regex": "RE2",
         "labels": "the store's labels or fields, with exact values",
         "query": "a filter in the language of `source`; LogQL without metrics",
-        "patterns": "gives counted patterns; marks new and surging ones",
+        "patterns": "counted patterns; marks new and surging ones",
         "exclude": "RE2",
-        "group_by": "gives counts, trend and durations by pod, workload, status, level, minute, message or any field",
-    }
+        "group_by": "counts, trend and durations by pod, workload, status, level, minute, message or any field",
+    },
 }
 _BOUND_KEYWORDS = ("minimum", "maximum", "maxItems")
 """Schema keywords that are not sent to the model.

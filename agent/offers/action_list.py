@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any, Literal, get_args, get_origin
 
 from pydantic.fields import FieldInfo
@@ -14,13 +14,16 @@ from interlock.approvals.settings import ApprovalsSettings
 
 _EDIT_VERB_BY_ACTION = {"patch-object": "patch", "create-object": "create", "delete-object": "delete"}
 _ACTIONS_BUILT_BY_CODE = ("pull-request-draft", "steps")
+_ARGUMENTS_SET_BY_CODE = ("cluster", "bound_to", "seen_at", "requested_at", "restarted_at")
 _OBVIOUS_ARGUMENTS = ("cluster", "namespace", "kind", "name")
 
 
 def describe_enabled_actions(settings: ApprovalsSettings, cluster: str) -> str:
     """List each action with its arguments, the kinds that may be edited, and the tasks."""
-    lines = ["one of these, without its arguments; * marks those that `args` must have:"]
+    header = "one name alone from this list; * marks what `args` must have:"
+    lines: list[str] = []
     tasks = settings.task_catalogue.list_usable_tasks(cluster)
+    plain_actions = []
     for name, action in load_all_actions().items():
         if name in _EDIT_VERB_BY_ACTION:
             lines += _describe_edit(action, settings)
@@ -32,8 +35,16 @@ def describe_enabled_actions(settings: ApprovalsSettings, cluster: str) -> str:
         elif isinstance(action, PullRequestAction) and not settings.forges:
             continue
         elif name not in ("run-task", *_ACTIONS_BUILT_BY_CODE):
-            lines.append(_format_signature(action))
-    return "\n".join(lines)
+            plain_actions.append(action)
+    return "\n".join([header, *_describe_plain_actions(plain_actions), *lines])
+
+
+def _describe_plain_actions(actions: Iterable[Action[Any]]) -> list[str]:
+    """Return one line for all actions that have the same arguments."""
+    names_by_arguments: dict[str, list[str]] = {}
+    for action in actions:
+        names_by_arguments.setdefault(_format_arguments(action), []).append(action.name)
+    return [f"- {'|'.join(names)}({arguments})" for arguments, names in names_by_arguments.items()]
 
 
 def _describe_edit(action: Action[Any], settings: ApprovalsSettings) -> Iterator[str]:
@@ -48,12 +59,16 @@ def _describe_edit(action: Action[Any], settings: ApprovalsSettings) -> Iterator
 
 
 def _format_signature(action: Action[Any]) -> str:
+    return f"- {action.name}({_format_arguments(action)})"
+
+
+def _format_arguments(action: Action[Any]) -> str:
     names = [
         _format_argument(name, field)
         for name, field in action.args.model_fields.items()
-        if name not in ("cluster", "bound_to", "seen_at", *action.history_args)
+        if name not in (*_ARGUMENTS_SET_BY_CODE, *action.history_args)
     ]
-    return f"- {action.name}({', '.join(names)})"
+    return ", ".join(names)
 
 
 def _format_argument(name: str, field: FieldInfo) -> str:

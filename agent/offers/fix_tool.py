@@ -120,8 +120,8 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
     name = FIX_TOOL_NAME
     title = "Check a fix"
     description = (
-        "Checks a fix, shows what it would change, and measures the symptom. The last one that passes becomes a button "
-        "below your answer. After people approve it, Interlock measures again and reports whether it helped."
+        "Checks and previews a fix, and measures the symptom. The last one that passes becomes a button "
+        "below your answer. After approval, Interlock measures again and reports whether it helped."
     )
     systems = ("changes",)
     cost = "moderate"

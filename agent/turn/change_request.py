@@ -147,14 +147,12 @@ class RequestArgs(Args):
     """The arguments of a change request."""
 
     action: str = Field(min_length=1, max_length=100, description="its name in the catalogue")
-    args: dict[str, JsonValue] = Field(description="the action's own arguments, without the cluster")
+    args: dict[str, JsonValue] = Field(description="its arguments, without the cluster")
     reason: str = Field(
         min_length=1, max_length=800, description="why, for the people who decide; cite what was seen"
     )
-    cluster: str = Field("", description="the cluster; empty: the default one")
-    runbook: str = Field(
-        "", max_length=400, description="the page that names this action, by its path as it was shown"
-    )
+    cluster: str = Field("", description="empty: the default one")
+    runbook: str = Field("", max_length=400, description="the shown path of the page that names this action")
 
     @model_validator(mode="before")
     @classmethod
