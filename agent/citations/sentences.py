@@ -19,7 +19,8 @@ _SENTENCE_END_PATTERN = re.compile(
 )
 """Matches the end of a sentence. The group `certain` matches an end that is next to a citation."""
 _ABBREVIATION_PATTERN = re.compile(
-    r"(?:\b(?:e\.g|i\.e|vs|approx|resp|cf|etc|no|yes|incl|max|min)|\b[A-Za-z])\.$", re.IGNORECASE
+    r"(?:\b(?:e\.g|i\.e|[ap]\.m|vs|approx|resp|cf|etc|no|yes|incl|max|min)|(?<!\d )\b[A-Za-z])\.$",
+    re.IGNORECASE,
 )
 _LITERAL_PATTERN = re.compile(r"`[^`]*`|\"[^\"]*\"|“[^”]*”")
 _EMPHASIS_PATTERN = re.compile(r"(`[^`]*`)|\*\*|(?<![\w*])\*(?=\w)|(?<=[\w.!?:`])\*(?![\w*])")

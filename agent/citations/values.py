@@ -53,6 +53,8 @@ _RANGE_PATTERN = re.compile(
 )
 _RATE_PATTERN = re.compile(r"(?<=\d)/(?=(?:s|sec|min|h|hour|day)\b)|(?<=\d)[×→](?=\d)")
 _RATIO_PATTERN = re.compile(r"(?<![\w./-])(\d+)(?:\s?/\s?| (?:out )?of (?:the )?)(?=\d+(?![\w/]))")
+_HYPHEN_AFTER_NUMBER_PATTERN = re.compile(r"(?<=\d,\d{3})-(?=[A-Za-z])")
+"""Matches the hyphen of `600,000-row`. A name has no comma, so this is a number and its unit."""
 _REQUEST_LABEL_PATTERN = re.compile(r"\b[PM]R-?(?=\d+\b)")
 _SENTENCE_START_PATTERN = re.compile(r"(?:^|[.:;!?–—|-])\W*$")
 _CAPITALIZED_RUN_PATTERN = re.compile(r"\b[A-Z][A-Za-z]*+(?: [A-Z][A-Za-z]*+)+")
@@ -91,6 +93,7 @@ def _scan_checkable_values(text: str, *, english: bool) -> Iterator[Value]:
     # A placeholder keeps the next word from looking like the start of a sentence.
     text = _TIMESTAMP_DATE_PATTERN.sub(r"\1 ", _QUOTE_PATTERN.sub(" it ", text))
     text = _REQUEST_LABEL_PATTERN.sub("#", text)
+    text = _HYPHEN_AFTER_NUMBER_PATTERN.sub(" ", text)
     yield from (Value("day", format_month_and_day(match)) for match in DAY_PATTERN.finditer(text))
     text = _RANGE_PATTERN.sub(r"\1 to \2", DAY_PATTERN.sub(" ", text))
     yield from (Value("clock", format_time_of_day(match)) for match in CLOCK_PATTERN.finditer(text))
