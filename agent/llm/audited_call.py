@@ -19,6 +19,7 @@ from langchain_core.tools import BaseTool
 from interlock.agent.llm.failures import (
     Failure,
     ModelFailed,
+    has_broken_off,
     has_malformed_call,
     is_output_truncated,
     raise_if_filtered_or_refused,
@@ -156,6 +157,8 @@ def _estimate_billed_size(messages: Sequence[BaseMessage], size: int) -> int:
 
 def _require_usable_response(message: AIMessage) -> AIMessage:
     raise_if_filtered_or_refused(message)
+    if has_broken_off(message):
+        raise ModelFailed(Failure.BROKEN)
     if has_malformed_call(message):
         raise ModelFailed(Failure.MALFORMED)
     tool_calls = message.tool_calls or message.invalid_tool_calls

@@ -107,9 +107,9 @@ _FILTERED_FINISH_REASONS = frozenset(
 _MALFORMED_FINISH_REASONS = frozenset(
     {"malformed_function_call", "unexpected_tool_call", "malformed_tool_use", "malformed_model_output"}
 )
-_TRUNCATED_FINISH_REASONS = frozenset(
-    {"length", "max_tokens", "max_output_tokens", "model_context_window_exceeded"}
-)
+# Gateways pass on the words of many servers, such as `model_length`, `abort` and `insufficient_system_resource`.
+_TRUNCATED_FINISH_PATTERN = re.compile(r"length|max_|limit|exceeded")
+_BROKEN_FINISH_PATTERN = re.compile(r"error|abort|cancel|fail|incomplete|insufficient|timeout|^other$")
 
 
 def classify_provider_error(error: BaseException) -> Failure:
@@ -217,7 +217,12 @@ def read_finish_reason(message: AIMessage) -> str:
 
 def is_output_truncated(message: AIMessage) -> bool:
     """Return whether the model stopped because it reached its output limit."""
-    return read_finish_reason(message) in _TRUNCATED_FINISH_REASONS
+    return bool(_TRUNCATED_FINISH_PATTERN.search(read_finish_reason(message)))
+
+
+def has_broken_off(message: AIMessage) -> bool:
+    """Return whether the provider says that something other than the model ended the reply."""
+    return bool(_BROKEN_FINISH_PATTERN.search(read_finish_reason(message)))
 
 
 def has_malformed_call(message: AIMessage) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import timedelta
+from itertools import chain, repeat
 
 from interlock.agent.llm.failures import Failure
 from interlock.core.cancellation import sleep_unless_stopped
@@ -17,6 +18,7 @@ MAX_THROTTLED_DELAY_SECONDS = 15.0
 QUOTA_PERIOD_SECONDS = 60.0
 """Providers count requests and tokens by the minute."""
 STATUS_INTERVAL_SECONDS = 10.0
+_FIRST_STATUS_INTERVAL_SECONDS = 4.0
 """The status of a wait is repeated, because Slack drops an update that closely follows another."""
 
 
@@ -53,10 +55,10 @@ def wait_for_retry(seconds: float, model_name: str, failure: Failure, emit: Call
         text=f"waiting until {format_time_after(seconds)} for {model_name}: {failure.reason}"
     )
     with release_slots_while_waiting():
-        while True:
+        for interval in chain([_FIRST_STATUS_INTERVAL_SECONDS], repeat(STATUS_INTERVAL_SECONDS)):
             emit(status)
-            sleep_unless_stopped(min(seconds, STATUS_INTERVAL_SECONDS))
-            seconds -= STATUS_INTERVAL_SECONDS
+            sleep_unless_stopped(min(seconds, interval))
+            seconds -= interval
             if seconds <= 0:
                 return
 

@@ -7,9 +7,16 @@ import re
 from contextvars import copy_context
 
 import pytest
+from langchain_core.messages import AIMessage
 
 from interlock.agent.llm.corrections import CORRECTION_PROMPTS
-from interlock.agent.llm.failures import Failure, classify_provider_error, parse_retry_delay
+from interlock.agent.llm.failures import (
+    Failure,
+    classify_provider_error,
+    has_broken_off,
+    is_output_truncated,
+    parse_retry_delay,
+)
 from interlock.agent.llm.models import open_chat_model
 from interlock.agent.llm.response_watch import CURRENT_WATCHER
 from interlock.agent.llm.waiting import RetrySchedule
@@ -154,6 +161,22 @@ def test_a_call_that_is_cut_without_notice_is_not_completed(opened, provider):
     answer, _, server = ask_after_replies(opened, provider, [reply])
     assert answer["usage"]["tool_calls"] == 1
     assert CORRECTION_PROMPTS[Failure.MALFORMED] in json.dumps(server.requests[1].body)
+
+
+@pytest.mark.parametrize(
+    ("reason", "is_cut", "is_broken"),
+    [
+        ("model_length", True, False),
+        ("MAX_TOKENS", True, False),
+        ("error", False, True),
+        ("abort", False, True),
+        ("eos_token", False, False),
+        ("tool_calls", False, False),
+    ],
+)
+def test_a_gateways_finish_reason_tells_whether_the_reply_is_whole(reason, is_cut, is_broken):
+    message = AIMessage("kubectl scale web --replicas=2", response_metadata={"finish_reason": reason})
+    assert (is_output_truncated(message), has_broken_off(message)) == (is_cut, is_broken)
 
 
 def test_a_request_that_exceeds_a_whole_minute_of_tokens_is_made_smaller():
