@@ -11,8 +11,9 @@ from typing import Literal
 from interlock.agent.question.classify import classify_question
 from interlock.agent.question.clauses import Clause, split_into_clauses, strip_courtesy_phrases
 from interlock.agent.question.language import translate_words_to_english
-from interlock.agent.question.subjects import find_named_subjects
-from interlock.agent.question.words import KIND_WORDS, parse_word_set
+from interlock.agent.question.subjects import SUBJECTS
+from interlock.agent.question.words import KIND_WORDS, parse_word_set, tokenize_text
+from interlock.tools.kubernetes.relevance import stem_word
 
 Frame = Literal["incident", "open", "how_to", "inventory", "lookup", "change"]
 """`inventory` counts or lists live objects. `lookup` asks for a value, a difference or the history of code."""
@@ -25,7 +26,6 @@ _LOOKUP_LABELS = parse_word_set(
 _MIN_LOOKUP_PROBABILITY = 0.6
 _INCIDENT_LABELS = parse_word_set("cause crashed events logs monitors over release since state")
 _MIN_INCIDENT_PROBABILITY = 0.5
-_MAX_INCIDENT_PROBABILITY_OF_FILE_QUESTION = 0.3
 _MIN_HOW_TO_PROBABILITY = 0.85
 _CHANGE_VERBS = parse_word_set("""
     add allow bump change decrease disable double draft edit enable give increase lower pin raise reduce remove rename
@@ -33,9 +33,7 @@ _CHANGE_VERBS = parse_word_set("""
 """)
 _NON_DRAFT_WORDS = parse_word_set("history log logs revert scale status")
 _READING_VERBS = parse_word_set("compare describe explain open plan read review summarise summarize validate")
-_CAUSAL_WORDS = parse_word_set(
-    "after because blame cause caused causing due how if made make makes making reason since whether why"
-)
+_FILE_QUALIFIERS = parse_word_set("a for in last latest me my newest of our request requests the this to")
 _POLITE_WORDS = parse_word_set("can could would you please pls")
 _COMPARISON_WORDS = parse_word_set("between compare differ differs difference differences same versus vs")
 _REMEDY_OUTCOME_PATTERN = re.compile(
@@ -75,22 +73,17 @@ def choose_question_frame(text: str, *, has_live_sources: bool) -> Frame:
 
 
 def is_about_files_only(text: str) -> bool:
-    """Return whether the text is one request about code or documents, with no sign of a running system or a fault.
+    """Return whether the text is an order to read code or documents, and has no word about anything else.
 
-    A question or a second clause may describe a symptom in words that no list has, so only an order to read counts.
+    Any other word may describe a symptom.
     """
     english_text = strip_courtesy_phrases(translate_words_to_english(text))
-    clauses = split_into_clauses(english_text)
-    if len(clauses) != 1 or clauses[0].mentions_problem or not KIND_WORDS.isdisjoint(clauses[0].words):
+    words = [word for word in tokenize_text(english_text) if word not in _POLITE_WORDS]
+    if not words or words[0] not in _READING_VERBS:
         return False
-    verb = next((word for word in clauses[0].words if word not in _POLITE_WORDS), "")
-    if verb not in _READING_VERBS or not _CAUSAL_WORDS.isdisjoint(clauses[0].words):
-        return False
-    subjects = find_named_subjects(english_text)
-    if not subjects or any(subject.is_live for subject in subjects):
-        return False
-    incident_probability = _add_probabilities(classify_question(english_text), _INCIDENT_LABELS)
-    return incident_probability <= _MAX_INCIDENT_PROBABILITY_OF_FILE_QUESTION
+    topic_words = [word for word in words[1:] if word not in _FILE_QUALIFIERS and not word.isdecimal()]
+    file_stems = {stem for subject in SUBJECTS if not subject.is_live for stem in subject.words}
+    return bool(topic_words) and all(stem_word(word) in file_stems for word in topic_words)
 
 
 def is_draft_request(text: str) -> bool:

@@ -38,6 +38,7 @@ def test_the_wording_selects_the_frame(question, frame):
         ("did the last commit make the shop crawl?", False),
         ("review the last commit, baskets keep vanishing", False),
         ("which commit broke the shop?", False),
+        ("summarize the last commit and the current state", False),
         ("did the last commit break prod?", False),
         ("are customers affected by the last commit?", False),
         ("review whether the last commit tanked our sales", False),
