@@ -87,7 +87,10 @@ class RequestLab:
     def approve_change(self, page_url: str) -> str:
         """Approve as the owner, and return the text of the page."""
         replace(self.team, url=self.approvals_url).sign_in(self.tab, "UAPPROVER")
+        # The login ends with one more navigation, during which the page has no body.
+        until(lambda: self.tab.script("document.body?.innerText.includes('signed in as')"))
         self.tab.open(page_url)
+        until(lambda: self.tab.script("!!document.querySelector('button[value=approve]')"))
         page_text: str = self.tab.text()
         click.echo(f"--- Page\n{page_text}", err=True)
         approve_on_page(self.tab, self.team, "this is safe")
