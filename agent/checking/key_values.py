@@ -21,10 +21,8 @@ _CELL_SEPARATOR_PATTERN = re.compile(r" {2,}|[\t|]")
 _OFF_VALUES = frozenset(
     {"false", "off", "no", "disabled", "none", "<none>", "null", "0", "[]", "{}", "-", ""}
 )
-_MAX_VALUES_PER_KEY = 6
-_MAX_KEYS = 6
 _MAX_LINES_PER_NAME = 3
-"""A name that more lines contain does not point to one block."""
+"""A name that more lines contain does not point to one row."""
 
 IndexesByValue = dict[str, list[int]]
 """The values of one key, each with its places among the non-blank lines of the evidence."""
@@ -33,15 +31,15 @@ IndexesByValue = dict[str, list[int]]
 def has_unstated_setting(statement: str, evidence: Evidence) -> bool:
     """Return whether a key that the statement speaks of has a value that the statement does not give.
 
-    To name a key says that it is `true`. In a file, any other value may switch it off or belong to another
-    block. An object or a row is about one thing, so only a value that switches the key off counts there.
+    To name a key says that it is `true`. In a log, any other value may switch it off. A row is about one
+    thing, so only a value that switches the key off counts there.
     """
     settings = _find_mentioned_settings(statement, evidence)
-    if evidence.kind not in ("object", "table"):
+    if evidence.kind != "table":
         has_several_values = any(len(indexes_by_value) > 1 for indexes_by_value in settings)
         values = {value for indexes_by_value in settings for value in indexes_by_value} - {"true"}
         return has_several_values or not all(_is_value_stated(value, statement) for value in values)
-    named_rows = set(_find_name_indexes(statement, evidence)) if evidence.kind == "table" else set()
+    named_rows = set(_find_name_indexes(statement, evidence))
     for indexes_by_value in settings:
         values = {
             value
@@ -58,23 +56,6 @@ def _is_value_stated(value: str, statement: str) -> bool:
     return bool(value and re.search(whole_value_pattern, statement.lower()))
 
 
-def find_setting_indexes(statement: str, evidence: Evidence) -> set[int]:
-    """Return the non-blank lines that show each distinct value of the keys that the statement speaks of.
-
-    Rare values come first, because one exception refutes a rule. So do the lines around a thing that it names.
-    """
-    name_indexes = _find_name_indexes(statement, evidence)
-    selected_indexes: set[int] = set()
-    for indexes_by_value in _find_mentioned_settings(statement, evidence)[:_MAX_KEYS]:
-        rarest_first = sorted(indexes_by_value.values(), key=len)
-        selected_indexes.update(indexes[0] for indexes in rarest_first[:_MAX_VALUES_PER_KEY])
-        key_indexes = sorted(index for indexes in rarest_first for index in indexes)
-        for name_index in name_indexes:
-            selected_indexes.update([index for index in key_indexes if index < name_index][-1:])
-            selected_indexes.update([index for index in key_indexes if index >= name_index][:1])
-    return selected_indexes
-
-
 def _find_name_indexes(statement: str, evidence: Evidence) -> list[int]:
     lines = build_text_index(evidence.full_text).lines
     names = [value for value in extract_checkable_values(statement) if value.kind in ("code", "name")]
@@ -83,7 +64,7 @@ def _find_name_indexes(statement: str, evidence: Evidence) -> list[int]:
 
 
 def _find_mentioned_settings(statement: str, evidence: Evidence) -> list[IndexesByValue]:
-    """Return the best matches first. A partial match is dropped if another key has its words and more."""
+    """Return the values of each matching key. A partial match is dropped if another key has its words and more."""
     settings = _index_settings(evidence.full_text, is_table=evidence.kind == "table")
     statement_stems = _extract_identifier_stems(statement)
     stems_by_key = {key: _extract_identifier_stems(key) for key in settings}
@@ -94,7 +75,6 @@ def _find_mentioned_settings(statement: str, evidence: Evidence) -> list[Indexes
         for key, shared in matches.items()
         if shared == stems_by_key[key] or not any(shared < other for other in distinct_matches)
     ]
-    keys.sort(key=lambda key: (-len(matches[key]), len(stems_by_key[key])))
     return [settings[key] for key in keys]
 
 

@@ -95,11 +95,12 @@ def parse_answer_outline(markdown: str, evidence: EvidenceList) -> Outline:
                 sentence.cited_ids,
                 _find_calculations_in_range(calculations, sentence.start, sentence.end),
                 _find_nearby_citations(sentence, text),
+                earlier_sentences=earlier_sentences,
             ),
             sentence.start,
             sentence.role,
         )
-        for sentence in sentences
+        for sentence, earlier_sentences in _pair_with_earlier_sentences(sentences)
         if not _is_one_word_label(sentence)
     ]
     commands = list(_find_inline_commands(prose))
@@ -125,6 +126,16 @@ def parse_answer_outline(markdown: str, evidence: EvidenceList) -> Outline:
     statements.sort(key=lambda placed: placed.start)
     commands.sort(key=lambda command: command.end)
     return Outline(text, blocks, statements, commands, short_notes)
+
+
+def _pair_with_earlier_sentences(sentences: Sequence[Sentence]) -> Iterator[tuple[Sentence, tuple[str, ...]]]:
+    """Yield each sentence with the texts before it in its paragraph."""
+    paragraph: list[Sentence] = []
+    for sentence in sentences:
+        if paragraph and sentence.line_number > paragraph[-1].line_number + 1:
+            paragraph = []
+        yield sentence, tuple(earlier.text for earlier in paragraph)
+        paragraph.append(sentence)
 
 
 def _add_lead_ins(statements: Sequence[PlacedStatement], prose: str) -> list[PlacedStatement]:

@@ -2,8 +2,8 @@
 
 Threat: the repair round makes a false sentence look verified.
 
-Mechanism: the repaired answer is checked like the first, and an unchanged sentence keeps its finding. The
-repaired answer is used only if fewer statements fail and at least as many pass.
+Mechanism: the repaired answer is checked like the first, and a sentence keeps its finding if it and its context are
+unchanged. The repaired answer is used only if fewer statements fail and at least as many pass.
 """
 
 from __future__ import annotations

@@ -68,7 +68,7 @@ class ReadingItem:
     evidence_lines: Sequence[str] = ()
     """Evidence lines that apply only to this statement."""
     preceding_text: str = ""
-    """The statement before this one, if the reviewer does not get it otherwise."""
+    """The statements just before this one that are not under review themselves."""
     lead_ins: Sequence[str] = ()
     """The headings and opening lines above it that the reviewer does not get otherwise."""
 

@@ -15,7 +15,6 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
-from itertools import pairwise
 
 from interlock.agent.answers.answer import ClaimKind
 from interlock.agent.answers.claim_support import (
@@ -25,7 +24,7 @@ from interlock.agent.answers.claim_support import (
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.checking.key_values import has_unstated_setting
 from interlock.agent.checking.note_conflicts import cites_team_notes, format_competing_evidence
-from interlock.agent.checking.review_lines import select_review_lines, speaks_of_all_lines
+from interlock.agent.checking.review_lines import select_review_lines
 from interlock.agent.checking.second_reading import (
     Reader,
     Reading,
@@ -34,6 +33,8 @@ from interlock.agent.checking.second_reading import (
     review_statements_with_model,
 )
 from interlock.agent.checking.support import Statement, Support, SupportFinder
+from interlock.agent.citations.file_lines import iter_active_lines, strip_line_place
+from interlock.agent.citations.sentences import unquote_evidence_line
 from interlock.agent.llm.evidence_text import drop_repeated_paths, format_tool_call
 from interlock.agent.question.language import detect_language
 from interlock.core.clock import format_time
@@ -41,7 +42,10 @@ from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence
 
 _CLAUSE_SEPARATOR_PATTERN = re.compile(r"[;:] |, (?:and|but|while|where|so) |\bbecause\b")
+_NESTED_KINDS = ("document", "object", "report")
+"""In these kinds of evidence, the words of a statement may belong to another block or to a comment."""
 _MAX_LIMITS = 4
+_MAX_PRECEDING_STATEMENTS = 2
 _MAX_LITERAL_CHECK_LENGTH = 600
 """The literal check tries many ways to split a statement, which takes minutes for a few thousand characters."""
 
@@ -75,7 +79,7 @@ class Finding:
 
 @dataclass
 class StatementChecker:
-    """Checks the answers to one question. A statement that returns under the same lead-ins keeps its finding.
+    """Checks the answers to one question. A statement that returns in the same context keeps its finding.
 
     `diagnosis` is the conclusion of the automatic checks. The reviewer says whether the answer agrees with
     that conclusion.
@@ -116,9 +120,7 @@ class StatementChecker:
             else:
                 pending_statements.append(statement)
         if pending_statements:
-            reading = self._review_statements(
-                pending_statements, supports, code_blocks, is_english=is_english
-            )
+            reading = self._review_statements(pending_statements, supports, code_blocks)
             verdicts = dict(zip(pending_statements, reading.verdicts, strict=True))
             for statement in pending_statements:
                 support = supports[statement]
@@ -137,30 +139,21 @@ class StatementChecker:
         statements: Sequence[Statement],
         supports: Mapping[Statement, Support],
         code_blocks: Sequence[str],
-        *,
-        is_english: bool,
     ) -> Reading:
         """Put the statements in doubt to the reviewer. `supports` has all statements of the answer, in order."""
         if self.has_unreadable_review:
             return Reading([None] * len(statements))
-        blocks = self._format_evidence_for_review(statements, supports, is_english=is_english)
+        blocks = self._format_evidence_for_review(statements, supports)
         blocks += map(_format_code_for_review, code_blocks)
         settled_statements = [statement for statement in supports if statement not in statements]
-        preceding_texts = {}
         if self.diagnosis and settled_statements:
             # Only the whole answer shows whether it agrees with the diagnosis.
             blocks.append(_format_settled_statements(settled_statements))
-        else:
-            # A statement may refer to the previous one.
-            preceding_texts = {
-                statement: previous.text
-                for previous, statement in pairwise(supports)
-                if previous in settled_statements
-            }
+        preceding_texts = _collect_preceding_texts(list(supports), statements)
         review_items: list[ReadingItem] = []
         for index, statement in enumerate(statements):
             lead_ins = _list_new_lead_ins(statement, statements[index - 1] if index else None)
-            preceding_text = preceding_texts.get(statement, "")
+            preceding_text = preceding_texts[statement]
             review_items.append(_build_review_item(statement, supports[statement], preceding_text, lead_ins))
         reading = review_statements_with_model(review_items, self.ask_reviewer, blocks, self.diagnosis)
         self.has_unreadable_review = reading.is_unreadable
@@ -189,6 +182,9 @@ class StatementChecker:
             for evidence_id in statement.cited_ids
             if (evidence := self.evidence.find_by_display_id(evidence_id))
         ]
+        is_nested = any(evidence.kind in _NESTED_KINDS for _, evidence in cited_evidence)
+        if is_nested:
+            return any(_is_copy_of_active_line(statement, evidence) for _, evidence in cited_evidence)
         # The literal check finds the words of a key, whatever its value is.
         has_open_setting = any(
             has_unstated_setting(statement.text, evidence) for _, evidence in cited_evidence
@@ -234,15 +230,15 @@ class StatementChecker:
         return Finding(Outcome.VERIFIED, evidence_ids)
 
     def _find_earlier_failure(self, statement: Statement) -> Finding | None:
-        """A new lead-in alone does not clear a statement that failed."""
+        """A new context alone does not clear a statement that failed."""
         for earlier_statement, finding in self._findings.items():
-            is_same = replace(earlier_statement, lead_ins=statement.lead_ins) == statement
+            is_same = _drop_context(earlier_statement) == _drop_context(statement)
             if is_same and finding.outcome is Outcome.FAILED:
                 return finding
         return None
 
     def _format_evidence_for_review(
-        self, statements: Sequence[Statement], supports: Mapping[Statement, Support], *, is_english: bool
+        self, statements: Sequence[Statement], supports: Mapping[Statement, Support]
     ) -> list[str]:
         """Return a text block for each piece of the answer's evidence that bears on the statements."""
         answer_ids = {evidence_id for support in supports.values() for evidence_id in support.evidence_ids}
@@ -262,8 +258,6 @@ class StatementChecker:
                 required_lines=[
                     line.text for support in citing_supports.values() for line in support.name_lines
                 ],
-                # The lines are selected by English words.
-                needs_all_lines=not is_english or any(map(speaks_of_all_lines, citing_supports)),
             )
             if lines or citing_supports:
                 blocks.append(_format_evidence_block(evidence_id, evidence, lines))
@@ -275,6 +269,43 @@ class StatementChecker:
         if note_statements:
             blocks.append(format_competing_evidence(note_statements, self.evidence))
         return blocks
+
+
+def _drop_context(statement: Statement) -> Statement:
+    return replace(statement, lead_ins=(), earlier_sentences=())
+
+
+def _is_copy_of_active_line(statement: Statement, evidence: Evidence) -> bool:
+    """A copy without its place does not count in a context, which may assign it to another block."""
+    copied_text = unquote_evidence_line(statement.text) or statement.text
+    lines = list(iter_active_lines(evidence.full_text))
+    if evidence.kind == "object":
+        copied_text = copied_text.removeprefix(f"{evidence.subject}: ")
+    if statement == _drop_context(statement):
+        lines += [strip_line_place(line) for line in lines]
+    elif evidence.kind != "report":
+        lines = [line for line in lines if strip_line_place(line) != line]
+    return _normalize_line(copied_text) in map(_normalize_line, lines)
+
+
+def _normalize_line(line: str) -> str:
+    words = line.replace("`", "").split()
+    return " ".join(words).removesuffix(".")
+
+
+def _collect_preceding_texts(
+    all_statements: Sequence[Statement], reviewed_statements: Sequence[Statement]
+) -> dict[Statement, str]:
+    """Return the text that each reviewed statement may refer to, and that is no item of the review."""
+    preceding_texts = {}
+    skipped_texts: list[str] = []
+    for statement in all_statements:
+        if statement in reviewed_statements:
+            preceding_texts[statement] = " ".join(skipped_texts[-_MAX_PRECEDING_STATEMENTS:])
+            skipped_texts = []
+        else:
+            skipped_texts.append(statement.text)
+    return preceding_texts
 
 
 def _format_evidence_block(evidence_id: str, evidence: Evidence, lines: Sequence[str]) -> str:

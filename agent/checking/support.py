@@ -56,6 +56,8 @@ class Statement:
     """The citations of the surrounding paragraph. They apply if the statement has no citations of its own."""
     lead_ins: tuple[str, ...] = ()
     """The headings and opening lines above it. The same words under others are another statement."""
+    earlier_sentences: tuple[str, ...] = ()
+    """The sentences before it in its paragraph. They decide what a word such as `it` means."""
 
 
 @dataclass

@@ -64,3 +64,30 @@ def iter_enclosing_indexes(lines: Sequence[str], index: int) -> Iterator[int]:
         if line.text.strip() and line.indent < indent:
             indent = line.indent
             yield earlier_index
+
+
+def find_block_indexes(lines: Sequence[str], index: int) -> range:
+    """Return the block that a line opens, or else the block that it stands in, by their indentation."""
+    start = index
+    if _find_block_end(lines, index) == index + 1:
+        start = next(iter_enclosing_indexes(lines, index), index)
+    return range(start, _find_block_end(lines, start))
+
+
+def _find_block_end(lines: Sequence[str], start: int) -> int:
+    indent = _FileLine.parse(lines[start]).indent
+    for index in range(start + 1, len(lines)):
+        line = _FileLine.parse(lines[index])
+        if line.text.strip() and line.indent <= indent:
+            return index
+    return len(lines)
+
+
+def iter_active_lines(text: str) -> Iterator[str]:
+    """Yield the lines that are surely in force: not comments, and not lines that a commit removed."""
+    for raw_line in text.split("\n"):
+        if "/*" in raw_line or "<!--" in raw_line:
+            return  # any later line may be inside this comment
+        line = _FileLine.parse(raw_line)
+        if line.sign != "-" and not line.text.lstrip().startswith(("#", "//", "--", ";")):
+            yield raw_line

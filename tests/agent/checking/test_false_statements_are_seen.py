@@ -12,6 +12,22 @@ qa.tfvars:1 env = "qa"
 qa.tfvars:2 region = "weu"
 qa.tfvars:3 # env = "dev"
 qa.tfvars:4 owner = "billing\""""
+SETTINGS = """\
+a.tf:1 resource "aws_db_instance" "kale" {
+a.tf:2   storage_encrypted = true
+a.tf:3 }
+a.tf:4 resource "aws_db_instance" "maple" {
+a.tf:5   # force_destroy = true
+a.tf:6 }
+b.yaml:1 - name: FLAG_OLIVE
+b.yaml:2   value: "false"
+b.yaml:3 redis:
+b.yaml:4   enabled: true
+b.yaml:5 backup:
+b.yaml:6   schedule: daily
+c.tf:1 /*
+c.tf:2 versioning = true
+c.tf:3 */"""
 
 
 def format_databases(protections):
@@ -40,7 +56,7 @@ def collect_prompts(answer, text, **options):
         "`shop-r17` has deletion protection",
         "`shop-r17` has `deletion_protection = true`",
         "The databases have `deletion_protection = true`",
-        "Deletion protection is always on",
+        "The databases are safe from accidents",
         "There isn't a database without deletion protection",
     ],
 )
@@ -48,13 +64,58 @@ def test_the_reviewer_gets_the_one_line_that_differs(statement):
     text = format_databases(["true"] * 17 + ["false"] + ["true"] * 12)
     (prompt,) = collect_prompts(f"{statement} [E1].", text)
     assert "deletion_protection = false" in prompt
-    assert "are not shown" in prompt
+    assert "are not shown" not in prompt
 
 
-def test_the_reviewer_gets_the_value_in_the_block_that_is_named():
-    text = format_databases(["true", "false"] * 15)
-    (prompt,) = collect_prompts("`shop-r17` has deletion protection [E1].", text)
-    assert "107   deletion_protection = false" in prompt
+@pytest.mark.parametrize("name", ["shop-r17", "db117"])
+def test_a_long_file_gives_the_whole_named_block_and_says_what_it_cannot_confirm(name):
+    protections = ["true"] * 150
+    protections[int(name.lstrip("shop-rdb"))] = "false"
+    (prompt,) = collect_prompts(f"`{name}` is safe from accidents [E1].", format_databases(protections))
+    assert "deletion_protection = false" in prompt
+    assert "cannot confirm" in prompt
+    assert "shop-r60" not in prompt
+
+
+@pytest.mark.parametrize(
+    ("answer", "is_verified"),
+    [
+        ("`maple` has encrypted storage", False),
+        ("`maple` has `storage_encrypted = true`", False),
+        ("For `maple`:\n- `storage_encrypted = true`", False),
+        ("`force_destroy = true`", False),
+        ("`# force_destroy = true`", False),
+        ("`versioning = true`", False),
+        ("`FLAG_OLIVE` is `true`", False),
+        ("`backup` is enabled", False),
+        ("`storage_encrypted = true`", True),
+        ('It is set:\n- a.tf:2 "storage_encrypted = true"', True),
+    ],
+)
+@pytest.mark.parametrize("kind", ["document", "object", "report"])
+def test_without_a_review_only_a_copy_of_an_active_line_is_verified(kind, answer, is_verified):
+    checker = create_checker(SETTINGS, kind=kind)
+    checker.ask_reviewer = lambda _: ""
+    reply = verify_answer_against_evidence(f"{answer} [E1].", checker).reply
+    assert reply.claims[-1].verified == is_verified
+
+
+def test_a_sentence_after_a_changed_one_is_reviewed_again():
+    prompts = []
+    checker = create_checker("media\nlogs", prompts=prompts)
+    for bucket in ("media", "logs"):
+        answer = f"Take `{bucket}` first [E1]. Look closely. It keeps old versions [E1].\n\nThat is all."
+        verify_answer_against_evidence(answer, checker)
+    assert "3. It keeps old versions" in prompts[1]
+    assert "That is all" not in prompts[1]
+
+
+@pytest.mark.parametrize(("review", "is_marked"), [("1 holds\n2 advice\nV1 proposed", False), ("", True)])
+def test_only_a_review_exempts_the_number_of_a_heading(review, is_marked):
+    checker = create_checker("bucket = logs")
+    checker.ask_reviewer = lambda _: review
+    answer = "The bucket is `logs` [E1].\n\n## Rollout in 30 minutes"
+    assert ("unverified" in verify_answer_against_evidence(answer, checker).reply.text) == is_marked
 
 
 def test_the_reviewer_gets_the_one_row_that_differs():
@@ -68,9 +129,7 @@ def test_the_reviewer_gets_the_one_row_that_differs():
 @pytest.mark.parametrize(
     ("kind", "template"),
     [
-        ("document", 'a.tf:1 identifier = "shop-r0"\na.tf:2 deletion_protection = {}'),
-        ("report", "shop-r0 deletionProtection={}"),
-        ("object", "name: shop-r0\ndeletionProtection: {}"),
+        ("log", "shop-r0 deletionProtection={}"),
         ("table", "NAME  DELETION_PROTECTION\nshop-r0  {}"),
     ],
 )

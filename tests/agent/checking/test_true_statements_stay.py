@@ -85,20 +85,6 @@ def test_the_citation_after_a_table_or_list_counts_in_full(template):
     assert not list_failures(template, "web runs here", "nothing", "capacity: 512")
 
 
-def test_the_reviewer_gets_the_lines_that_matter_and_all_lines_for_a_count():
-    lines = [
-        "a.yaml:1 database:",
-        *(f"a.yaml:{number}   option{number}: unrelated" for number in range(2, 200)),
-    ]
-    lines[100] = "a.yaml:101   disk: 512Gi"
-    prompts = []
-    list_failures("Its volume is a roomy 512Gi [E1].", "\n".join(lines), prompts=prompts)
-    list_failures("It has only one roomy volume [E1].", "\n".join(lines), prompts=prompts)
-    assert "database:" in prompts[0] and "disk: 512Gi" in prompts[0] and "are not shown" in prompts[0]
-    assert "option50:" not in prompts[0]
-    assert "option50:" in prompts[1]
-
-
 @pytest.mark.parametrize("diagnosis", ["", "The disk is full."])
 def test_after_a_repair_only_the_changed_statement_is_judged(diagnosis):
     answer = "Auditors insist on it [E1]. That suits us [E1]. Its size is a roomy {} [E2]."
@@ -108,4 +94,4 @@ def test_after_a_repair_only_the_changed_statement_is_judged(diagnosis):
     assert "unverified" not in reply.text
     assert "\n1. Its size" in prompts[1] and "\n2. " not in prompts[1]
     assert "Nobody reads it" not in prompts[1]
-    assert ("Auditors insist" in prompts[1]) == bool(diagnosis)
+    assert "not to be judged: Auditors insist on it. That suits us." in prompts[1]
