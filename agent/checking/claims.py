@@ -27,7 +27,7 @@ from interlock.agent.checking.statements import Finding, Outcome, StatementCheck
 from interlock.agent.citations.sentences import extract_cited_ids, split_sentences
 from interlock.agent.citations.values import extract_checkable_values
 from interlock.agent.commands.review import Argv, CommandReview, CommandWarning
-from interlock.agent.commands.snippets import drop_unfinished_code
+from interlock.agent.commands.snippets import close_open_fences, drop_unfinished_code
 
 MAX_BRIEF_SENTENCES, MAX_BRIEF_CHARACTERS = 3, 400
 NO_SECOND_READING_NOTICE = (
@@ -58,7 +58,7 @@ def verify_answer_against_evidence(
     text: str, checker: StatementChecker, review: ReviewCommands = lambda _: {}
 ) -> CheckResult:
     """Check a model's answer against the evidence that was read for its question."""
-    outline = parse_answer_outline(text, checker.evidence)
+    outline = parse_answer_outline(close_open_fences(text), checker.evidence)
     excerpts = [placed.block for placed in outline.statements if placed.role == "excerpt"]
     code_blocks = [
         block.part.text for block in outline.blocks if isinstance(block.part, Code) and block not in excerpts

@@ -17,7 +17,7 @@ from interlock.agent.commands.contexts import ClusterContexts
 from interlock.agent.commands.documented import drop_documented_judgements
 from interlock.agent.commands.effects.judge import DATA_LANGUAGES, judge_code
 from interlock.agent.commands.effects.model import Effect, Judgement
-from interlock.agent.commands.snippets import Snippet, find_snippets
+from interlock.agent.commands.snippets import Snippet, close_open_fences, find_snippets
 from interlock.core.text.wording import format_name_list
 
 _FENCE_PATTERN = re.compile(r"```|~~~")
@@ -69,12 +69,7 @@ def add_command_footnote(reply: CheckedReply, documents: str, *, can_request_cha
     if not sentences:
         return reply
     footnote = f"*{' '.join(sentences)}*"
-    text = f"{reply.text}\n\n{footnote}"
-    last_snippet = snippets[-1]
-    if (
-        last_snippet.form == "fence" and not last_snippet.is_closed
-    ):  # the line would become a part of the code
-        text = f"{reply.text[: last_snippet.start]}\n{footnote}\n\n{reply.text[last_snippet.start :]}"
+    text = f"{close_open_fences(reply.text)}\n\n{footnote}"
     parts = (*reply.parts, Sentences(sentences=(footnote,))) if reply.parts else ()
     return replace(reply, text=text, parts=parts)
 

@@ -10,6 +10,7 @@ from interlock.agent.commands.effects.judge import judge_code
 from interlock.agent.commands.effects.model import Effect
 
 _CODE_SPAN_PATTERN = re.compile(r"(?<!`)(`{1,3})([^`\n]+)\1(?!`)")
+_FENCE_PATTERN = re.compile(r"`{3,}|~{3,}")
 _BARE_COMMAND_PATTERN = re.compile(
     r"^[ \t]*(?:[-*] |\d+\. )?(?:\$ )?([a-z][\w-]* [^`\n]*[^`\n.:,\]])$", re.MULTILINE
 )
@@ -35,6 +36,18 @@ def find_snippets(markdown: str) -> list[Snippet]:
         snippets += [*_find_inline_code(markdown, position, block.start), block]
         position = block.end
     return snippets + _find_inline_code(markdown, position, len(markdown))
+
+
+def close_open_fences(markdown: str) -> str:
+    """Close each fence that was left open, so that text which is added after it does not become code."""
+    for block in reversed(_find_blocks(markdown)):
+        fence = _FENCE_PATTERN.search(markdown, block.start, block.end)
+        if block.form != "fence" or block.is_closed or fence is None:
+            continue
+        margin = re.sub(r"[^>\s]", " ", markdown[block.start : fence.start()])
+        text_before = markdown[: block.end].removesuffix("\n")
+        markdown = f"{text_before}\n{margin}{fence[0]}{markdown[len(text_before) :]}"
+    return markdown
 
 
 def drop_unfinished_code(markdown: str) -> str:
@@ -89,7 +102,8 @@ def _find_blocks(markdown: str) -> list[Snippet]:
                 code=token.content,
                 form="fence" if token.type == "fence" else "indented",
                 language=token.info.strip().partition(" ")[0],
-                is_closed=end_line - first_line == len(token.content.splitlines()) + 2,
+                is_closed=end_line - first_line
+                == len(token.content.encode(errors="replace").splitlines()) + 2,
             )
             blocks.append(block)
     return blocks

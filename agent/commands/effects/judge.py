@@ -14,11 +14,17 @@ from interlock.agent.commands.effects.kubernetes import judge_kubectl
 from interlock.agent.commands.effects.model import Effect, Judgement, quote_name
 from interlock.agent.commands.effects.programs import has_verb_syntax, judge_program
 from interlock.agent.commands.effects.shell import Invocation, parse_script
-from interlock.agent.commands.effects.statements import judge_mongo, judge_redis, judge_sql
+from interlock.agent.commands.effects.statements import (
+    judge_mongo,
+    judge_redis,
+    judge_sql,
+    strip_database_prompts,
+)
 from interlock.agent.commands.effects.suspicion import (
     could_be_command,
     is_destructive_verb,
     judge_by_destructive_verb,
+    judge_unknown_code,
     select_plain_verbs,
 )
 from interlock.agent.commands.kubectl import parse_kubectl_command
@@ -48,6 +54,8 @@ _PREAMBLE_PATTERN = re.compile(r"do|done|then|else|elif|if|fi|while|until|[!{}]|
 _STATEMENT_FLAG_PATTERN = re.compile(r"-[A-Za-z]*[ceQ]|--(?:command|execute|eval|query)")
 _BARE_SQL_PATTERN = re.compile(r"^[ \t]*(?:drop|truncate|delete|update|alter|select)\s[^;]*", re.I | re.M)
 _BARE_REDIS_PATTERN = re.compile(r"^[ \t]*FLUSH(?:ALL|DB)[ \t]*(?:ASYNC)?$", re.M)
+_KEY_PATTERN = re.compile(r"^[\w-]++=")
+_MESSAGE_FLAGS = ("-m", "-am", "--message", "--title", "--body", "--description", "--comment", "--reason")
 _UNSEEN_CODE = Judgement(
     Effect.DESTROYS, "runs code that you have not seen, which can destroy whatever you may change"
 )
@@ -62,13 +70,13 @@ def judge_code(code: str, language: str = "") -> list[Judgement]:
     if language in DATA_LANGUAGES:
         return []
     if len(code) > MAX_CODE_LENGTH:
-        return [Judgement(Effect.UNKNOWN, "code of this length")]
+        return [judge_unknown_code(code, "code of this length")]
     if language in _JUDGE_BY_DATABASE:
-        judgements = _JUDGE_BY_DATABASE[language](code)
+        judgements = _JUDGE_BY_DATABASE[language](strip_database_prompts(code))
     elif code.startswith("db.") and "(" in code:
         judgements = judge_mongo(code)
     elif language in _PROGRAMMING_LANGUAGES:
-        judgements = [Judgement(Effect.UNKNOWN, "this program")]
+        judgements = [judge_unknown_code(code, "this program")]
     else:
         judgements = _ScriptJudge(is_shell=language in _SHELL_LANGUAGES).judge_script(code)
         judgements += _judge_bare_statements(code)
@@ -79,10 +87,17 @@ def _select_warnings(judgements: Sequence[Judgement]) -> list[Judgement]:
     return [judgement for judgement in judgements if judgement.needs_warning]
 
 
+def _select_known_effects(judgements: Sequence[Judgement]) -> list[Judgement]:
+    return [
+        judgement for judgement in judgements if judgement.effect not in (Effect.UNKNOWN, Effect.MAY_DESTROY)
+    ]
+
+
 def _judge_bare_statements(code: str) -> list[Judgement]:
-    judgements = judge_sql(";".join(_BARE_SQL_PATTERN.findall(code)))
-    judgements += judge_redis("\n".join(_BARE_REDIS_PATTERN.findall(code)))
-    return [judgement for judgement in judgements if judgement.effect is not Effect.UNKNOWN]
+    statements = strip_database_prompts(code)
+    judgements = judge_sql(";".join(_BARE_SQL_PATTERN.findall(statements)))
+    judgements += judge_redis("\n".join(_BARE_REDIS_PATTERN.findall(statements)))
+    return _select_known_effects(judgements)
 
 
 @dataclass(frozen=True)
@@ -115,8 +130,10 @@ class _ScriptJudge:
         if not words or words[0] == "for":
             return []
         if self.depth > _MAX_DEPTH:
-            return [Judgement(Effect.UNKNOWN, "this deeply nested command")]
+            return [judge_unknown_code(" ".join(words), "this deeply nested command")]
         judgements = self._judge_command(words, invocation)
+        if judgements == [Judgement(Effect.CHANGES)] and words[0] not in _JUDGE_BY_DATABASE:
+            return self._search_change_arguments(words) or judgements
         is_known = any(judgement.effect is not Effect.UNKNOWN for judgement in judgements)
         if is_known or not self.searches_arguments or words[0] in _VALUE_FLAGS_BY_WRAPPER:
             return judgements
@@ -127,6 +144,19 @@ class _ScriptJudge:
         input_warnings = _select_warnings(_judge_bare_statements(invocation.input_text))
         verb_warnings = judge_by_destructive_verb(own_words if is_command else select_plain_verbs(own_words))
         return inner_warnings or input_warnings or verb_warnings or judgements
+
+    def _search_change_arguments(self, words: Sequence[str]) -> list[Judgement]:
+        """Return the warnings of the code that an ordinary change is given to run."""
+        warnings = []
+        for previous_word, word in pairwise(words):
+            is_message = previous_word in _MESSAGE_FLAGS or word.partition("=")[0] in _MESSAGE_FLAGS
+            if " " not in word.strip() or is_message:
+                continue
+            judgements = self._judge_quoted_code(word)
+            if not could_be_command(_KEY_PATTERN.sub("", word).split() or [word]):
+                judgements = _select_known_effects(judgements)
+            warnings += _select_warnings(judgements)
+        return warnings
 
     def _search_arguments(
         self, words: Sequence[str], invocation: Invocation
@@ -150,11 +180,17 @@ class _ScriptJudge:
         return [], words
 
     def _judge_quoted_code(self, argument: str) -> list[Judgement]:
-        code = argument.partition("=")[2] if argument.startswith("--") else argument
-        statements = [judgement for judgement in judge_sql(code) if judgement.effect is not Effect.UNKNOWN]
+        code = _KEY_PATTERN.sub("", argument)
+        if code.startswith("[") and code.endswith("]"):
+            code = code.strip("[]\"'")
+        statements = _select_known_effects(judge_sql(code))
         if code.lower().startswith("select ") or any(judgement.needs_warning for judgement in statements):
             return statements
-        return replace(self._inner, is_shell=True).judge_script(code)
+        script_judge = replace(self._inner, is_shell=True)
+        if re.match(r"[A-Z_]++=", argument):  # it may set a variable for the command that follows
+            warnings = _select_warnings(script_judge.judge_script(argument))
+            return warnings or script_judge.judge_script(code)
+        return script_judge.judge_script(code)
 
     def _judge_command(self, words: Sequence[str], invocation: Invocation) -> list[Judgement]:
         program = words[0].rpartition("/")[2].removesuffix(".exe")

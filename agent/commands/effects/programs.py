@@ -45,10 +45,11 @@ _RULES = (
     EffectRule(r"reboot|shutdown|poweroff|p?kill|killall", Effect.CHANGES, "interrupts running work"),
     EffectRule(r"(?:sed|yq).* (?:-i\S*|--in-?place)|sysctl .*=.*|cp|mv|ln|mkdir|touch|chmod|chown|tee|tar|gzip|scp|rsync|interlock", Effect.CHANGES),
     EffectRule(
-        rf"{_HTTP}|cat|ls|head|tail|less|[ez]?grep|rg|awk|sed|jq|yq|sort|uniq|wc|cut|tr|column|diff|base64|echo|printf|date|sleep|cd|pwd"
+        rf"{_HTTP}|cat|ls|head|tail|less|[ez]?grep|rg|ag|ack|man|tldr|awk|sed|jq|yq|sort|uniq|wc|cut|tr|column|diff|base64|echo|printf|date|sleep|cd|pwd"
         r"|export|set|read|true|exit|test|\[+|:|printenv|which|id|whoami|hostname|uname|df|du|free|top|ps|pgrep|uptime|lsof|lsblk|stat|find|seq"
         r"|dmesg|journalctl|sysctl|\w+stat|ss|dig|nslookup|host|getent|ping|traceroute|mtr|tcpdump|nc -\w*z\w*|openssl (?:x509|s_client|verify)"
-        r"|sha\d+sum|stern|kustomize build|pg_isready|pg_dump\w*|mysqldump|nvidia-smi$|rabbitmq-diagnostics|nginx -[tT]",
+        r"|sha\d+sum|stern|kustomize build|pg_isready|pg_dump\w*|mysqldump|nvidia-smi$|rabbitmq-diagnostics|nginx -[tT]"
+        r"|cilium monitor|hubble observe|logcli (?:query|instant-query|labels|series)",
         Effect.READS,
     ),
 )  # fmt: skip

@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 
 from interlock.agent.commands.effects.model import Effect, EffectRule, Judgement, apply_first_rule
+from interlock.agent.commands.effects.suspicion import judge_unknown_code
 
 _SQL_NOISE_PATTERN = re.compile(r"'[^']*'|--[^\n]*|/\*[^*]*\*/")
 _SQL_PREFIX = r"(?:(?:with|do|explain \(?analyze)\b.*?\b)?"
-_UNKNOWN_STATEMENT = Judgement(Effect.UNKNOWN, "this statement")
+_PROMPT_PATTERN = re.compile(r"^[ \t]*+(?:[\w.:@\[\]-]++(?: \[[\w()-]*+\])?[=*!]*+>|[\w-]++[=*!]*+#) ", re.M)
 SQL_RULES = (
     EffectRule(r"drop (?:index|view|trigger|function|role|user) .*", Effect.DESTROYS, "drops a definition that queries or logins may need"),
     EffectRule(r"drop (?:table|database|schema|keyspace|tablespace|materialized view|owned by|subscription|publication|extension|sequence|type) (?:if exists )?(.+?)(?: cascade)?$", Effect.DESTROYS, "drops {} with all its data"),
@@ -38,6 +39,11 @@ MONGO_RULES = (
 )  # fmt: skip
 
 
+def strip_database_prompts(text: str) -> str:
+    """Remove prompts such as `mysql>` and `orders=#` from the start of each line."""
+    return _PROMPT_PATTERN.sub("", text)
+
+
 def judge_sql(text: str) -> list[Judgement]:
     """Judge each statement. Comments and string literals do not count."""
     statements = [" ".join(statement.split()) for statement in _SQL_NOISE_PATTERN.sub(" ", text).split(";")]
@@ -53,8 +59,11 @@ def judge_mongo(text: str) -> list[Judgement]:
 
 
 def _judge_statements(statements: list[str], rules: tuple[EffectRule, ...]) -> list[Judgement]:
-    return [
-        apply_first_rule(rules, statement.strip(), re.IGNORECASE) or _UNKNOWN_STATEMENT
-        for statement in statements
-        if statement.strip()
-    ]
+    return [_judge_statement(statement.strip(), rules) for statement in statements if statement.strip()]
+
+
+def _judge_statement(statement: str, rules: tuple[EffectRule, ...]) -> Judgement:
+    judgement = apply_first_rule(rules, statement, re.IGNORECASE)
+    if judgement and judgement.effect is not Effect.UNKNOWN:
+        return judgement
+    return judge_unknown_code(statement, judgement.consequence if judgement else "this statement")

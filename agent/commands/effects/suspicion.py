@@ -9,12 +9,13 @@ from interlock.agent.commands.effects.model import Effect, Judgement, quote_name
 from interlock.agent.commands.effects.programs import VERB_PATTERN_BY_EFFECT, is_rehearsal
 
 _DESTRUCTIVE_VERB_PATTERN = re.compile(
-    rf"{VERB_PATTERN_BY_EFFECT[Effect.DESTROYS]}|(?:drop|flush)(?:all|db)|reset|nuke|teardown|expunge|unlink|shred"
+    rf"{VERB_PATTERN_BY_EFFECT[Effect.DESTROYS]}|(?:drop|flush)(?:all|db)|reset|nuke|teardown|expunge|unlink|shred|rmtree|rmdir"
 )
 _READING_VERB_PATTERN = re.compile(rf"{VERB_PATTERN_BY_EFFECT[Effect.READS]}|validate|plan|tests?|no")
 _WORD_PART_PATTERN = re.compile(r"[A-Z]?[a-z]+|[A-Z]+")
 _NOUN_VERBS = frozenset({"reset", "drop", "flush"})
 _TASK_RUNNERS = frozenset({"make", "just", "task", "npm", "npx", "yarn", "python", "bundle", "rake", "rails"})
+_HARMLESS_FLAGS = ("--rm", "--cap-drop")
 _HELP_WORDS = frozenset({"help", "man", "tldr"})
 _PROGRAM_PATTERN = re.compile(r"[a-z][\w./-]*|\$\{?\w+\}?")
 _PROSE_OPENING_PATTERN = re.compile(r"[a-z]{2,}(?:ed|ing)|\w+:|error|warn|info|debug|fatal|resource|on")
@@ -45,6 +46,19 @@ def select_plain_verbs(words: Sequence[str]) -> list[str]:
     return [word for word in words[1:] if word.isalpha() and word.islower() and word not in _NOUN_VERBS]
 
 
+def judge_unknown_code(code: str, name: str) -> Judgement:
+    """Judge code that no rule covers: a possible loss if it has a destructive verb, or else unknown."""
+    for part in _WORD_PART_PATTERN.findall(code):
+        if is_destructive_verb(part):
+            return _build_possible_loss(part)
+    return Judgement(Effect.UNKNOWN, name)
+
+
+def _build_possible_loss(verb: str) -> Judgement:
+    consequence = f"may delete data: it says {quote_name(verb)}, and its effect was not checked"
+    return Judgement(Effect.MAY_DESTROY, consequence)
+
+
 def judge_by_destructive_verb(words: Sequence[str]) -> list[Judgement]:
     """Return a possible loss if a word, or a part of one as in `db:drop`, is a destructive verb.
 
@@ -54,12 +68,11 @@ def judge_by_destructive_verb(words: Sequence[str]) -> list[Judgement]:
         return []
     is_reading = False
     for word in words:
-        if " " in word or word == "--rm":
+        if " " in word or word.partition("=")[0] in _HARMLESS_FLAGS:
             continue
         file_name = word.rstrip("/").rpartition("/")[2]
         for part in _WORD_PART_PATTERN.findall(file_name):
             if is_destructive_verb(part) and (part == word or not is_reading):
-                consequence = f"may delete data: it says {quote_name(part)}, and its effect was not checked"
-                return [Judgement(Effect.MAY_DESTROY, consequence)]
+                return [_build_possible_loss(part)]
             is_reading = is_reading or bool(_READING_VERB_PATTERN.fullmatch(part))
     return []

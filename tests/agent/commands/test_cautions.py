@@ -5,8 +5,12 @@ from __future__ import annotations
 import pytest
 
 from interlock.agent.answers.answer import CheckedReply
+from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.checking.claims import verify_answer_against_evidence
+from interlock.agent.checking.statements import StatementChecker
 from interlock.agent.commands.cautions import add_command_footnote, annotate_markdown
 from interlock.agent.commands.contexts import ClusterContexts
+from interlock.agent.commands.review import CommandReview, CommandWarning
 from interlock.agent.commands.snippets import drop_unfinished_code, find_snippets
 
 STAGING = ClusterContexts({"staging": "aks-stg", "production": "aks-prod"}, "staging")
@@ -103,6 +107,18 @@ def test_a_documented_wrapper_does_not_vouch_for_another_command():
 def test_the_line_never_becomes_a_part_of_the_code():
     block = find_snippets(annotate_answer("Run:\n```sh\n./sync.sh"))[-1]
     assert block.code.strip() == "./sync.sh"
+
+
+@pytest.mark.parametrize("opening", ["```sh\n", "~~~~sh\n", "1. ```sh\n   "])
+@pytest.mark.parametrize("ending", ["", "\n"])
+def test_a_warning_never_lands_inside_an_open_fence(opening, ending):
+    def review_commands(commands):
+        return dict.fromkeys(commands, CommandReview((CommandWarning("a sync undoes this"),)))
+
+    text = f"{opening}kubectl delete pod web{ending}"
+    reply = verify_answer_against_evidence(text, StatementChecker(EvidenceList()), review_commands).reply
+    assert "a sync undoes this" in reply.text
+    assert find_snippets(reply.text)[0].code == "kubectl delete pod web\n"
 
 
 def test_an_inline_command_with_a_context_is_recognised():

@@ -17,12 +17,20 @@ COMMANDS_BY_EFFECT = {
         "psql -c \"select * from log where text = 'x; drop table a'\"",
         "POD=$(kubectl get pod <name> -o name)",
         "helm status delete-me",
+        'ag "terraform destroy" docs/',
+        "man terraform destroy",
+        "cilium monitor --type drop",
+        "hubble observe --type drop",
+        """logcli query '{app="a"} |= "drop"'""",
         "rsync -an --delete a/ b/",
     ],
     Effect.CHANGES: [
         "kubectl rollout undo deploy/web",
         "kubectl delete pod web-0",
         "helm upgrade web ./chart",
+        'git commit -m "rm old flag"',
+        'gh pr create --title "Stop terraform destroy in CI"',
+        """kubectl patch deploy web --type json -p '[{"op": "remove", "path": "/spec/paused"}]'""",
     ],
     Effect.UNKNOWN: [
         "./cleanup.sh",
@@ -34,7 +42,7 @@ COMMANDS_BY_EFFECT = {
         "microk8s kubectl auth can-i delete pods",
         'op run -- grep "DROP TABLE" dump.sql',
         "sqlite3 a.db \"SELECT * FROM log WHERE action = 'delete'\"",
-        "docker run --rm alpine date",
+        "docker run --rm --cap-drop ALL alpine date",
         "deployer describe purge-job",
         "deployer destroy prod --dry-run",
         "make -n destroy",
@@ -45,11 +53,21 @@ COMMANDS_BY_EFFECT = {
         "bundle exec rails db:drop",
         "kubectl cnpg destroy pg 1",
         "npm rm left-pad",
+        """python -c "import shutil; shutil.rmtree('/data')\"""",
+        'git rebase --exec "make destroy" main',
+        'psql -c "SELECT 1; CALL purge_orders()"',
         "sops exec-env prod.yaml 'deployer wipe prod'",
     ],
     Effect.DESTROYS: [
         "aws-vault exec test -- terraform destroy",
         "kubectl.exe delete ns shop",
+        'aws ssm send-command --parameters commands="rm -rf /data"',
+        """aws ssm send-command --parameters 'commands=["rm -rf /data"]'""",
+        'aws athena start-query-execution --query-string "DROP TABLE orders"',
+        'gcloud spanner databases ddl update pay --ddl="DROP TABLE orders"',
+        'git rebase --exec "rm -rf /data" main',
+        """ssh node 'LANG=C rm -rf /data'""",
+        """sops exec-env a.yaml 'LANG=C rm -rf /data'""",
         "kubectl get pvc -o name | parallel kubectl delete",
         'clickhouse-client -q "DROP TABLE events"',
         "echo 'DROP TABLE events' | duckdb a.db",
@@ -73,6 +91,23 @@ COMMANDS_BY_EFFECT = {
 )
 def test_the_worst_effect_of_a_command_is_found(effect, command):
     assert judge_code(command, "sh")[0].effect is effect
+
+
+@pytest.mark.parametrize(
+    ("language", "code", "effect"),
+    [
+        ("sql", "mysql> DROP DATABASE orders;", Effect.DESTROYS),
+        ("sql", "orders=# DROP TABLE orders;", Effect.DESTROYS),
+        ("", "MariaDB [shop]> DROP TABLE orders;", Effect.DESTROYS),
+        ("redis", "127.0.0.1:6379> FLUSHALL", Effect.DESTROYS),
+        ("sql", "orders=> SELECT 1;", Effect.READS),
+        ("python", 'cursor.execute("DROP TABLE orders")', Effect.MAY_DESTROY),
+        ("python", "bucket.objects.all().delete()", Effect.MAY_DESTROY),
+        ("python", "print(1)", Effect.UNKNOWN),
+    ],
+)
+def test_code_behind_a_prompt_or_in_another_language_is_judged(language, code, effect):
+    assert judge_code(code, language)[0].effect is effect
 
 
 @pytest.mark.parametrize(
