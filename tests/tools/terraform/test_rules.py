@@ -39,6 +39,8 @@ CASES: list[tuple[str, dict[str, Any], dict[str, Any]]] = [
      change("aws_cloudwatch_log_group.a", "update", {"retention_in_days": 30}, {"retention_in_days": 0})),
     ("retention", change("google_storage_bucket.a", "update", {}, {"lifecycle_rule": [{"action": [{"type": "Delete"}], "condition": [{"age": 3}]}]}),
      change("aws_s3_bucket_lifecycle_configuration.a", "create", None, {"rule": [{"filter": [{"prefix": "tmp/"}], "expiration": [{"days": 3}]}]})),
+    ("retention", change("aws_s3_bucket_lifecycle_configuration.a", "update", {"rule": [{"expiration": [{"days": 90}]}]}, {"rule": [{"expiration": [{"days": 30}]}]}),
+     change("aws_s3_bucket_lifecycle_configuration.a", "update", {"rule": [{"expiration": [{"days": 30}]}]}, {"rule": [{"expiration": [{"days": 90}]}]})),
     ("stopped", change("helm_release.a", "update", {"values": ["replicaCount: 3"]}, {"values": ["replicaCount: 0"]}),
      change("x_pool.a", "update", {"min_size": 1, "desired_size": 4}, {"min_size": 0, "desired_size": 3})),
     ("public", change("x_firewall.a", "create", None, {"inbound_rule": [{"protocol": "tcp", "port_range": "5432", "source_addresses": WORLD}]}),

@@ -163,21 +163,24 @@ def _find_shortened_retention(change: PlannedChange) -> Iterator[Remark]:
                 f"{old_leaf.label} drops from {old_retention_text} to {format_short_value(new_value)}: older data is deleted",
                 old_leaf.path,
             )
-    existing_expirations = {
-        (leaf.names, str(leaf.value))
-        for leaf in change.old_leaves
-        if _is_bucket_wide_expiration(change, leaf, change.old_leaves)
-    }
-    for leaf in change.new_leaves:
-        if (leaf.names, str(leaf.value)) not in existing_expirations and _is_bucket_wide_expiration(
-            change, leaf, change.new_leaves
+    old_expirations = _list_bucket_wide_expirations(change, change.old_leaves)
+    for leaf, days in _list_bucket_wide_expirations(change, change.new_leaves):
+        if not any(
+            old_leaf.names == leaf.names and old_days <= days for old_leaf, old_days in old_expirations
         ):
-            days = leaf.parent_block.get_int(leaf.names[-1]) or 0
             yield Remark(
                 "stop" if days <= _SHORT_EXPIRY_DAYS else "review",
                 f"every object is deleted after {format_count(days, 'day')}",
                 leaf.path,
             )
+
+
+def _list_bucket_wide_expirations(change: PlannedChange, leaves: Sequence[Leaf]) -> list[tuple[Leaf, int]]:
+    return [
+        (leaf, leaf.parent_block.get_int(leaf.names[-1]) or 0)
+        for leaf in leaves
+        if _is_bucket_wide_expiration(change, leaf, leaves)
+    ]
 
 
 def _parse_retention_period(change: PlannedChange, value: JsonValue) -> float | None:
