@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
+from pydantic import JsonValue
+
 from interlock.agent.context.names import parse_object_ref
 from interlock.agent.follow_up.other_changes import Execution
 from interlock.approvals.state.follow_ups import SymptomToEnd
@@ -75,7 +77,7 @@ def _may_replace_pods(execution: Execution, workload: ObjectRef) -> bool:
 
 
 def _list_pods(tool_runner: ToolRunner, workload: ObjectRef) -> list[QueryRow]:
-    query_args = {
+    query_args: dict[str, JsonValue] = {
         "kind": "pods",
         "namespace": workload.namespace,
         "where": [{"attribute": "owner", "value": workload.name}],
