@@ -75,22 +75,22 @@ def render_short_answer(answer: Answer, more_hint: str = "") -> list[str]:
 
 
 def drop_evidence_named_in_text(answer: Answer, evidence_list: Iterable[Shown]) -> list[Shown]:
-    """Leave out evidence from files if a model's text gives the file itself. A row would only repeat it."""
-    return [
-        evidence
-        for evidence in evidence_list
-        if answer.is_built_in or not _is_named_in_text(answer, evidence)
-    ]
+    """Leave out evidence from files if a model's text names its files itself, unless a row adds a link."""
+    paths = {
+        locator.path
+        for evidence in answer.evidence
+        for locator in evidence.locators
+        if isinstance(locator, FileLocator) and locator.path != "."
+    }
+    if answer.is_built_in or not any(path in answer.answer for path in paths):
+        return list(evidence_list)
+    return [evidence for evidence in evidence_list if _adds_to_text(answer, evidence)]
 
 
-def _is_named_in_text(answer: Answer, evidence: Shown) -> bool:
-    paths = [locator.path for locator in evidence.locators if isinstance(locator, FileLocator)]
-    if not paths or len(paths) < len(evidence.locators):
-        return False
-    if find_cited_page_url(evidence, answer.answer) not in answer.answer:
-        return False
-    file_paths = [path for path in paths if path != "."]
-    return not file_paths or any(path in answer.answer for path in file_paths)
+def _adds_to_text(answer: Answer, evidence: Shown) -> bool:
+    is_file_by_locator = [isinstance(locator, FileLocator) for locator in evidence.locators]
+    is_from_files = bool(is_file_by_locator) and all(is_file_by_locator)
+    return not is_from_files or find_cited_page_url(evidence, answer.answer) not in answer.answer
 
 
 def _format_short_reference(answer: Answer, evidence: Shown) -> str:

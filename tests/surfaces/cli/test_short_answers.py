@@ -67,7 +67,7 @@ def test_the_whole_view_leaves_nothing_out() -> None:
     assert all(part in shown for part in ("One.\nTwo.", "[E8]", "logs were cut"))
 
 
-def test_a_models_answer_lists_only_the_files_that_its_text_does_not_name() -> None:
+def test_a_models_answer_lists_files_only_if_its_text_names_none() -> None:
     def build_file_evidence(display_id, path, url=""):
         locator = {"kind": "file", "path": path, "start_line": 3, "end_line": 3, "url": url}
         return build_evidence(display_id, tool="iac_grep", args={"pattern": "days"}, locators=[locator])
@@ -82,4 +82,6 @@ def test_a_models_answer_lists_only_the_files_that_its_text_does_not_name() -> N
     answer = parse_stored_answer({"answer": text, "evidence": evidence, "mode": "openai:gpt-5"})
     for rows in (render_short_answer(answer), lay_out_answer(answer, full=False)):
         references = [click.unstyle(row) for row in rows if click.unstyle(row).startswith("[E")]
-        assert references == ["[E3] modules/rds.tf:3", "[E4] prod/rds.tf:3"]
+        assert references == ["[E4] prod/rds.tf:3"]
+    answer = parse_stored_answer({"answer": "Seven days. [E3]", "evidence": evidence, "mode": "openai:gpt-5"})
+    assert "[E3] modules/rds.tf:3" in render_short_answer(answer)
