@@ -32,6 +32,7 @@ from interlock.agent.follow_up.recovery import (
     add_sample,
     observe_samples,
 )
+from interlock.agent.follow_up.reminder import compute_reminder_time
 from interlock.agent.follow_up.replaced_pods import list_symptom_objects
 from interlock.agent.follow_up.report import REPORTED_STAGES, RecoveryReport, store_recovery_report
 from interlock.agent.follow_up.side_effects import check_touched_workloads
@@ -66,7 +67,6 @@ if TYPE_CHECKING:
 
 MAX_FOLLOW_UP_DURATION = timedelta(days=14)
 """Maximum time for which a change is followed."""
-_REMINDER_LEAD_TIME = timedelta(minutes=10)
 _DECISION_POLL_INTERVAL, _SYMPTOM_POLL_INTERVAL, _MAX_POLL_INTERVAL = (
     timedelta(seconds=3),
     timedelta(seconds=15),
@@ -377,8 +377,7 @@ class ChangeFollower:
         return add_sample(progress, symptom.measured, tool_runner, now)
 
     def _is_change_expiring_soon(self, change: Change) -> bool:
-        lead_time = min(_REMINDER_LEAD_TIME, (change.expires_at - change.requested_at) / 3)
-        return change.expires_at - lead_time <= self._clock.now() < change.expires_at
+        return compute_reminder_time(change) <= self._clock.now() < change.expires_at
 
     def _build_requester_tool_runner(self, change: Change) -> ToolRunner:
         return self._runtime.calls(
@@ -425,6 +424,9 @@ def _has_follow_up_ended(progress: Progress, now: datetime) -> bool:
 def _compute_execution_pause(change: Change, now: datetime) -> timedelta:
     if change.state == "OUTCOME_UNKNOWN":
         return compute_check_interval(change, now)
+    if change.is_open and change.lifetime_days > 0:
+        last_event_at = max([change.requested_at, *(decision.at for decision in change.decisions)])
+        return min(max((now - last_event_at) / 10, _DECISION_POLL_INTERVAL), _MAX_POLL_INTERVAL)
     return _DECISION_POLL_INTERVAL
 
 

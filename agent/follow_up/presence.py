@@ -17,7 +17,7 @@ from interlock.tools.registry import ToolRunner
 
 _MIN_CHECK_INTERVAL = timedelta(seconds=15)
 _MAX_INTERVAL_BEFORE_APPROVAL = timedelta(minutes=2)
-_MAX_INTERVAL_BEFORE_MERGE = timedelta(minutes=15)
+_MAX_INTERVAL_IN_LONG_WAIT = timedelta(minutes=15)
 _MAX_CHECK_DELAY = timedelta(minutes=2)
 _MAX_AGE_OF_OFFER = timedelta(seconds=30)
 _LOG_ERROR_LOOKBACK = timedelta(days=1)
@@ -29,7 +29,8 @@ _ROLLOUT_SYMPTOMS = (Symptom.STARTING, Symptom.NOT_READY)
 def compute_check_interval(change: Change, moment: datetime) -> timedelta:
     """Return the pause between two checks of a waiting change. It grows with the wait."""
     is_pull_request = bool(change.outcome and change.outcome.pull_request)
-    max_interval = _MAX_INTERVAL_BEFORE_MERGE if is_pull_request else _MAX_INTERVAL_BEFORE_APPROVAL
+    is_long_wait = is_pull_request or change.lifetime_days > 0
+    max_interval = _MAX_INTERVAL_IN_LONG_WAIT if is_long_wait else _MAX_INTERVAL_BEFORE_APPROVAL
     return min(max((moment - change.requested_at) / 10, _MIN_CHECK_INTERVAL), max_interval)
 
 

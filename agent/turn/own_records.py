@@ -26,7 +26,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.policy.egress import Origins, can_send_to_provider
 from interlock.core.store.conversations import Turn
-from interlock.core.text.wording import format_count, shorten_with_ellipsis
+from interlock.core.text.wording import format_count, format_time_of_day, shorten_with_ellipsis
 
 if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
@@ -113,13 +113,16 @@ def _build_change_record(change: Change) -> _Record:
     """Describe the request and its progress. A card or an outcome may quote other sources, so both stay out."""
     lines = [f"{change.id} is {change.state}: {_describe_request(change)}"]
     if change.state == "PROPOSED":
-        lines.append(f"It awaits approval until {change.expires_at:%H:%M} UTC.")
+        lines.append(
+            f"It awaits approval until {format_time_of_day(change.expires_at, change.requested_at)}."
+        )
     lines += [
-        f"{decision.at:%H:%M} UTC  {decision.principal}: {decision.verdict}" for decision in change.decisions
+        f"{format_time_of_day(decision.at, change.requested_at)}  {decision.principal}: {decision.verdict}"
+        for decision in change.decisions
     ]
     lines += [change.format_cap_warning(), change.note]
     if change.follow_up:
-        lines += change.follow_up.format_lines()
+        lines += change.follow_up.format_lines(change.requested_at)
     text = "\n".join(shorten_with_ellipsis(line, _MAX_RECORD_LENGTH // 4) for line in lines if line)
     label = f"change requested by {change.requesters[0]}, {change.requested_at:%Y-%m-%d %H:%M:%S} UTC"
     return _Record(

@@ -107,6 +107,10 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
         return PullRequestWrite("", "", self.resolve_target(args).name)
 
     @override
+    def can_wait_for_days(self, args: DraftArgs) -> bool:
+        return True
+
+    @override
     def get_shown_repository(self, args: DraftArgs) -> str:
         return args.draft.repository
 

@@ -104,6 +104,11 @@ class RunTask(Action[RunTaskArgs]):
         return Target(args.cluster, "tasks", args.namespace, args.task)
 
     @override
+    def can_wait_for_days(self, args: RunTaskArgs) -> bool:
+        # The preview refuses `seen_target` for any task that is no declared request.
+        return args.seen_target is not None
+
+    @override
     def read_current_state(self, args: RunTaskArgs, context: ActionContext) -> ObservedState:
         task = context.tasks.load_task(args.task)
         task.require_supported_server()

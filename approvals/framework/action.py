@@ -123,6 +123,10 @@ class Action(ABC, Generic[ArgsT]):
         """
         return Assessment()
 
+    def can_wait_for_days(self, args: ArgsT) -> bool:
+        """Return whether the policy's `approval_days` apply to this change."""
+        return False
+
     def reduce_diff(self, args: ArgsT, diff: Diff) -> Diff:
         """Return the assessed difference in the form that is shown and signed."""
         return diff

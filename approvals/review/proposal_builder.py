@@ -28,7 +28,7 @@ from interlock.approvals.state.proposal import ChangeRequest, Proposal
 from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.identity import Principal
-from interlock.core.policy.changes import Freeze, frozen, over_cap, owned_allowed
+from interlock.core.policy.changes import Freeze, compute_long_lifetime, frozen, over_cap, owned_allowed
 from interlock.core.redaction import Redactor
 
 
@@ -119,7 +119,10 @@ class ProposalBuilder:
             routine_reason = describe_routine_change(args, preview, scope, connection.context)
             proposal = replace(proposal, routine=bool(routine_reason))
         requirements = get_proposal_approval_requirements(proposal, effective_policy)
-        proposal = replace(proposal, expires_at=now + requirements.max_age)
+        lifetime = requirements.max_age
+        if action.can_wait_for_days(args):
+            lifetime = compute_long_lifetime(effective_policy.changes, attributes)
+        proposal = replace(proposal, expires_at=now + lifetime)
         if freeze := frozen(effective_policy.changes, attributes, now):
             preview = replace(preview, warnings=(_describe_freeze(freeze, proposal), *preview.warnings))
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)

@@ -137,6 +137,11 @@ class Change:
         return self.state in OPEN_STATES
 
     @property
+    def lifetime_days(self) -> int:
+        """The whole days between the request and its expiry."""
+        return (self.expires_at - self.requested_at).days
+
+    @property
     def awaits_review(self) -> bool:
         """Whether its requester approved it alone, and nobody has reviewed that yet."""
         return self.night_approval is not None and self.night_approval.review is None
@@ -181,7 +186,7 @@ class Change:
             self.format_cap_warning(),
             *closing_lines,
         ]
-        lines += self.follow_up.format_lines() if self.follow_up else []
+        lines += self.follow_up.format_lines(self.requested_at) if self.follow_up else []
         return "\n".join(line for line in lines if line)
 
     def to_json(self) -> dict[str, JsonValue]:

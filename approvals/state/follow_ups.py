@@ -21,6 +21,7 @@ from interlock.core.messaging.events import ProposalEvent
 from interlock.core.store import Store
 from interlock.core.store.tables import change, follow_up, outbox
 from interlock.core.strict_model import StrictModel
+from interlock.core.text.wording import format_time_of_day
 
 Stage = Literal["applied", "opened", "merged", "closed", "synced", "gone", "held", "not_helped", "unknown"]
 RequestOutcome = Literal["", "awaited", "succeeded", "failed", "unknown"]
@@ -98,9 +99,12 @@ class FollowUp(StrictModel):
         """Return the documented JSON form. Released clients refuse any other field."""
         return self.model_dump(mode="json", include={"milestones", "waiting"})
 
-    def format_lines(self) -> list[str]:
-        """Return one line of text for each milestone, followed by the `waiting` text if there is one."""
-        lines = [f"{milestone.at:%H:%M} UTC  {milestone.text}" for milestone in self.milestones]
+    def format_lines(self, requested_at: datetime) -> list[str]:
+        """Return a line for each milestone, and the `waiting` text. A day other than the request's is named."""
+        lines = [
+            f"{format_time_of_day(milestone.at, requested_at)}  {milestone.text}"
+            for milestone in self.milestones
+        ]
         return [*lines, self.waiting] if self.waiting else lines
 
 

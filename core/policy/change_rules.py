@@ -22,6 +22,8 @@ from interlock.core.strict_model import StrictModel
 Risk = Literal["low", "medium", "high"]
 Channel = Literal["cli", "web", "slack"]
 TWO_PERSON_QUORUM = 2
+MAX_APPROVAL_DAYS = 7
+"""A change is followed for 14 days, so a draft that is approved last still has a week for its merge."""
 MAX_NIGHT_ALERT_AGE = timedelta(hours=12)
 NightAction = Literal[
     "annotate", "cronjob-resume", "cronjob-suspend", "delete-job", "evict-pod", "hpa-limits", "label", "patch-object",
@@ -261,6 +263,14 @@ class ChangeSwitches(StrictModel):
         default=False,
         exclude_if=operator.not_,
         description="a remark in a Slack thread is kept from the model, and does not make its author a requester",
+    )
+    approval_days: int = Field(
+        default=0,
+        strict=True,
+        ge=0,
+        le=MAX_APPROVAL_DAYS,
+        exclude_if=operator.not_,
+        description="days for which a declared request or a draft can be approved; 0: as long as other changes",
     )
 
     def list_enabled_switches(self) -> list[str]:

@@ -41,6 +41,7 @@ __all__ = [
     "Freeze",
     "Risk",
     "check_actions",
+    "compute_long_lifetime",
     "environments_of",
     "frozen",
     "need",
@@ -108,6 +109,16 @@ def need(changes: ChangePolicy, case: ChangeAttributes) -> ApprovalRequirements:
         login_within=min(part.login_within for part in parts if part.login_within),
         max_age=min(part.max_age for part in parts if part.max_age),
     )
+
+
+def compute_long_lifetime(changes: ChangePolicy, case: ChangeAttributes) -> timedelta:
+    """Return the lifetime of a change that may wait for days. A rule's `max_age` and break-glass still limit it."""
+    usual_lifetime = need(changes, case).max_age
+    if case.break_glass:
+        return usual_lifetime
+    rule_limits = [rule.max_age for rule in changes.rules if rule.max_age and rule.matches_change(case)]
+    long_lifetime = min([timedelta(days=changes.approval_days), *rule_limits])
+    return max(usual_lifetime, long_lifetime)
 
 
 def unmet_requirements(need: ApprovalRequirements, deciders: Mapping[str, frozenset[str]]) -> str | None:

@@ -50,6 +50,8 @@ def iter_change_rule_loosenings(old: PolicyManifest, new: PolicyManifest) -> Ite
     for name in new_changes.list_enabled_switches():
         if name not in old_changes.list_enabled_switches():
             yield f"the switch {name} is turned on"
+    if new_changes.approval_days > old_changes.approval_days > 0:
+        yield "approval_days is raised"
     if new_changes.request_max_age > old_changes.request_max_age:
         yield "the age of requests is loosened"
     if _map_environments_to_clusters(old) != _map_environments_to_clusters(new) and (

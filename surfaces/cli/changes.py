@@ -135,10 +135,12 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
     yield from _format_change_outcome(change.get("outcome"), is_demo=is_demo)
     if follow_up := change.get("follow_up"):
         from interlock.approvals.state.follow_ups import FollowUp
+        from interlock.core.clock import parse_time
 
+        requested_at = parse_time(change["requested_at"])
         yield from (
             escape_invisible_chars(line, multiline=False)
-            for line in FollowUp.model_validate(follow_up).format_lines()
+            for line in FollowUp.model_validate(follow_up).format_lines(requested_at)
         )
     if change["state"] == "PROPOSED" and change.get("link"):
         yield f"\ndecide: {change['link']}"

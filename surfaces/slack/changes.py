@@ -37,6 +37,7 @@ from interlock.core.messaging.events import Event, ProposalEvent
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.conversations import Turn
 from interlock.core.text.excerpts import shorten_middle
+from interlock.core.text.wording import format_time_of_day
 from interlock.surfaces.change_summary import (
     format_request_conditions,
     format_request_lines,
@@ -310,13 +311,13 @@ def _format_follow_up_lines(change: Change, follow_up: FollowUp, names: DisplayN
     if follow_up.together_with:
         headline += f", together with {', '.join(follow_up.together_with)}"
     approvals = (
-        f"{decision.at:%H:%M} UTC  Approved by {names.format_name_with_id(decision.principal)}{f': {decision.reason}' if decision.reason else '.'}"
+        f"{format_time_of_day(decision.at, change.requested_at)}  Approved by {names.format_name_with_id(decision.principal)}{f': {decision.reason}' if decision.reason else '.'}"
         for decision in change.decisions
     )
     return [
         f"{headline}: {describe_change_request(change.action, change.args)}",
         *approvals,
-        *follow_up.format_lines(),
+        *follow_up.format_lines(change.requested_at),
         *change.format_outcome_lines(),
         f"{change.id}: {change.target}",
     ]

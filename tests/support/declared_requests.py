@@ -91,11 +91,13 @@ def build_request_task(url: str, **overrides: Any) -> dict[str, Any]:
 def open_desk(tmp_path) -> Iterator[Callable[..., RequestDesk]]:
     with ExitStack() as stack:
 
-        def open_with_settings(edit_settings=lambda _: None, model=None, extra_policy="") -> RequestDesk:
+        def open_with_settings(
+            edit_settings=lambda _: None, model=None, extra_policy="", changes=""
+        ) -> RequestDesk:
             airflow = stack.enter_context(SmallAirflow())
             kube = stack.enter_context(run_job_kube(tmp_path / "account"))
             tasks = {"retry": build_request_task(airflow.url)}
-            policy = bundle(tmp_path / "policy", extra=extra_policy)
+            policy = bundle(tmp_path / "policy", extra=extra_policy, changes=changes)
             settings = sections(kube.url, policy, task_image=IMAGE, tasks=tasks, steps=True)
             source = {"kind": "airflow", "url": airflow.url, "secret_variable": "READER", "readers": ["ops"]}
             settings["platforms"] = {"sources": {"airflow": source}}

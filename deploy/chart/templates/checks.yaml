@@ -31,7 +31,7 @@
 {{- if not (or .access.approve .policyBundle) }}
 {{- fail "nobody could approve a change: set access.approve to a list of groups, or policyBundle" }}
 {{- end }}
-{{- if and .policyBundle (has true (values (.changes | default dict))) }}
+{{- if and .policyBundle (compact (values (.changes | default dict))) }}
 {{- fail "with policyBundle, move `changes` into the bundle's policy.yaml" }}
 {{- end }}
 {{- end }}

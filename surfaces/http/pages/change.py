@@ -156,7 +156,9 @@ def _render_onward_links(change: Change, view: ChangePageView) -> Html:
 
 def render_follow_up_list(change: Change) -> Html:
     """Render the list of events after the execution, and of the results that are still awaited."""
-    return render_bullet_list(change.follow_up.format_lines()) if change.follow_up else EMPTY_HTML
+    if change.follow_up is None:
+        return EMPTY_HTML
+    return render_bullet_list(change.follow_up.format_lines(change.requested_at))
 
 
 def render_undo_form(change: Change) -> Html:

@@ -53,7 +53,7 @@ def test_a_symptom_is_gone_only_by_clean_looks_in_a_row(looks: str, stages: str,
             START + minute * MINUTE,
         )
     assert [each.stage for each in progress.milestones[1:]] == stages.split()
-    assert words in progress.format_lines()[-1]
+    assert words in progress.format_lines(START)[-1]
 
 
 @pytest.mark.parametrize(

@@ -212,7 +212,8 @@ def test_a_diagnosis_credits_a_change_only_if_the_symptom_was_there_when_it_ran(
     thread.symptom = build_diagnosed_symptom("web", seen_minute=seen_minute)
     change_id = thread.execute(RESTART)
     thread.wait(None, 1)
-    assert verdict in "".join(thread.read(change_id).follow_up.format_lines())
+    change = thread.read(change_id)
+    assert verdict in "".join(change.follow_up.format_lines(change.requested_at))
     assert not thread.read(change_id).should_offer_undo
 
 
