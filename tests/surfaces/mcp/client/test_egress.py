@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from interlock.agent.checking.second_reading import REVIEW_SYSTEM_PROMPT
 from interlock.agent.question.model import Question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.errors import PolicyDenied
@@ -179,6 +180,8 @@ def results(request: Json) -> list[Json]:
 
 
 def looking(request: Json) -> Reply:
+    if REVIEW_SYSTEM_PROMPT in request["messages"][0]["content"]:
+        return Reply("1 holds")
     held = results(request)
     if not held:
         return Reply(calls=(ASK,))
