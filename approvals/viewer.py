@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from typing import cast
 
 from pydantic import JsonValue
@@ -18,7 +19,8 @@ from interlock.approvals.policy.change_readers import (
     list_read_requests,
 )
 from interlock.approvals.policy.effective_policy import ActionScope, PolicyLoader
-from interlock.approvals.policy.remaining_approvers import find_remaining_approvers
+from interlock.approvals.policy.owners import is_owner
+from interlock.approvals.policy.remaining_approvers import describe_missing_owner, find_remaining_approvers
 from interlock.approvals.policy.source_readers import require_source_reader
 from interlock.approvals.reader import ChangeReader
 from interlock.approvals.state.cap_delay import CapDelay
@@ -143,6 +145,10 @@ class ChangeViewer(ChangeReader):
         scope = ActionScope(change.action, cast("Risk", change.card.risk), change.cluster, change.namespace)
         return authorize(effective_policy.policy, principal, scope.build_authz_request("decide")).allowed
 
+    def is_change_owner(self, principal: Principal, change: Change) -> bool:
+        """Return whether the principal is in a group that the card names as an owner."""
+        return change.card is not None and is_owner(self._get_policy(), principal, change.card.owner_groups)
+
     def add_waiting_details(self, change: Change, *, shows_names: bool) -> Change:
         """Return the change with what it waits for now: its remaining approvers, and a cap's delay."""
         change = self.add_remaining_approvers(change, shows_names=shows_names)
@@ -177,17 +183,16 @@ class ChangeViewer(ChangeReader):
         try:
             effective_policy = self._get_policy()
             row, _ = self._change_store.get(change.id)
-            approvers = find_remaining_approvers(
-                parse_and_verify_proposal(row.proposal, row.digest),
-                [decision.principal for decision in change.decisions],
-                effective_policy,
-                lambda person: _can_read_sources(effective_policy.policy, person, row),
-            )
+            proposal = parse_and_verify_proposal(row.proposal, row.digest)
+            voter_ids = [decision.principal for decision in change.decisions]
+            can_read = partial(_can_read_sources, effective_policy.policy, row=row)
+            approvers = find_remaining_approvers(proposal, voter_ids, effective_policy, can_read)
+            notice = describe_missing_owner(proposal, change.card.owner_groups, effective_policy, can_read)
         except InterlockError:
             return change
         if not shows_names:
             approvers = approvers.model_copy(update={"known_ids": ()})
-        return replace(change, approvers=approvers)
+        return replace(change, approvers=approvers, owner_notice=notice)
 
 
 def _list_row_namespaces(row: ChangeRow) -> list[str]:

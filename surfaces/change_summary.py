@@ -218,6 +218,8 @@ def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[No
         opening_lines.append("ONE PERSON ALONE MAY DECIDE (approvals.solo)")
     if change.approvers and change.approvers.shortage:
         opening_lines.append(_fit_line(change.approvers.shortage))
+    if change.owner_notice:
+        opening_lines.append(change.owner_notice)
     warnings = [f"Warning: {warning}" for warning in card.other_warnings]
     opening_lines += _list_first_lines(warnings, limit=_MAX_WARNINGS, noun="warning")
     if card.related:
@@ -243,6 +245,8 @@ def format_request_conditions(change: Change, names: DisplayNames) -> list[str]:
         f"Risk {card.risk}; needs {card.quorum}; expires {change.expires_at:%Y-%m-%d %H:%M} UTC",
         f"Requested by {requesters}{' (automation)' if card.automated else ''}",
     ]
+    if card.owner_groups:
+        lines.append(f"Owners: {card.owner_names}")
     if change.approvers and change.approvers.known_ids:
         lines.append(f"Can still approve: {change.approvers.format_names(names)}")
     if card.radius:

@@ -111,6 +111,17 @@ class OpenDraftPullRequest(PullRequestAction[DraftArgs]):
         return True
 
     @override
+    def list_owner_groups(self, args: DraftArgs, context: ActionContext) -> Sequence[str]:
+        forges = context.forges
+        repository = forges.get_repository_by_clone_url(args.draft.repository)
+        # The base branch decides, so that a draft cannot name its own owners.
+        base = _select_requested_entry(args, repository).branch or repository.fetch_default_branch()
+        commit = repository.fetch_branch_head(base)
+        if forges.editor is None or commit is None:
+            return ()
+        return forges.editor.list_file_owners(repository, commit, [file.path for file in args.draft.files])
+
+    @override
     def get_shown_repository(self, args: DraftArgs) -> str:
         return args.draft.repository
 

@@ -109,6 +109,11 @@ class RunTask(Action[RunTaskArgs]):
         return args.seen_target is not None
 
     @override
+    def list_owner_groups(self, args: RunTaskArgs, context: ActionContext) -> tuple[str, ...]:
+        owner = context.tasks.load_task(args.task).settings.owner
+        return (owner,) if owner else ()
+
+    @override
     def read_current_state(self, args: RunTaskArgs, context: ActionContext) -> ObservedState:
         task = context.tasks.load_task(args.task)
         task.require_supported_server()

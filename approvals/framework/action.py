@@ -127,6 +127,10 @@ class Action(ABC, Generic[ArgsT]):
         """Return whether the policy's `approval_days` apply to this change."""
         return False
 
+    def list_owner_groups(self, args: ArgsT, context: ActionContext) -> Sequence[str]:
+        """Return the groups that own the target. They are asked first, and gain no right to approve."""
+        return ()
+
     def reduce_diff(self, args: ArgsT, diff: Diff) -> Diff:
         """Return the assessed difference in the form that is shown and signed."""
         return diff

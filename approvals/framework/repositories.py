@@ -190,6 +190,9 @@ class SourceEditor(Protocol):
         Raises BadInput if the draft does not apply there, has a refused path or content, or is not valid.
         """
 
+    def list_file_owners(self, repository: Repository, commit: str, paths: Sequence[str]) -> Sequence[str]:
+        """Return the teams that the repository's CODEOWNERS names for these files."""
+
     def find_address_change(
         self, path: str, before: bytes | None, after: bytes | None, forges: Forges
     ) -> AddressChange | None:

@@ -43,6 +43,7 @@ def select_change_view(policy: Policy, principal: Principal, change: Change) -> 
         steps=(),
         findings=(),
         related=(),
+        owner_groups=(),
     )
     outcome = change.outcome and replace(change.outcome, evidence="", inverse=None)
     return replace(
@@ -53,4 +54,5 @@ def select_change_view(policy: Policy, principal: Principal, change: Change) -> 
         follow_up=None,
         approvers=None,
         cap_delay=None,
+        owner_notice="",
     )

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from interlock.approvals.policy.checks import get_proposal_approval_requirements
 from interlock.approvals.policy.effective_policy import EffectivePolicy, build_action_scope
+from interlock.approvals.policy.owners import is_owner
 from interlock.approvals.state.proposal import Proposal
 from interlock.approvals.state.remaining_approvers import RemainingApprovers
 from interlock.core.identity import Principal
@@ -46,6 +47,23 @@ def find_remaining_approvers(
         may_have_more=may_have_more or len(approver_ids) > MAX_NAMED_APPROVERS,
         shortage="" if may_have_more else _describe_shortage(needed_count, len(approver_ids), missing_groups),
     )
+
+
+def describe_missing_owner(
+    proposal: Proposal,
+    owner_groups: Sequence[str],
+    effective_policy: EffectivePolicy,
+    can_read_change: Callable[[Principal], bool],
+) -> str:
+    """Say so if the change has owners, and no known owner may approve it. Otherwise return ''."""
+    people = effective_policy.list_known_people() if owner_groups else ()
+    owners = [
+        person for person in people[:MAX_CHECKED_PEOPLE] if is_owner(effective_policy, person, owner_groups)
+    ]
+    eligible_owners = _iter_eligible_people(owners, proposal, (), effective_policy)
+    if not owner_groups or len(people) > MAX_CHECKED_PEOPLE or any(map(can_read_change, eligible_owners)):
+        return ""
+    return "No known owner may approve this, so it goes to the usual approvers."
 
 
 def _iter_eligible_people(

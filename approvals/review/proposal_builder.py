@@ -26,6 +26,7 @@ from interlock.approvals.state.card_restriction import CardRestriction
 from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.approvals.state.proposal import ChangeRequest, Proposal
 from interlock.approvals.state.store import ChangeRow, ChangeStore
+from interlock.core.clusters.object_diff import escape_invisible_chars
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.policy.changes import Freeze, compute_long_lifetime, frozen, over_cap, owned_allowed
@@ -126,6 +127,8 @@ class ProposalBuilder:
         if freeze := frozen(effective_policy.changes, attributes, now):
             preview = replace(preview, warnings=(_describe_freeze(freeze, proposal), *preview.warnings))
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
+        owner_groups = map(escape_invisible_chars, action.list_owner_groups(args, connection.context))
+        card = replace(card, owner_groups=tuple(map(self._redactor.clean_text, owner_groups)))
         if routine_reason:
             card = replace(
                 card, quorum=f"{card.quorum}; {_explain_quorum(requirements.quorum, routine_reason)}"

@@ -32,7 +32,7 @@ from interlock.core.drafts.preview import ChangePreview
 from interlock.core.policy.changes import ApprovalRequirements
 from interlock.core.redaction import Redactor
 from interlock.core.text.invisible_chars import count_invisible_chars
-from interlock.core.text.wording import format_count, join_first_names
+from interlock.core.text.wording import format_count, join_first_names, shorten_with_ellipsis
 
 DIGEST_DISPLAY_LENGTH = 12
 """Number of digest characters that every surface shows, so that people can compare two digests by eye."""
@@ -68,6 +68,13 @@ class Card:
     """What the change does, worst first. `warnings` repeats the harms and the final effects."""
     related: tuple[str, ...] = ()
     """Unchanged fields that use what changes, or that configure a resized workload."""
+    owner_groups: tuple[str, ...] = ()
+    """The groups that own the target, and are asked first. `owner` is the tool that manages it."""
+
+    @property
+    def owner_names(self) -> str:
+        """The owners as one phrase, or ''."""
+        return shorten_with_ellipsis(join_first_names(self.owner_groups, 5), 300)
 
     @property
     def other_warnings(self) -> tuple[str, ...]:
@@ -87,7 +94,7 @@ class Card:
             for key, field_value in asdict(self).items()
             if key not in ("preview", "findings")
         }
-        for key in ("steps", "related"):
+        for key in ("steps", "related", "owner_groups"):
             if not document[key]:
                 del document[key]
         if self.findings:
@@ -119,6 +126,7 @@ class Card:
             "warnings": self.other_warnings,
             "undone by": (self.undone_by,),
             "asked by": self.requesters,
+            "owners": (self.owner_names,) if self.owner_groups else (),
             "needs": (self.quorum,),
         }
         section_lines = [

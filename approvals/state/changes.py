@@ -89,6 +89,8 @@ class Change:
     """Set if its requester approved it alone, under the night rule."""
     approvers: RemainingApprovers | None = None
     """Who can still approve, if the change waits for that and somebody looked."""
+    owner_notice: str = ""
+    """Says that no owner can approve, if that is so and somebody looked."""
     cap_delay: CapDelay | None = None
     """Set if the change is open, a cap keeps it from starting now, and somebody looked."""
 
@@ -183,6 +185,7 @@ class Change:
             self.night_approval.format_status() if self.night_approval else "",
             card_text,
             self.approvers.shortage if self.approvers else "",
+            self.owner_notice,
             self.format_cap_warning(),
             *closing_lines,
         ]
@@ -225,6 +228,7 @@ class Change:
             **({"follow_up": self.follow_up.to_json()} if self.follow_up else {}),
             **({"night_approval": self.night_approval.to_json()} if self.night_approval else {}),
             **({"approvers": self.approvers.model_dump(mode="json")} if self.approvers else {}),
+            **({"owner_notice": self.owner_notice} if self.owner_notice else {}),
             **({"cap_delay": self.cap_delay.model_dump(mode="json")} if self.cap_delay else {}),
         }
 

@@ -151,7 +151,7 @@ def load_template_file(path: Path) -> TaskTemplate:
     except ValidationError as error:
         raise BadInput(
             f"the task {path} is invalid: {describe_validation_error(error)}",
-            hint="docs/guides/tasks.md has an example",
+            hint="docs/guides/own-tasks.md has an example",
         ) from None
 
 

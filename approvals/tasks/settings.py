@@ -51,6 +51,9 @@ class TaskSettings(StrictModel):
     host: str = Field(
         "", max_length=300, description="the server's host; a shipped task that cannot work there is withheld"
     )
+    owner: str = Field(
+        "", max_length=200, description="the group that is asked first; the policy says who may approve"
+    )
     clusters: list[str] = Field(default_factory=list, description="empty: every cluster for changes")
 
     @model_validator(mode="after")

@@ -129,6 +129,8 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
         decision_line = f"{decision['verdict']} by {person} over {decision['channel']}: {decision['reason']}"
         yield escape_invisible_chars(decision_line, multiline=False)
     yield from _format_remaining_approvers(change)
+    if owner_notice := change.get("owner_notice"):
+        yield escape_invisible_chars(owner_notice, multiline=False)
     if change["state"] == "PROPOSED" and (cap_delay := change.get("cap_delay")):
         yield escape_invisible_chars(f"Even if approved, it must wait: {cap_delay['text']}.", multiline=False)
     yield from _format_night_approval(change)

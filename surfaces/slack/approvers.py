@@ -6,9 +6,9 @@ if they had asked in Slack. Guarantee: the message only links to the approval pa
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import islice
 
 from interlock.agent.incidents.settings import AlertsSettings
@@ -16,9 +16,11 @@ from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
 from interlock.agent.visibility.changes import can_all_read_namespaces
 from interlock.approvals.client import ChangeClient
+from interlock.approvals.state.card import Card
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import load_display_names
 from interlock.core.identity.last_signins import LastSignIns
@@ -54,14 +56,19 @@ class SlackApprovers:
     def request_approval(self, change: Change) -> None:
         """Send the change and its preview to at most `approvers_asked` approvers as direct messages.
 
-        Members of the channel in which the change was requested come first.
+        Its owners come first, and are asked alone if they are enough. Then come the members of the channel in
+        which the change was requested.
         """
+        self._send_approval_requests(change, prefers_owners=True)
+
+    def _send_approval_requests(self, change: Change, *, prefers_owners: bool) -> None:
         redacted_change = self._client.get_redacted_change(change.id)
         redacted_change = self._client.add_waiting_details(redacted_change, shows_names=True)
         link = self._client.build_approval_page_url(change)
         names = load_display_names(self._runtime.store, self._runtime.people)
         with suppress(BadInput):  # Slack refuses the token; `interlock doctor` reports that
-            for user in islice(self._iter_approver_user_ids(change), self._settings.approvers_asked):
+            users = self._iter_recipients(change) if prefers_owners else self._iter_approver_user_ids(change)
+            for user in islice(users, self._settings.approvers_asked):
                 with suppress(BadInput):  # this user cannot receive a direct message
                     approver = self._people.resolve_person(user).principal
                     notes = list_notes_about_change(self._runtime, [approver], redacted_change)
@@ -76,7 +83,7 @@ class SlackApprovers:
                     )
 
     def send_expiry_reminder(self, change: Change) -> None:
-        """Send a reminder to the users who were asked and can still approve."""
+        """Send a reminder to the users who were asked and can still approve. Beside owners, ask the others now."""
         text = f"{change.id} still waits for a decision, and expires at {format_time_of_day(change.expires_at, self._clock.now())}."
         content = build_text_message(
             text, build_change_page_buttons(change, self._client.build_approval_page_url(change))
@@ -88,6 +95,8 @@ class SlackApprovers:
             with suppress(BadInput):
                 if self._resolve_eligible_approver_id(user, change):
                     self._poster.post_content_once(thread, content, key=f"remind:{change.id}:{user}")
+        if change.card and change.card.owner_groups:
+            self._send_approval_requests(change, prefers_owners=False)
 
     def close_approval_request(self, change: Change) -> None:
         """Replace the approval requests and reminders that were sent for a change with one line.
@@ -141,10 +150,31 @@ class SlackApprovers:
             self._api.call_method(self._api.retrying_client.auth_test).get_text("team_id"),
         )
 
-    def _iter_approver_user_ids(self, change: Change) -> Iterator[str]:
+    def _iter_recipients(self, change: Change) -> Iterator[str]:
+        """Yield the owners who could approve, and then the other approvers unless the owners are enough."""
+        owner_users: list[str] = []
+        if change.card and change.card.owner_groups:
+            owner_users += islice(
+                self._iter_approver_user_ids(change, only_owners=True), self._settings.approvers_asked
+            )
+            yield from owner_users
+            if _can_owners_decide(change.card, len(owner_users)):
+                return
+        yield from (user for user in self._iter_approver_user_ids(change) if user not in owner_users)
+
+    def _is_candidate(self, principal: Principal, change: Change, *, only_owners: bool) -> bool:
+        if only_owners and not self._client.is_change_owner(principal, change):
+            return False
+        return self._client.is_eligible_approver(principal, change)
+
+    def _iter_approver_user_ids(self, change: Change, *, only_owners: bool = False) -> Iterator[str]:
         """Yield one Slack user id for each person who could approve the change."""
+        is_candidate = partial(self._is_candidate, change=change, only_owners=only_owners)
         seen_principal_ids: set[str] = set()
-        for users in (self._iter_channel_approvers(change), self._iter_approvers_from_identities(change)):
+        for users in (
+            self._iter_channel_approvers(change, is_candidate),
+            self._iter_approvers_from_identities(is_candidate),
+        ):
             for user in users:
                 if (
                     principal_id := self._resolve_eligible_approver_id(user, change)
@@ -161,7 +191,9 @@ class SlackApprovers:
         can_read = can_all_read_namespaces(self._runtime, [principal], change)
         return principal.id if can_read and self._client.is_eligible_approver(principal, change) else ""
 
-    def _iter_channel_approvers(self, change: Change) -> Iterator[str]:
+    def _iter_channel_approvers(
+        self, change: Change, is_candidate: Callable[[Principal], bool]
+    ) -> Iterator[str]:
         thread = self._threads.find_conversation_thread(change.conversation) if change.conversation else None
         if thread is None:
             return
@@ -172,10 +204,10 @@ class SlackApprovers:
             for user, principal in self._people.resolve_known_principals(
                 [*map(str, islice(members, MAX_READERS))]
             ).items():
-                if self._client.is_eligible_approver(principal, change):
+                if is_candidate(principal):
                     yield user
 
-    def _iter_approvers_from_identities(self, change: Change) -> Iterator[str]:
+    def _iter_approvers_from_identities(self, is_candidate: Callable[[Principal], bool]) -> Iterator[str]:
         """Yield the Slack user ids of possible approvers from `identity.people` and from recent sign-ins.
 
         The policy is checked first, because Slack rate-limits lookups.
@@ -191,9 +223,7 @@ class SlackApprovers:
                 people.list_ids_of_person(principal) | aliases_by_id.get(person_id, frozenset()) | {address}
             )
         for person_id, aliases in aliases_by_id.items():
-            if self._client.is_eligible_approver(
-                Principal(person_id, groups=tuple(signins.get_last_known_groups(aliases))), change
-            ):
+            if is_candidate(Principal(person_id, groups=tuple(signins.get_last_known_groups(aliases)))):
                 yield from filter(None, map(self._resolve_slack_user_id, sorted(aliases)))
 
     def _resolve_slack_user_id(self, alias: str) -> str:
@@ -208,6 +238,13 @@ class SlackApprovers:
         except BadInput:
             return ""
         return response.get_text("user", "id")
+
+
+def _can_owners_decide(card: Card, owner_count: int) -> bool:
+    """Return whether this many owners meet the quorum, and the policy requires no other group."""
+    need = JsonView(card.need)
+    other_groups = set(need.get_string_list("groups")).difference(card.owner_groups)
+    return owner_count >= (need.get_int("quorum") or 1) and not other_groups
 
 
 def _build_approver_post_prefix(change: Change) -> str:

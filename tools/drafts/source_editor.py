@@ -66,6 +66,17 @@ class PreviewingEditor(RepositoryEditor):
         cached_previews[key] = (preview, setup)
         return preview
 
+    def list_file_owners(self, repository: Repository, commit: str, paths: Sequence[str]) -> Sequence[str]:
+        """Return the teams of the files. A forge's user names say nothing about our people, so they are left out."""
+        from interlock.tools.knowledge.codeowners import RULE_FILE_LOCATIONS, find_owner_rules
+
+        for location in RULE_FILE_LOCATIONS:
+            if text := repository.fetch_file(commit, location):
+                rules = [rule for path in paths for rule in find_owner_rules({location: text}, path)]
+                owners = {owner for rule in rules for owner in rule.owners}
+                return sorted(owner for owner in owners if owner.startswith("@") and "/" in owner)
+        return ()
+
     def find_address_change(
         self, path: str, before: bytes | None, after: bytes | None, forges: Forges
     ) -> AddressChange | None:

@@ -10,7 +10,7 @@ from pathlib import PurePosixPath
 from interlock.core.text.linear_regex import LinearRegex
 from interlock.core.text.path_patterns import translate_glob
 
-_LOCATIONS = (".github/CODEOWNERS", "CODEOWNERS", "docs/CODEOWNERS", ".gitlab/CODEOWNERS")
+RULE_FILE_LOCATIONS = (".github/CODEOWNERS", "CODEOWNERS", "docs/CODEOWNERS", ".gitlab/CODEOWNERS")
 _SECTION_PATTERN = re.compile(r"\^?\[([^\]]+)\](?:\[\d+\])?(?:\s+(.*))?")
 _SEPARATOR_PATTERN = re.compile(r"(?<!\\)\s+")
 _MAX_PATTERN_LENGTH = 500
@@ -30,7 +30,7 @@ def list_rule_files(path: str) -> dict[str, str]:
     file = PurePosixPath(path)
     relative_paths: dict[str, str] = {}
     for folder in reversed(file.parents):
-        for location in _LOCATIONS:
+        for location in RULE_FILE_LOCATIONS:
             relative_paths.setdefault(str(folder / location), str(file.relative_to(folder)))
     return relative_paths
 

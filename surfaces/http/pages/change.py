@@ -138,6 +138,7 @@ def _render_remaining_approvers(change: Change, view: ChangePageView) -> Html:
     return join_html(
         [
             render_tag("p", shortage, class_="note warning") if shortage else None,
+            render_tag("p", change.owner_notice, class_="note warning") if change.owner_notice else None,
             render_tag("p", f"Can still approve: {people}") if people else None,
         ]
     )
@@ -236,7 +237,11 @@ def _render_card_details(card: Card, view: ChangePageView) -> Html:
         else card.owner
     )
     conditions = render_definition_list(
-        ("Risk", card.risk), ("Needs", card.quorum), ("Undone by", card.undone_by), ("Managed by", manager)
+        ("Risk", card.risk),
+        ("Needs", card.quorum),
+        ("Owners", card.owner_names),
+        ("Undone by", card.undone_by),
+        ("Managed by", manager),
     )
     request_details = render_definition_list(
         ("Action", card.title),

@@ -8,6 +8,7 @@ from interlock.approvals.actions.pull_request_draft import build_draft_request_a
 from interlock.approvals.framework.repositories import format_proposal_branch_name
 from interlock.approvals.settings import ForgeSettings
 from interlock.core.errors import BadInput
+from interlock.core.identity import Principal
 from tests.approvals.gate.in_git import FILE, MANIFEST
 from tests.approvals.gate.world import HEADER, PEOPLE
 from tests.approvals.pull_requests.drafts import CONFIG_MAP, EDITABLE, build_draft, request_draft
@@ -184,3 +185,12 @@ def test_a_title_that_is_taken_stops_only_the_same_change(world, forge):
     assert other_change.state == "PROPOSED", other_change.note
     assert world.carry_out(other_change).state == "SUCCEEDED"
     assert [pull.state for pull in forge.pulls] == ["open", "open"]
+
+
+def test_a_draft_names_the_teams_of_its_files_and_can_wait_for_days(world, forge):
+    world.bundle(HEADER | {"changes": HEADER.get("changes", {}) | {"approval_days": 2}})
+    forge.push({".github/CODEOWNERS": "* @acme/platform\n/apps/ @acme/shop @ana ana@example.com\n"})
+    change = request_draft(world, forge, SCALED)
+    assert (change.card.owner_groups, change.lifetime_days) == (("@acme/shop",), 2)
+    assert "owners:\n  @acme/shop" in change.card.render_text()
+    assert world.change_client.is_change_owner(Principal("oidc:eve", groups=("shop",)), change)
