@@ -3,7 +3,7 @@
 import pytest
 
 from interlock.agent.checking.claims import verify_answer_against_evidence
-from tests.agent.checking.test_true_statements_stay import create_checker, list_failures
+from tests.support.statement_checks import create_checker, list_failures
 
 NAME_CODE = """\
 main.tf:1 name = "pg-orders-${var.env}"

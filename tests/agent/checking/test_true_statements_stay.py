@@ -1,14 +1,10 @@
 """The check keeps what cited code gives, refuses its false twin, and sends the reviewer only what is in doubt."""
 
-from datetime import UTC, datetime
 
 import pytest
 
-from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.checking.claims import verify_answer_against_evidence
 from interlock.agent.checking.repair import check_and_repair_answer
-from interlock.agent.checking.statements import StatementChecker
-from interlock.core.evidence.model import Evidence
+from tests.support.statement_checks import create_checker, list_failures
 
 TEMPLATES = """\
 db.tf:3 name = "${var.product}-${var.component}-${var.env}"
@@ -25,26 +21,6 @@ COMMENT = """\
 db.tf:10 # Keep the old disk until
 db.tf:11 # the audit has ended.
 db.tf:40 # Nobody reads it."""
-AGREEMENT = "\n".join(f"{number} holds" for number in range(1, 20))
-
-
-def create_checker(*texts, kind="document", prompts=None, diagnosis=""):
-    evidence = EvidenceList()
-    for number, text in enumerate(texts):
-        evidence.add(
-            Evidence(f"ev_{number}", "iac_grep", {}, kind, "", text, datetime(2026, 1, 1, tzinfo=UTC), "ana")
-        )
-
-    def agree(prompt):
-        if prompts is not None:
-            prompts.append(prompt)
-        return AGREEMENT
-
-    return StatementChecker(evidence, agree, diagnosis=diagnosis)
-
-
-def list_failures(answer, *texts, **options):
-    return verify_answer_against_evidence(answer, create_checker(*texts, **options)).failures
 
 
 @pytest.mark.parametrize(
