@@ -2,7 +2,7 @@
 
 Threat: a reader pastes a command that destroys something, or that reaches the wrong cluster. Mechanism: the
 warning becomes part of the answer's text and typed parts, so no surface can show the command without it.
-Guarantee: code is edited only to name its cluster. Commands without a known harm share one quiet line.
+Guarantee: code is edited only to name its cluster. Commands without a known harm get at most one line.
 """
 
 from __future__ import annotations
@@ -18,7 +18,6 @@ from interlock.agent.commands.documented import drop_documented_judgements
 from interlock.agent.commands.effects.judge import DATA_LANGUAGES, judge_code
 from interlock.agent.commands.effects.model import Effect, Judgement
 from interlock.agent.commands.snippets import Snippet, close_open_fences, find_snippets
-from interlock.core.text.wording import format_name_list
 
 _FENCE_PATTERN = re.compile(r"```|~~~")
 
@@ -46,29 +45,17 @@ def add_command_cautions(reply: CheckedReply, contexts: ClusterContexts) -> Chec
     )
 
 
-def add_command_footnote(reply: CheckedReply, documents: str, *, can_request_changes: bool) -> CheckedReply:
-    """End a reply with one line about the unknown commands and ordinary changes in its blocks of code.
+def add_command_footnote(reply: CheckedReply, documents: str) -> CheckedReply:
+    """End a reply with one line if a block of its code may change something that could be requested instead.
 
     Commands that `documents` show get no line, and neither does a command that a sentence only mentions.
     """
-    snippets = find_snippets(reply.text)
-    judgements = [
-        judgement
-        for snippet in snippets
-        if snippet.form in ("fence", "indented")
-        for judgement in drop_documented_judgements(snippet, _list_quiet_judgements(snippet), documents)
-    ]
-    unknown_names = [judgement.consequence for judgement in judgements if judgement.effect is Effect.UNKNOWN]
-    sentences = []
-    if unknown_names:
-        sentences.append(
-            f"Not checked: the effect of {format_name_list(list(dict.fromkeys(unknown_names)))}."
-        )
-    if judgements and can_request_changes:
-        sentences.append("Pasting a command skips approval and the audit log.")
-    if not sentences:
+    blocks = [snippet for snippet in find_snippets(reply.text) if snippet.form in ("fence", "indented")]
+    if not any(
+        drop_documented_judgements(block, _list_quiet_judgements(block), documents) for block in blocks
+    ):
         return reply
-    footnote = f"*{' '.join(sentences)}*"
+    footnote = "*Pasting a command skips approval and the audit log.*"
     text = f"{close_open_fences(reply.text)}\n\n{footnote}"
     parts = (*reply.parts, Sentences(sentences=(footnote,))) if reply.parts else ()
     return replace(reply, text=text, parts=parts)

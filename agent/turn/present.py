@@ -162,7 +162,7 @@ def _has_file_locator(evidence: Evidence) -> bool:
 
 
 def _add_command_footnote(turn: ActiveTurn, reply: CheckedReply) -> CheckedReply:
-    if turn.mode == BUILT_IN_MODEL:
+    if turn.mode == BUILT_IN_MODEL or not turn.change_requester:
         return reply
     from interlock.agent.commands.cautions import add_command_footnote
 
@@ -171,7 +171,7 @@ def _add_command_footnote(turn: ActiveTurn, reply: CheckedReply) -> CheckedReply
         for evidence in _list_claim_evidence(turn, reply)
         if evidence.kind == "document" and _has_file_locator(evidence)
     ]
-    return add_command_footnote(reply, "\n".join(documents), can_request_changes=bool(turn.change_requester))
+    return add_command_footnote(reply, "\n".join(documents))
 
 
 def _rests_on_files_only(turn: ActiveTurn, reply: CheckedReply) -> bool:

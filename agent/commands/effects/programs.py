@@ -65,7 +65,7 @@ VERB_PATTERN_BY_EFFECT = {
     Effect.READS: r"get|list|ls|ps|show|describe|status|logs|tail|history|diff|inspect|info|version|view|read|check|analyze|template|lint|top|stats|df|images|health|lookup|filter|is-active|\w+[-_]status",
 }  # fmt: skip
 _REHEARSAL_FLAGS = frozenset(
-    {"--dry-run", "--dryrun", "--dry-run=client", "--dry-run=server", "--help", "-help"}
+    {"--dry-run", "--dry_run", "--dryrun", "--dry-run=client", "--dry-run=server", "--help", "-help"}
 )
 _SHORT_REHEARSAL_PROGRAMS = ("rsync", "rclone", "make")
 

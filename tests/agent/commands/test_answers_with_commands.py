@@ -150,12 +150,6 @@ def test_an_answer_from_a_runbook_gets_no_banner_and_names_no_cluster(ask_two_cl
     assert answer.answer == reply.replace("runbook", answer.evidence[0].id)
     answer, _ = ask_two_clusters(reply.replace("runbook", "E1"))
     assert "In cluster staging" in answer.answer
-    assert answer.answer.endswith("*Not checked: the effect of `deployer`.*")
-
-
-def test_a_command_that_a_sentence_only_mentions_gets_no_line(ask_two_clusters):
-    answer, _ = ask_two_clusters("Ask the team whether `deployer deploy maps` has run.")
-    assert "Not checked" not in answer.answer
     assert "Pasting" not in answer.answer
 
 

@@ -45,17 +45,17 @@ def test_each_cluster_command_gets_its_context(command, expected):
     assert STAGING.add_context_flags(command) == (expected, [])
 
 
-def annotate_answer(text, runbook="", can_request_changes=False):
+def annotate_answer(text, runbook=""):
     reply = CheckedReply(annotate_markdown(text, ClusterContexts()), claims=[], brief="")
-    return add_command_footnote(reply, runbook, can_request_changes=can_request_changes).text
+    return add_command_footnote(reply, runbook).text
 
 
 def test_unknown_commands_and_ordinary_changes_share_one_line():
     commands = ["./sync.sh", "deployer deploy a", "./sync.sh", "kubectl scale deploy/web --replicas=2"]
     text = "\n\n".join(f"```sh\n{command}\n```" for command in commands)
-    body, _, footnote = annotate_answer(text, can_request_changes=True).rpartition("\n\n")
+    body, _, footnote = annotate_answer(text).rpartition("\n\n")
     assert body == text
-    assert footnote.count("./sync.sh") == footnote.count("deployer") == footnote.count("skips approval") == 1
+    assert footnote == "*Pasting a command skips approval and the audit log.*"
 
 
 @pytest.mark.parametrize(
@@ -98,10 +98,20 @@ def test_no_document_silences_a_destructive_command_of_an_unknown_program(templa
     assert warning in annotate_answer(text, runbook=text)
 
 
+def test_a_command_that_a_sentence_only_mentions_gets_no_line():
+    text = "Ask the team whether `deployer deploy maps` has run."
+    assert annotate_answer(text) == text
+
+
+def test_a_rehearsal_of_an_unknown_program_gets_no_warning():
+    text = "```sh\n./delete-unused-users.py --dry_run\n```"
+    assert annotate_markdown(text, ClusterContexts()) == text
+
+
 def test_a_documented_wrapper_does_not_vouch_for_another_command():
     runbook = "aws-vault exec dev -- deployer validate"
-    assert "Not checked" in annotate_answer("```sh\naws-vault exec dev -- migrator up\n```", runbook)
-    assert "Not checked" not in annotate_answer("```sh\naws-vault exec qa -- deployer validate\n```", runbook)
+    assert "Pasting" in annotate_answer("```sh\naws-vault exec dev -- migrator up\n```", runbook)
+    assert "Pasting" not in annotate_answer("```sh\naws-vault exec qa -- deployer validate\n```", runbook)
 
 
 def test_the_line_never_becomes_a_part_of_the_code():
