@@ -45,7 +45,6 @@ def build_log_chat(open_store, create_store):
 FOLLOW_UPS = {
     "and what changed?",
     "and which code sets that?",
-    "give it more disk in prod too",
     "what changed?",
     "why does it crash?",
 }
@@ -57,8 +56,6 @@ REQUEST = "roll feature-store back to revision 1"
 DRAFT = "a draft of a code change needs a language model"
 DEMO_FACTS = {
     "give the API 3 replicas in staging": DRAFT,
-    "give the database more disk in staging": DRAFT,
-    "give it more disk in prod too": DRAFT,
     "how do I fix NAME?": "roll back to revision 1",
     "is anything down in prod?": CAUSE,
     "is it safe to roll back NAME?": "The next Terraform apply undoes that",
