@@ -46,6 +46,7 @@ from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_p
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, parse_write_intent
 from interlock.approvals.viewer import ChangeViewer, is_private_view
+from interlock.core.authorization import POLICY_ERROR_RULE
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.policy.changes import over_cap, owned_allowed
@@ -283,6 +284,23 @@ class ChangeClient(ChangeViewer):
             co_requester_ids=co_requester_ids,
             alias_ids=alias_ids,
         )
+
+    def can_request_change(self, principal: Principal, scope: ActionScope) -> bool:
+        """Return whether the policy lets the principal request this. Raises PolicyDenied if it cannot decide."""
+        effective_policy = self._get_policy()
+        requester = replace(principal, id=effective_policy.resolve_canonical_id(principal.id))
+        try:
+            authorize_change_request(effective_policy, requester, scope, break_glass=False)
+        except PolicyDenied as error:
+            if error.rule == POLICY_ERROR_RULE:
+                raise
+            return False
+        return True
+
+    def can_read_repository(self, principal: Principal, clone_url: str) -> bool:
+        """Return whether the principal may read all of a repository, as the requester of a draft must."""
+        policy = self._get_policy().policy
+        return all(source.allows_reader(policy, principal) for source in self._find_sources(clone_url))
 
     def can_bypass_gitops(self, cluster: str) -> bool:
         """Return whether the policy allows direct changes to GitOps-managed objects in this cluster.

@@ -26,7 +26,7 @@ REDUNDANT_TOOLS = frozenset({"kubernetes_facts", "kubernetes_kinds", "kubernetes
 """Tools that are not offered, because `kubernetes_fields`, `kubernetes_list` and `kubernetes_query` answer
 the same questions.
 """
-_COMMON_TOOLS = ("kubernetes_get", "kubernetes_list", "runbook_search")
+COMMON_TOOLS = ("kubernetes_get", "kubernetes_list", "runbook_search")
 _FIX_TOOLS = ("request_change", "offer_fix")
 _CODE_TOOLS = ("iac_grep", "iac_read", "iac_values", "iac_history")
 _FAULT_TOOLS = (
@@ -176,7 +176,7 @@ class ToolOffering:
     def list_first_tools(self, definitions: Mapping[str, ToolDefinition]) -> list[str]:
         """Return the tools of the first request. A tool without a subject, such as a connector's, is always one."""
         grouped_names = {name for subject in SUBJECTS for name in subject.tools}
-        names = [*_COMMON_TOOLS, *(name for name in definitions if name not in grouped_names)]
+        names = [*COMMON_TOOLS, *(name for name in definitions if name not in grouped_names)]
         remaining_bytes, usual_names = _USUAL_TOOLS_BY_FRAME[self.frame]
         for name in self._select_usable_tools(usual_names, definitions):
             remaining_bytes -= definitions[name].count_bytes()

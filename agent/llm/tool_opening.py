@@ -18,6 +18,7 @@ from langchain_core.tools import BaseTool, StructuredTool
 from langgraph.prebuilt.tool_node import ToolCallRequest
 from langgraph.types import Command
 
+from interlock.agent.llm.offered_tools import COMMON_TOOLS
 from interlock.agent.llm.streaming import ModelHandler
 
 OPENING_TOOL = "open_tools"
@@ -25,7 +26,7 @@ OPENING_TOOL = "open_tools"
 
 def build_opening_tool(tools_by_subject: Mapping[str, Sequence[str]]) -> BaseTool:
     """Build the tool that lists the subjects. `ToolOpening` answers its calls."""
-    listing = "\n".join(f"{subject}: {' '.join(names)}" for subject, names in tools_by_subject.items())
+    listing = "\n".join(_format_subject(subject, names) for subject, names in tools_by_subject.items())
     names_schema = {
         "type": "array",
         "items": {"type": "string"},
@@ -36,6 +37,12 @@ def build_opening_tool(tools_by_subject: Mapping[str, Sequence[str]]) -> BaseToo
         description="Gives you the listed tools that you lack. Open all that you may need, beside your other calls.",
         args_schema={"type": "object", "properties": {"names": names_schema}, "required": ["names"]},
     )
+
+
+def _format_subject(subject: str, names: Sequence[str]) -> str:
+    """Leave out the tools that every request has, and one that is named like its subject."""
+    other_names = [name for name in names if name not in (subject, *COMMON_TOOLS)]
+    return f"{subject}: {' '.join(other_names)}" if other_names else subject
 
 
 @dataclass(eq=False)

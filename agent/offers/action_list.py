@@ -23,7 +23,9 @@ def describe_enabled_actions(settings: ApprovalsSettings, cluster: str) -> str:
     header = "one name alone from this list; * marks what `args` must have:"
     lines: list[str] = []
     tasks = settings.task_catalogue.list_usable_tasks(cluster)
-    plain_actions = []
+    plain_actions = [
+        action for action in list_enabled_actions(settings) if action.name not in _EDIT_VERB_BY_ACTION
+    ]
     for name, action in load_all_actions().items():
         if name in _EDIT_VERB_BY_ACTION:
             lines += _describe_edit(action, settings)
@@ -32,11 +34,20 @@ def describe_enabled_actions(settings: ApprovalsSettings, cluster: str) -> str:
                 f"{_format_signature(action)}, with these tasks:",
                 *(task.render_text() for task in tasks),
             ]
-        elif isinstance(action, PullRequestAction) and not settings.forges:
-            continue
-        elif name not in ("run-task", *_ACTIONS_BUILT_BY_CODE):
-            plain_actions.append(action)
     return "\n".join([header, *_describe_plain_actions(plain_actions), *lines])
+
+
+def list_enabled_actions(settings: ApprovalsSettings) -> list[Action[Any]]:
+    """Return the actions that the settings turn on, without tasks, drafts and steps."""
+    actions = []
+    for name, action in load_all_actions().items():
+        if verb := _EDIT_VERB_BY_ACTION.get(name):
+            is_enabled = any(settings.edits.find_grant(verb, kind) for kind in settings.edits.kinds)
+        else:
+            is_enabled = bool(settings.forges) or not isinstance(action, PullRequestAction)
+        if is_enabled and name not in ("run-task", *_ACTIONS_BUILT_BY_CODE):
+            actions.append(action)
+    return actions
 
 
 def _describe_plain_actions(actions: Iterable[Action[Any]]) -> list[str]:

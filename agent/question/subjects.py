@@ -115,6 +115,8 @@ SUBJECTS = (
         "annotate cordon delete drain evict fix pause reconcile restart resume roll rollback scale silence "
         "suspend sync uncordon undo",
     ),
+    # It has no words, because "request" and "allowed" are common in other questions.
+    _define_subject("may_request", "may_request", ""),
 )
 
 

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 
 from interlock.agent.source_contract.source import Source
+from interlock.agent.visibility.requests import REQUEST_LIST_TOOL, can_see_request_entry
 from interlock.approvals.settings import ApprovalsSettings, list_forge_secrets
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
@@ -26,7 +27,7 @@ class ChangeSource(Source):
     """
 
     name = "changes"
-    tool_names = frozenset({"request_change", "offer_fix"})
+    tool_names = frozenset({"request_change", "offer_fix", REQUEST_LIST_TOOL})
 
     @classmethod
     def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
@@ -56,6 +57,9 @@ class ChangeSource(Source):
                     runtime.policy, reader, AuthzRequest(PROPOSALS, cluster, namespace=namespace)
                 ).allowed:
                     return False
+            entry_keys = call.find_queries(REQUEST_LIST_TOOL)
+            if not all(can_see_request_entry(runtime, reader, key) for key in entry_keys):
+                return False
             for change_id in call.find_queries(self.name):
                 if runtime.approvals is None:
                     return False

@@ -1,6 +1,7 @@
 """Answers `help` and "what can you do?" from the sources that this user can read, without a model.
 
-The answer names topics and no objects, so it makes no claim about a system and anyone may see it.
+The answer names topics and no objects, so it makes no claim about a system and anyone may see it. The list of
+what the user may request names objects, and so cites its evidence.
 """
 
 from __future__ import annotations
@@ -12,8 +13,11 @@ from dataclasses import dataclass
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.parts import Part, Sentences, Table, render_part_markdown
 from interlock.agent.llm.offered_tools import list_unavailable_tools
+from interlock.agent.offers.request_list import NOTHING_TO_REQUEST, RequestList
 from interlock.agent.source_contract.interface import SourceInterface
 from interlock.agent.turn.change_request import CHANGE_TOOL_NAME
+from interlock.agent.visibility.requests import REQUEST_LIST_TOOL
+from interlock.core.evidence.model import Evidence
 from interlock.core.text.wording import join_first_names
 from interlock.tools.registry import ToolRunner
 
@@ -26,6 +30,10 @@ _HELP_CLAUSE = (
 )
 _HELP_REQUEST_PATTERN = re.compile(
     rf"(?:(?:hi|hello|hey|please) )?{_HELP_CLAUSE}(?: (?:and )?{_HELP_CLAUSE})?(?: please)?|hi|hello|hey"
+)
+_REQUEST_LIST_PATTERN = re.compile(
+    r"(?:help requests|(?:what|which)(?: else| changes| actions| tasks| requests)?"
+    r" (?:(?:can|may) (?:i|we)|(?:am i|are we) allowed to) (?:request|ask(?: you)? for))(?: here)?"
 )
 _MAX_LISTED_TOOLS = 8
 
@@ -64,16 +72,51 @@ TOPICS = (
     Topic("Queues", "which queue has a backlog?", ("queue_status",), "queues", True),
     Topic("Images", "which commit is the image of NAME from?", ("image_status",), "image registries", True),
     Topic("Fixes", "roll back NAME (a request that needs approval)", (CHANGE_TOOL_NAME,), "change requests"),
+    Topic("Requests", "what can I ask for?", (REQUEST_LIST_TOOL,)),
     Topic("Watches", "tell me when NAME is healthy again", ("watch",)),
 )
 
 
 def is_help_request(text: str) -> bool:
     """Return whether the whole text asks what Interlock can do."""
+    return (
+        text.strip() == "?" or _matches_whole_text(_HELP_REQUEST_PATTERN, text) or asks_for_request_list(text)
+    )
+
+
+def asks_for_request_list(text: str) -> bool:
+    """Return whether the whole text asks what the user may request. A language model understands other wordings."""
+    return _matches_whole_text(_REQUEST_LIST_PATTERN, text)
+
+
+def _matches_whole_text(pattern: re.Pattern[str], text: str) -> bool:
     if len(text) > _MAX_HELP_REQUEST_LENGTH:
         return False
     words = " ".join(re.sub(r"[,.!?/]", " ", text.lower()).split())
-    return text.strip() == "?" or bool(_HELP_REQUEST_PATTERN.fullmatch(words))
+    return bool(pattern.fullmatch(words))
+
+
+def build_request_list_reply(evidence: Evidence, display_id: str) -> CheckedReply:
+    """Show the result of the tool `may_request`. The citation keeps it from people who may not see it."""
+    report = evidence.parse_data(RequestList)
+    rows = tuple(
+        (entry.kind, entry.name, entry.namespace, entry.choices, entry.owner) for entry in report.entries
+    )
+    sentences = tuple(group.format_sentence() for group in report.action_groups)
+    parts: list[Part] = []
+    if rows:
+        parts.append(
+            Table(
+                title="Requests",
+                columns=("kind", "name", "namespace", "choices", "owner"),
+                rows=rows,
+                evidence=(display_id,),
+            )
+        )
+    if sentences:
+        parts.append(Sentences(title="Actions", sentences=sentences, evidence=(display_id,)))
+    brief = "You may request these. Each needs an approval." if parts else NOTHING_TO_REQUEST
+    return _build_reply(brief, parts)
 
 
 def build_help_reply(
@@ -109,6 +152,10 @@ def build_help_reply(
     if any(notes):
         parts.append(Sentences(sentences=tuple(filter(None, notes))))
     brief = "Ask in your own words, and I answer with evidence. I change nothing without an approval."
+    return _build_reply(brief, parts)
+
+
+def _build_reply(brief: str, parts: Sequence[Part]) -> CheckedReply:
     return CheckedReply(
         text="\n\n".join([brief, *map(render_part_markdown, parts)]),
         claims=[],

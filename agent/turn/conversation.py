@@ -15,13 +15,19 @@ from interlock.agent.routing.fleet_routing import FleetRoute, route_fleet_questi
 from interlock.agent.routing.target_cluster import TargetCluster, resolve_target_cluster
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.spend import Spend
-from interlock.agent.turn.capabilities import build_help_reply, is_help_request
+from interlock.agent.turn.capabilities import (
+    asks_for_request_list,
+    build_help_reply,
+    build_request_list_reply,
+    is_help_request,
+)
 from interlock.agent.turn.change_request import list_recent_change_events
 from interlock.agent.turn.notes import answer_note_request, append_matching_notes
 from interlock.agent.turn.pictures import PictureReader
 from interlock.agent.turn.present import build_final_answer
 from interlock.agent.turn.record import NOT_STORED_MESSAGE, build_stored_turn, store_and_audit_turn
 from interlock.agent.turn.state import ActiveTurn, TurnServices
+from interlock.agent.visibility.requests import REQUEST_LIST_TOOL
 from interlock.core.clusters.time_limits import ReadTimeLimits
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent, StatusEvent
@@ -144,8 +150,12 @@ def _is_help_request(turn: ActiveTurn) -> bool:
 def _build_help_reply(turn: ActiveTurn) -> CheckedReply:
     """List what can be asked. A follow-up still refers to the subjects of the answer before."""
     turn.limit_cluster_reads()
-    reply = build_help_reply(
-        turn.runtime.sources, turn.tool_runner, turn.extra_tools, has_language_model=bool(turn.models)
-    )
+    if turn.change_requester and asks_for_request_list(turn.question.text):
+        evidence = turn.tool_runner.call_tool(REQUEST_LIST_TOOL, {})
+        reply = build_request_list_reply(evidence, turn.evidence.assign_display_id(evidence))
+    else:
+        reply = build_help_reply(
+            turn.runtime.sources, turn.tool_runner, turn.extra_tools, has_language_model=bool(turn.models)
+        )
     previous_answer = JsonView(turn.previous_turns[-1].answer if turn.previous_turns else {})
     return replace(reply, subjects=tuple(previous_answer.get_string_list("about")))

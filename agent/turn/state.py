@@ -16,6 +16,7 @@ from interlock.agent.context.reader import Reader
 from interlock.agent.offers.action_list import describe_enabled_actions
 from interlock.agent.offers.fix_tool import FIX_TOOL_NAME, build_fix_tool
 from interlock.agent.offers.owners import GitOwnershipChecker
+from interlock.agent.offers.request_list import ListRequests
 from interlock.agent.question.frames import Frame
 from interlock.agent.question.model import Question, format_question_prompt
 from interlock.agent.question.quotes import (
@@ -101,15 +102,7 @@ class ActiveTurn:
         self.target = self.route.target
         self.change_requester = create_change_requester(runtime, question, conversation, self.mode)
         clusters = runtime.clusters
-        self.extra_tools: dict[str, Tool[Any]] = {}
-        if self.change_requester:
-            approvals_settings = runtime.settings.get_section(ApprovalsSettings)
-            catalogue = describe_enabled_actions(approvals_settings, self.target.cluster or clusters.default)
-            self.extra_tools[CHANGE_TOOL_NAME] = build_change_request_tool(
-                self.change_requester, catalogue, approvals_settings
-            )
-            ownership = GitOwnershipChecker(runtime, self.change_requester.change_client)
-            self.extra_tools[FIX_TOOL_NAME] = build_fix_tool(ownership, question.principal)
+        self.extra_tools = self._build_change_tools(self.target.cluster or clusters.default)
         if question.subscriber:
             self.extra_tools[WatchTool.name] = WatchTool(runtime, question, question.subscriber)
         self.origin_tracker = OriginTracker(runtime, self.target.cluster or clusters.default)
@@ -154,6 +147,19 @@ class ActiveTurn:
         self.fleet_report: FleetReport | None = None
         if self.route.lookup:
             self._record_evidence(self.route.lookup)
+
+    def _build_change_tools(self, cluster: str) -> dict[str, Tool[Any]]:
+        requester = self.change_requester
+        if requester is None:
+            return {}
+        settings = self.runtime.settings.get_section(ApprovalsSettings)
+        catalogue = describe_enabled_actions(settings, cluster)
+        ownership = GitOwnershipChecker(self.runtime, requester.change_client)
+        return {
+            CHANGE_TOOL_NAME: build_change_request_tool(requester, catalogue, settings),
+            FIX_TOOL_NAME: build_fix_tool(ownership, self.question.principal),
+            ListRequests.name: ListRequests(self.runtime, requester.change_client, requester.principal),
+        }
 
     def keep_typed_values(self) -> None:
         """Let this and the asker's later questions use the addresses and IBANs that they typed."""

@@ -85,4 +85,4 @@ def test_the_subjects_hold_the_built_in_tools_that_not_every_question_gets():
     grouped_names = {name for subject in SUBJECTS for name in subject.tools}
     built_in_names = load_tool_summaries().keys() - REDUNDANT_TOOLS
     assert built_in_names - grouped_names == {"kubernetes_get", "kubernetes_list"}
-    assert grouped_names - built_in_names == {"request_change", "offer_fix"}
+    assert grouped_names - built_in_names == {"request_change", "offer_fix", "may_request"}
