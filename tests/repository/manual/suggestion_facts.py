@@ -86,7 +86,7 @@ DEMO_FACTS = {
     "what is wrong in NAMESPACE?": CAUSE,
     "what is wrong in ml-platform?": CAUSE,
     "what can you do?": "Root cause | why does NAME fail?",
-    "what can I ask for?": "rollout-undo",
+    "what can I ask for?": "You may request these",
     "Use Interlock to find out why checkout-api fails.": CAUSE,
     "why is checkout slow?": CAUSE,
     "and what changed?": CHANGE,
