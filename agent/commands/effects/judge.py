@@ -13,6 +13,7 @@ from itertools import pairwise
 from interlock.agent.commands.effects.kubernetes import judge_kubectl
 from interlock.agent.commands.effects.model import Effect, Judgement, quote_name
 from interlock.agent.commands.effects.programs import has_verb_syntax, judge_program
+from interlock.agent.commands.effects.sessions import Session, split_database_sessions
 from interlock.agent.commands.effects.shell import Invocation, parse_script
 from interlock.agent.commands.effects.statements import (
     judge_mongo,
@@ -78,9 +79,34 @@ def judge_code(code: str, language: str = "") -> list[Judgement]:
     elif language in _PROGRAMMING_LANGUAGES:
         judgements = [judge_unknown_code(code, "this program")]
     else:
-        judgements = _ScriptJudge(is_shell=language in _SHELL_LANGUAGES).judge_script(code)
+        script, sessions = split_database_sessions(code, _find_interactive_client)
+        judgements = _ScriptJudge(is_shell=language in _SHELL_LANGUAGES).judge_script(script)
+        judgements += (judgement for session in sessions for judgement in _judge_session(session))
         judgements += _judge_bare_statements(code)
     return sorted(dict.fromkeys(judgements), key=lambda judgement: -judgement.effect)
+
+
+def _find_interactive_client(line: str) -> str:
+    """Return the database client that a line starts without giving it a statement, or ''."""
+    script = parse_script(line)
+    invocation = script.invocations[-1]
+    if not script.is_complete or invocation.input_text or invocation.has_hidden_input:
+        return ""
+    for index, word in enumerate(invocation.words):
+        program = word.rpartition("/")[2]
+        arguments = invocation.words[index + 1 :]
+        # An earlier word may be the name of a pod or a container.
+        is_last_client = program in _JUDGE_BY_DATABASE and _JUDGE_BY_DATABASE.keys().isdisjoint(arguments)
+        if is_last_client:
+            return "" if _extract_statements(program, arguments) else program
+    return ""
+
+
+def _judge_session(session: Session) -> list[Judgement]:
+    judge_statements = _JUDGE_BY_DATABASE[session.client]
+    judgements = [judgement for statement in session.statements for judgement in judge_statements(statement)]
+    other_judgements = judge_statements("\n".join(session.other_lines))
+    return judgements + _select_warnings(_select_known_effects(other_judgements))
 
 
 def _select_warnings(judgements: Sequence[Judgement]) -> list[Judgement]:

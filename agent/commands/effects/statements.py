@@ -9,7 +9,7 @@ from interlock.agent.commands.effects.suspicion import judge_unknown_code
 
 _SQL_NOISE_PATTERN = re.compile(r"'[^']*'|--[^\n]*|/\*[^*]*\*/")
 _SQL_PREFIX = r"(?:(?:with|do|explain \(?analyze)\b.*?\b)?"
-_PROMPT_PATTERN = re.compile(r"^[ \t]*+(?:[\w.:@\[\]-]++(?: \[[\w()-]*+\])?[=*!]*+>|[\w-]++[=*!]*+#) ", re.M)
+_PROMPT_PATTERN = re.compile(r"^[ \t]*+(?:[\w.:@\[\]-]*+(?: \[[\w()-]*+\])?[=*!]*+>|[\w-]++[=*!]*+#) ", re.M)
 SQL_RULES = (
     EffectRule(r"drop (?:index|view|trigger|function|role|user) .*", Effect.DESTROYS, "drops a definition that queries or logins may need"),
     EffectRule(r"drop (?:table|database|schema|keyspace|tablespace|materialized view|owned by|subscription|publication|extension|sequence|type) (?:if exists )?(.+?)(?: cascade)?$", Effect.DESTROYS, "drops {} with all its data"),

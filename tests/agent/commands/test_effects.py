@@ -104,6 +104,15 @@ def test_the_worst_effect_of_a_command_is_found(effect, command):
         ("python", 'cursor.execute("DROP TABLE orders")', Effect.MAY_DESTROY),
         ("python", "bucket.objects.all().delete()", Effect.MAY_DESTROY),
         ("python", "print(1)", Effect.UNKNOWN),
+        ("console", "$ redis-cli\n> FLUSHALL", Effect.DESTROYS),
+        ("console", "$ kubectl exec -it redis -- redis-cli\n> GET a\n1\n> DEL a", Effect.DESTROYS),
+        ("console", "$ cqlsh\n> DROP TABLE orders;", Effect.DESTROYS),
+        ("console", "$ mongosh\ntest> db.orders.drop()", Effect.DESTROYS),
+        ("console", "$ mysql\nmysql> UPDATE a SET b = 1\n    -> WHERE c = 2;", Effect.CHANGES),
+        ("sh", "mongosh\ndb.orders.drop()", Effect.DESTROYS),
+        ("sh", "redis-cli\n> GET a\nrm -rf /data", Effect.DESTROYS),
+        ("sh", "redis-cli\n> /var/log/app.log", Effect.DESTROYS),
+        ("sh", "redis-cli ping\n> data.db", Effect.DESTROYS),
     ],
 )
 def test_code_behind_a_prompt_or_in_another_language_is_judged(language, code, effect):
@@ -131,6 +140,11 @@ def test_code_behind_a_prompt_or_in_another_language_is_judged(language, code, e
 )
 def test_text_that_is_no_command_is_not_judged(text):
     assert judge_code(text) == []
+
+
+@pytest.mark.parametrize("code", ["mongosh\n> db.orders.find()", "redis-cli\n> GET session"])
+def test_a_read_behind_the_prompt_of_a_client_gets_no_warning(code):
+    assert not any(judgement.needs_warning for judgement in judge_code(code, "sh"))
 
 
 @given(
