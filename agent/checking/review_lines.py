@@ -2,13 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 
 from interlock.agent.citations.file_lines import find_block_indexes, iter_enclosing_indexes
 from interlock.agent.citations.lookup import IndexedText, build_text_index, select_related_lines
 from interlock.agent.citations.values import extract_checkable_values
+from interlock.agent.context.logs import rate_log_line_severity
+from interlock.agent.question.quotes import CHAT_TOOL
 from interlock.core.evidence.model import Evidence
+from interlock.core.text.wording import shorten_with_ellipsis
 
+_MAX_REVIEW_CHARACTERS = 48_000
+_RESERVED_CHARACTERS_PER_RESULT = 2_000
+_LINE_PREFIX_LENGTH = 3
+_ERROR_SEVERITY = 2
+_VARIABLE_PART_PATTERN = re.compile(r"[0-9a-f-]{8,}|\d+")
+_MAX_ERROR_LINES = 20
+_MAX_ERROR_LINE_LENGTH = 300
+_FATAL_PATTERN = re.compile(r"\b(?:fatal|panic|critical)\b", re.IGNORECASE)
 _MAX_WHOLE_CHARACTERS = 16_000
 _MAX_WHOLE_LOG_CHARACTERS = 6_000
 _LINES_PER_STATEMENT = 10
@@ -23,21 +36,43 @@ _OMISSION_NOTE = (
 )
 
 
+@dataclass
+class ReviewBudget:
+    """Shares the characters of one review among its results. Each leaves a reserve for those after it."""
+
+    waiting_results: int
+    remaining_characters: int = _MAX_REVIEW_CHARACTERS
+
+    @property
+    def next_share(self) -> int:
+        """The most characters that the next result may take."""
+        equal_share = self.remaining_characters // self.waiting_results
+        reserve = _RESERVED_CHARACTERS_PER_RESULT * (self.waiting_results - 1)
+        return max(equal_share, self.remaining_characters - reserve)
+
+    def spend_share(self, lines: Sequence[str]) -> None:
+        """Count the lines that one result took."""
+        self.remaining_characters -= _count_characters(lines)
+        self.waiting_results -= 1
+
+
 def select_review_lines(
     evidence: Evidence,
     citing_statements: Sequence[str],
     other_statements: Sequence[str] = (),
     *,
     required_lines: Sequence[str] = (),
+    max_characters: int = _MAX_REVIEW_CHARACTERS,
 ) -> list[str]:
     """Return cited evidence whole if it fits, because a line can refute a statement in other words.
 
     `other_statements` do not cite this evidence, but a few of its lines may still support or refute them.
     """
     lines = [line for line in evidence.full_text.split("\n") if line.strip()]
-    max_characters = _MAX_WHOLE_LOG_CHARACTERS if evidence.kind == "log" else _MAX_WHOLE_CHARACTERS
-    if citing_statements and len(evidence.full_text) <= max_characters:
-        return lines
+    whole_limit = _MAX_WHOLE_LOG_CHARACTERS if evidence.kind == "log" else _MAX_WHOLE_CHARACTERS
+    is_small = len(evidence.full_text) <= whole_limit and _count_characters(lines) <= max_characters
+    if citing_statements and is_small:
+        return [*lines, _OMISSION_NOTE.format("Further")] if _is_cut_by_tool(evidence) else lines
     indexed_text = build_text_index(evidence.full_text)
     line_limit = _ROWS_PER_STATEMENT if evidence.kind in ("object", "table") else _LINES_PER_STATEMENT
     related_lines = set(required_lines)
@@ -47,19 +82,74 @@ def select_review_lines(
         related_lines.update(select_related_lines(statement, indexed_text, _LINES_PER_OTHER_STATEMENT))
     if not related_lines and not citing_statements:
         return []
-    indexes = _find_line_indexes(lines, related_lines, keeps_repeats=evidence.kind == "log")
+    related_indexes = _find_line_indexes(lines, related_lines, keeps_repeats=evidence.kind == "log")
+    block_indexes: set[int] = set()
+    surrounding_indexes: set[int] = set()
     if evidence.kind in ("document", "report", "object"):
-        indexes.update(_find_named_block_indexes(lines, indexed_text, citing_statements, max_characters))
-        indexes = _add_surrounding_indexes(lines, indexes)
+        block_limit = min(whole_limit, max_characters)
+        block_indexes = _find_named_block_indexes(lines, indexed_text, citing_statements, block_limit)
+        surrounding_indexes = _add_surrounding_indexes(lines, related_indexes | block_indexes)
+    error_indexes = _find_error_indexes(lines) if _may_hold_log(evidence) else []
+    required_indexes = _find_line_indexes(lines, set(required_lines), keeps_repeats=False)
+    for index in set(error_indexes) - related_indexes:
+        lines[index] = shorten_with_ellipsis(lines[index], _MAX_ERROR_LINE_LENGTH)
     # The first line of a table names its columns, a report begins with its summary, and a log shows its period.
     all_indexes = range(len(lines))
-    indexes.update(all_indexes[:1])
-    if citing_statements:
-        indexes.update(all_indexes[:_EDGE_LINES], all_indexes[-_EDGE_LINES:])
-    selected_lines = [lines[index] for index in sorted(indexes)]
+    edge_indexes = [*all_indexes[:_EDGE_LINES], *all_indexes[-_EDGE_LINES:]] if citing_statements else []
+    ranked_indexes = [
+        *error_indexes,
+        *all_indexes[:1],
+        *sorted(required_indexes),
+        *sorted(block_indexes),
+        *sorted(related_indexes),
+        *sorted(surrounding_indexes),
+        *edge_indexes,
+    ]
+    selected_lines = _select_fitting_lines(lines, ranked_indexes, max_characters - len(_OMISSION_NOTE))
     if omitted_count := len(lines) - len(selected_lines):
         selected_lines.append(_OMISSION_NOTE.format(omitted_count))
+    elif _is_cut_by_tool(evidence):
+        selected_lines.append(_OMISSION_NOTE.format("Further"))
     return selected_lines
+
+
+def _count_characters(lines: Iterable[str]) -> int:
+    return sum(len(line) + _LINE_PREFIX_LENGTH for line in lines)
+
+
+def _select_fitting_lines(
+    lines: Sequence[str], ranked_indexes: Sequence[int], max_characters: int
+) -> list[str]:
+    """Return the lines of the highest rank that fit, in the order of the evidence."""
+    indexes = []
+    remaining_characters = max_characters
+    for index in dict.fromkeys(ranked_indexes):
+        size = _count_characters([lines[index]])
+        if size <= remaining_characters:
+            indexes.append(index)
+            remaining_characters -= size
+    return [lines[index] for index in sorted(indexes)]
+
+
+def _is_cut_by_tool(evidence: Evidence) -> bool:
+    lacks_middle = bool(evidence.omitted_lines) and not evidence.uncut
+    has_unread_lines = bool(evidence.limits) and evidence.kind != "report"
+    return lacks_middle or has_unread_lines or any(gap.reason in ("cut", "budget") for gap in evidence.gaps)
+
+
+def _may_hold_log(evidence: Evidence) -> bool:
+    return evidence.kind == "log" or evidence.tool == CHAT_TOOL
+
+
+def _find_error_indexes(lines: Sequence[str]) -> list[int]:
+    """Return the last line of each kind of error: the fatal ones first, then the rarest."""
+    indexes_by_template: dict[str, list[int]] = {}
+    for index, line in enumerate(lines):
+        if rate_log_line_severity(line) == _ERROR_SEVERITY:
+            indexes_by_template.setdefault(_VARIABLE_PART_PATTERN.sub("#", line), []).append(index)
+    groups = list(indexes_by_template.values())
+    groups.sort(key=lambda indexes: (not _FATAL_PATTERN.search(lines[indexes[-1]]), len(indexes)))
+    return [indexes[-1] for indexes in groups[:_MAX_ERROR_LINES]]
 
 
 def _find_named_block_indexes(

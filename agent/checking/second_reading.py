@@ -29,7 +29,7 @@ another thing; the arithmetic is wrong; it reports as observed what no line show
 something.
 Compare every number, name, time and state with its own line of evidence, also inside advice and conclusions: one wrong \
 detail makes the statement `no`. Judge each statement by the evidence, not by the other statements. What the question \
-reports need not be in the evidence.
+reports need not be in the evidence. A statement also claims what its symbol, or the line that it stands under, says of it.
 
 For a value (V1, V2, ...), which a search did not find in the evidence: its label, then one of
 - `proposed`: part of a command, a setting to make, a result to expect, or a thing to look for or that is said to be absent.
@@ -70,7 +70,7 @@ class ReadingItem:
     preceding_text: str = ""
     """The statements just before this one that are not under review themselves."""
     lead_ins: Sequence[str] = ()
-    """The headings and opening lines above it that the reviewer does not get otherwise."""
+    """The headings and opening lines above it."""
 
 
 @dataclass(frozen=True)

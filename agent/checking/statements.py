@@ -12,6 +12,7 @@ statement, unless the reviewer says that this specific value is only proposed or
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
@@ -24,7 +25,7 @@ from interlock.agent.answers.claim_support import (
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.checking.key_values import has_unstated_setting
 from interlock.agent.checking.note_conflicts import cites_team_notes, format_competing_evidence
-from interlock.agent.checking.review_lines import select_review_lines
+from interlock.agent.checking.review_lines import ReviewBudget, select_review_lines
 from interlock.agent.checking.second_reading import (
     Reader,
     Reading,
@@ -35,15 +36,22 @@ from interlock.agent.checking.second_reading import (
 from interlock.agent.checking.support import Statement, Support, SupportFinder
 from interlock.agent.citations.file_lines import iter_active_lines, strip_line_place
 from interlock.agent.citations.sentences import unquote_evidence_line
+from interlock.agent.citations.values import extract_checkable_values
 from interlock.agent.llm.evidence_text import drop_repeated_paths, format_tool_call
 from interlock.agent.question.language import detect_language
 from interlock.core.clock import format_time
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence
+from interlock.core.text.wording import shorten_with_ellipsis
 
 _CLAUSE_SEPARATOR_PATTERN = re.compile(r"[;:] |, (?:and|but|while|where|so) |\bbecause\b")
 _NESTED_KINDS = ("document", "object", "report")
 """In these kinds of evidence, the words of a statement may belong to another block or to a comment."""
+_PROSE_KINDS = ("document", "log")
+"""In these kinds of evidence, a word's form or a distant line can change what a line says."""
+_QUOTATION_ENDS = ('"', "”", "»")
+_CODE_SPAN_PATTERN = re.compile(r"`[^`]+`\.?")
+_MAX_REPEATED_LEAD_IN_LENGTH = 80
 _MAX_LIMITS = 4
 _MAX_PRECEDING_STATEMENTS = 2
 _MAX_LITERAL_CHECK_LENGTH = 600
@@ -162,7 +170,7 @@ class StatementChecker:
         return reading
 
     def _can_verify_without_review(self, statement: Statement) -> bool:
-        if cites_team_notes(statement.cited_ids, self.evidence):
+        if statement.lead_ins or cites_team_notes(statement.cited_ids, self.evidence):
             return False
         # The literal check judges each clause separately, so it would accept a real name that is used in the
         # wrong clause.
@@ -182,9 +190,18 @@ class StatementChecker:
             for evidence_id in statement.cited_ids
             if (evidence := self.evidence.find_by_display_id(evidence_id))
         ]
+        if _has_symbol(statement.text) or _is_only_names(statement.text):
+            return False
+        needs_quotation = any(evidence.kind in _PROSE_KINDS for _, evidence in cited_evidence)
+        if needs_quotation and not _has_quotation_form(statement.text):
+            return False
         is_nested = any(evidence.kind in _NESTED_KINDS for _, evidence in cited_evidence)
         if is_nested:
             return any(_is_copy_of_active_line(statement, evidence) for _, evidence in cited_evidence)
+        if needs_quotation:
+            return is_copied_from_evidence(statement.text, cited_evidence)
+        if statement.lead_ins:
+            return False
         # The literal check finds the words of a key, whatever its value is.
         has_open_setting = any(
             has_unstated_setting(statement.text, evidence) for _, evidence in cited_evidence
@@ -242,10 +259,14 @@ class StatementChecker:
     ) -> list[str]:
         """Return a text block for each piece of the answer's evidence that bears on the statements."""
         answer_ids = {evidence_id for support in supports.values() for evidence_id in support.evidence_ids}
-        blocks = []
-        for evidence_id, evidence in self.evidence.list_with_display_ids():
-            if evidence_id not in answer_ids:
-                continue
+        answer_evidence = {
+            evidence_id: evidence
+            for evidence_id, evidence in self.evidence.list_with_display_ids()
+            if evidence_id in answer_ids
+        }
+        budget = ReviewBudget(len(answer_evidence))
+        blocks_by_id = {}
+        for evidence_id, evidence in sorted(answer_evidence.items(), key=lambda pair: len(pair[1].full_text)):
             citing_supports = {
                 statement.text: supports[statement]
                 for statement in statements
@@ -258,9 +279,12 @@ class StatementChecker:
                 required_lines=[
                     line.text for support in citing_supports.values() for line in support.name_lines
                 ],
+                max_characters=budget.next_share,
             )
+            budget.spend_share(lines)
             if lines or citing_supports:
-                blocks.append(_format_evidence_block(evidence_id, evidence, lines))
+                blocks_by_id[evidence_id] = _format_evidence_block(evidence_id, evidence, lines)
+        blocks = [blocks_by_id[evidence_id] for evidence_id in answer_evidence if evidence_id in blocks_by_id]
         note_statements = [
             statement.text
             for statement in statements
@@ -269,6 +293,23 @@ class StatementChecker:
         if note_statements:
             blocks.append(format_competing_evidence(note_statements, self.evidence))
         return blocks
+
+
+def _has_symbol(text: str) -> bool:
+    """A symbol, such as a green dot, says something that the literal check does not read."""
+    categories = (unicodedata.category(character) for character in text if not character.isascii())
+    return any(category.startswith("S") for category in categories)
+
+
+def _is_only_names(text: str) -> bool:
+    """A name alone takes its meaning from the text around it."""
+    names = {value.text for value in extract_checkable_values(text) if value.kind in ("code", "name")}
+    words = [word.strip("`.,;:()~") for word in text.split()]
+    return len(words) == 1 or all(word in names or not any(map(str.isalnum, word)) for word in words)
+
+
+def _has_quotation_form(text: str) -> bool:
+    return text.removesuffix(".").endswith(_QUOTATION_ENDS) or bool(_CODE_SPAN_PATTERN.fullmatch(text))
 
 
 def _drop_context(statement: Statement) -> Statement:
@@ -328,9 +369,10 @@ def _format_code_for_review(code: str) -> str:
 
 
 def _list_new_lead_ins(statement: Statement, previous: Statement | None) -> tuple[str, ...]:
-    """Return the lead-ins of a statement, unless the previous item of the review already shows them."""
+    """Return the lead-ins of a statement, or only the nearest one if the previous item shows them."""
     if previous and statement.lead_ins in (previous.lead_ins, (*previous.lead_ins, previous.text)):
-        return ()
+        nearest_lead_ins = statement.lead_ins[-1:]
+        return tuple(shorten_with_ellipsis(text, _MAX_REPEATED_LEAD_IN_LENGTH) for text in nearest_lead_ins)
     return statement.lead_ins
 
 
