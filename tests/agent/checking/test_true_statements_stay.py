@@ -1,6 +1,5 @@
 """The check keeps what cited code gives, refuses its false twin, and sends the reviewer only what is in doubt."""
 
-
 import pytest
 
 from interlock.agent.checking.repair import check_and_repair_answer
