@@ -140,7 +140,15 @@ def test_a_change_is_the_documented_object_at_every_stage(change_client: Desk, r
     change_client.decide("bo", made)
     for document in (made, change_client.ended(made)):
         jsonschema.Draft202012Validator(schema).validate(document)
-        optional_fields = {"follow_up", "team_notes", "names", "approvers", "night_approval", "cap_delay"}
+        optional_fields = {
+            "follow_up",
+            "team_notes",
+            "names",
+            "approvers",
+            "night_approval",
+            "cap_delay",
+            "owner_notice",
+        }
         assert {*document, *optional_fields} == {*schema["properties"]}
     card = schema["properties"]["card"]["oneOf"][1]
     assert {*card["required"]} == {*made["card"]}
