@@ -20,12 +20,14 @@ from interlock.approvals.tasks.requests.bound_request import (
     SeenTarget,
     compute_address_digest,
 )
+from interlock.approvals.tasks.settings import TYPED_VALUE_HINT
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed, PolicyDenied
 from interlock.core.formats.json_view import parse_json_or_none
 from interlock.core.http.service_reader import Service, ServiceReader, ServiceRefused
 from interlock.core.identity import Principal
 from interlock.core.policy.source_access import KNOWLEDGE_TOOL, SourceAccess
 from interlock.core.redaction import Redactor
+from interlock.core.redaction.markers import MARKER_TEXT_PATTERN
 from interlock.core.settings import Settings
 from interlock.tools.connectors.settings import ConnectorsSettings
 from interlock.tools.knowledge.factory import build_knowledge_sources
@@ -50,6 +52,7 @@ def read_request_target(
         return None
     request = catalogue.load_task(task_name).request
     assert request is not None
+    _require_unmasked_parameters(request, parameters)
     values = request.validate_parameters(parameters)
     with open_request_source(runtime, principal, request) as (fetch_json, access):
         fields = request.read_target(fetch_json, values)
@@ -128,6 +131,16 @@ def list_source_rules(settings: Settings, label: str) -> list[SourceAccess]:
     )
 
 
+def _require_unmasked_parameters(request: BoundRequest, parameters: Mapping[str, object]) -> None:
+    """Refuse a marker. Putting its value back would let a model send a real card number to the server."""
+    for name in request.parameters:
+        if MARKER_TEXT_PATTERN.search(str(parameters.get(name))):
+            raise BadInput(
+                f"{name} is masked, because it looks like a card number, a secret or personal data",
+                hint=TYPED_VALUE_HINT,
+            )
+
+
 def _select_shown_fields(
     redactor: Redactor, request: BoundRequest, fields: Mapping[str, str]
 ) -> dict[str, str | None]:
@@ -151,9 +164,11 @@ def _require_identified_target(
 ) -> None:
     """Refuse a request whose card would not tell the source's readers who or what it concerns."""
     identity_names = request.declaration.target.identity
+    hint = _MANUAL_CALL_HINT
     if identity_names:
         hidden_names = [name for name in identity_names if not seen_target.fields[name]]
     else:
+        hint += ", or the owner of the request to set target.identity in its file"
         identity_redactor = redactor.copy_with_pii(["iban"])
         hidden_names = [
             name for name, value in parameters.items() if _is_hidden(identity_redactor, name, value)
@@ -162,7 +177,7 @@ def _require_identified_target(
         raise BadInput(
             f"approvers could not tell who or what this concerns: {hidden_names[0]} is empty, or looks like a "
             "secret or a card number",
-            hint=_MANUAL_CALL_HINT,
+            hint=hint,
         )
 
 

@@ -22,7 +22,7 @@ from interlock.approvals.sequences.arguments import MAX_STEPS
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe
-from interlock.approvals.tasks.settings import HELM_ROLLBACK
+from interlock.approvals.tasks.settings import HELM_ROLLBACK, TYPED_VALUE_HINT
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
@@ -141,9 +141,9 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
         report = report.model_copy(update={"reason": args.reason, "measured": measured})
         for repeated_part in (report.args, args.symptom.model_dump(mode="json") if args.symptom else None):
             if context.redact_value(repeated_part) != repeated_part:
-                raise BadInput(
-                    "the fix holds a secret or personal data", hint="a person has to set such a value"
-                )
+                is_in_task = report.action == "run-task" and repeated_part is report.args
+                hint = TYPED_VALUE_HINT if is_in_task else "a person has to set such a value"
+                raise BadInput("the fix holds a secret or personal data", hint=hint)
         return TypedResult(kind="report", subject="", data=report, summary="a fix to offer")
 
     def render_data(self, report: FixReport) -> str:

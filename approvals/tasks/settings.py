@@ -22,6 +22,10 @@ ShippedTaskName = Literal[
     "mlflow-move-alias",
     "helm-rollback",
 ]
+TYPED_VALUE_HINT = (
+    "a long id can look like a card number; if the value is an id or a name, "
+    "a person can type it in `interlock request run-task`"
+)
 HELM_ROLLBACK: Final = "helm-rollback"
 _ELASTICACHE_DOMAINS = (".cache.amazonaws.com", ".cache.amazonaws.com.cn")
 
