@@ -72,7 +72,8 @@ class _MatchChecker:
     """Redacts matching lines while a store counts them. A text that keeps proving visible needs no more checks."""
 
     def __init__(self, query: LogQuery, redactor: Redactor) -> None:
-        self._criteria = LogQuery(text=query.text, regex=query.regex, labels=query.labels)
+        self._criteria = [LogQuery(text=query.text), LogQuery(regex=query.regex)]
+        self._criteria += [LogQuery(labels=(label,)) for label in query.labels]
         self._pattern = compile_user_pattern(query.regex) if query.regex else None
         self._redactor = redactor
         self._visible_counts: Counter[str] = Counter()
@@ -95,15 +96,19 @@ class _MatchChecker:
         for line, masked_line, redacted_line in zip(
             lines, masked_lines, _redact_lines(masked_lines, self._redactor), strict=True
         ):
-            # A store can match in ways that we cannot repeat, such as by the stem of a word.
-            if self._matches_line(redacted_line) or not self._matches_line(line):
+            if self._is_match_visible(line, redacted_line):
                 visible_matches.append(masked_line)
             else:
                 self._has_hidden_match = True
         return visible_matches
 
-    def _matches_line(self, line: LogLine) -> bool:
-        return match_line_against_query(line, self._criteria) == "yes"
+    def _is_match_visible(self, line: LogLine, redacted_line: LogLine) -> bool:
+        """Check each criterion alone, because a store can match one in a way that we cannot repeat."""
+        return all(
+            match_line_against_query(redacted_line, criterion) == "yes"
+            or match_line_against_query(line, criterion) != "yes"
+            for criterion in self._criteria
+        )
 
 
 def _search_spelling(store: LogBackend, query: LogQuery, hidden_values: HiddenValues) -> LogPage:
