@@ -313,3 +313,10 @@ def test_a_search_for_the_newest_lines_reads_the_end_of_a_large_file_alone(folde
     page = logs.search(LogQuery(service="api", limit=3, needs_total=False))
     assert [line.message for line in page.lines] == [f"checked pair {n}" for n in (39_997, 39_998, 39_999)]
     assert page.has_more
+
+
+def test_a_json_field_is_found_or_the_result_names_the_way_round(folder: Path, calls: MakeCalls) -> None:
+    runner = calls(store(folder, record(5, "paid", order=1234567)))
+    assert "the value alone" in runner.call_tool("log_search", {"text": '"host":"node-1"'}).text
+    assert "paid" in runner.call_tool("log_search", {"text": '"order":1234567'}).text
+    assert "the value alone" not in runner.call_tool("log_search", {"text": "B2"}).text

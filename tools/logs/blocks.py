@@ -158,5 +158,7 @@ def find_longest_unescaped_substring(text: str) -> str:
     parts = _UNESCAPED_TEXT_PATTERN.findall(text)
     if "=" in text:  # a space may then be the separator between two fields
         parts = [word for part in parts for word in part.split()]
+    if '"' in text:  # JSON writers differ in the spaces around a colon
+        parts = [part.strip(": ") for part in parts]
     longest = max(parts, key=len, default="")
     return longest if len(longest) > 1 else ""

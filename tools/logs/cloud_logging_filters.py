@@ -13,6 +13,7 @@ import re
 from collections.abc import Iterable, Sequence
 
 from interlock.core.errors import BadInput
+from interlock.tools.logs.json_search import remove_json_syntax
 from interlock.tools.logs.levels import (
     LEVEL_FIELDS,
     build_level_prefilter_regex,
@@ -31,7 +32,8 @@ _ENTRY_FIELDS = frozenset({
 _LABEL_MAPS = ("resource.labels.", "labels.")
 """The keys of these maps can have dots, as in `labels.compute.googleapis.com/resource_name`."""
 _IDENTIFIER_PATTERN = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
-_WORD_PATTERN = re.compile(r"(?:\w|\.(?=\w)){1,200}=?")
+_WORD_PATTERN = re.compile(r"(?:\w|\.(?=\w)){1,200}")
+_LOGFMT_NAME_PATTERN = re.compile(r"[\w./-]{1,200}+=")
 _USER_TOKEN_PATTERN = re.compile(r'"(?:[^"\\\n]|\\[^\\\n])*"|-(?!-)|[\w \t\n.,:=!<>~*+()]')
 _REGEX_SYMBOL_PATTERN = re.compile(r"\\.|.")
 _POSIX_CLASSES = {r"\d": "[:digit:]", r"\s": "[:space:]", r"\S": "[:^space:]", r"\w": "[:word:]"}
@@ -55,8 +57,9 @@ def join_alternatives(conditions: Iterable[str]) -> str:
 
 
 def list_text_conditions(text: str) -> list[str]:
-    """Return a condition for each of the longest words. Google searches values, so the `name` of `name=` is left out."""
-    words = [word for word in dict.fromkeys(_WORD_PATTERN.findall(text)) if not word.endswith("=")]
+    """Return a condition for each of the longest words. Google searches values, so the names of fields are left out."""
+    value_text = _LOGFMT_NAME_PATTERN.sub(" ", remove_json_syntax(text))
+    words = list(dict.fromkeys(_WORD_PATTERN.findall(value_text)))
     words.sort(key=len, reverse=True)
     return [_quote_value(word) for word in words[:_MAX_WORDS]]
 

@@ -11,6 +11,7 @@ from typing import Literal
 from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.tools.logs.backend import LogLine, LogQuery
 from interlock.tools.logs.fields import stringify_json_value
+from interlock.tools.logs.json_search import matches_json_line
 from interlock.tools.logs.levels import is_level_at_least
 from interlock.tools.logs.names import list_label_name_variants
 
@@ -93,7 +94,9 @@ def _matches_text_and_regex(line: LogLine, query: LogQuery) -> bool:
     """
     text = line.text if query.searches_fields else line.message
     if query.text and query.text.casefold() not in text.casefold():
-        return False
+        fields = line.fields if query.searches_fields else {}
+        if not matches_json_line(query.text, line.message, fields):
+            return False
     pattern = compile_user_pattern(query.regex) if query.regex else None
     return pattern is None or bool(pattern.search(line.message) or (line.fields and pattern.search(text)))
 

@@ -11,6 +11,7 @@ from interlock.core.clock import format_time
 from interlock.core.evidence.model import FileLocator, Locator, ObjectLocator, QueryLocator
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.logs.backend import LogBackend, LogLine, LogPage, LogQuery
+from interlock.tools.logs.json_search import list_json_names
 from interlock.tools.logs.match import list_line_namespaces
 from interlock.tools.logs.message import escape_line_breaks
 from interlock.tools.logs.pods import PodLogStore
@@ -110,6 +111,8 @@ def describe_empty_result(page: LogPage, query_description: str, query: LogQuery
     if gap_reasons := list_incomplete_search_reasons(page, query):
         return f"{format_incomplete_notice(gap_reasons)}. No line matches in the rest: {query_description}"
     note = f"; {SECRETS_NOT_SEARCHED_NOTE}" if query.text or query.regex else ""
+    if list_json_names(query.text):
+        note += "; a JSON line can be stored in another form, so also search for the value alone"
     return f"0 log lines found: {query_description} ({describe_search_coverage(page)}){note}"
 
 

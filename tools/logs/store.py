@@ -23,6 +23,7 @@ from interlock.tools.logs.fields import (
     read_level_from_fields,
     select_label_fields,
 )
+from interlock.tools.logs.json_search import matches_json_field
 from interlock.tools.logs.levels import normalise_level_name
 from interlock.tools.logs.lines import parse_log_line
 from interlock.tools.logs.match import MaySee, can_show_line, match_line_against_query
@@ -239,6 +240,8 @@ def _drop_irrelevant_fields(line: LogLine, query: LogQuery) -> LogLine:
         text = format_logfmt_pair(name, line.fields[name])
         if name in REASON_FIELDS:
             return str(line.fields[name]) not in line.message
+        if matches_json_field(query.text, name, line.fields[name]):
+            return True
         has_text = query.text and query.text.casefold() in text.casefold()
         return bool(has_text or (query.regex and compile_user_pattern(query.regex).search(text)))
 

@@ -273,3 +273,46 @@ def test_the_level_pattern_loses_no_line_with_its_escapes(level):
     assert len(matching_lines) > 100
     assert all(map(plain_pattern.search, matching_lines))
     assert not plain_pattern.search("served the cart in 12 ms")
+
+
+@pytest.mark.parametrize("message", [{}, {"message": "charge failed"}], ids=["no message", "message"])
+def test_a_field_is_found_as_json_writes_it(google, open_search, message):
+    fields = {"order-id": "A17", "http": {"code": 503}, "retry": True, "note": "one\ntwo"}
+    twin_fields = {"order-id": "B2", "parent": "A17", "http": {"code": 200}, "size": 503, "retry": False}
+    google.add_container_line(minutes_ago(5), "shop", "api-1", message | fields)
+    google.add_container_line(minutes_ago(4), "shop", "api-2", message | twin_fields)
+    search = open_search()
+    for text in (
+        '"order-id":"A17"', '"order-id": "a17"', 'id":"A1', '"code":503', '"retry" : true', r'"note":"one\ntwo"',
+    ):  # fmt: skip
+        evidence = search(text=text)
+        [line] = list_messages(evidence)
+        assert line != "charge failed" and "api-1" in evidence.text
+        assert not evidence.gaps
+    assert not list_messages(search(text='"order-id":"C3"'))
+
+
+def test_json_inside_a_message_and_a_name_with_a_hyphen_are_found(google, open_search):
+    google.add_container_line(minutes_ago(5), "shop", "api-1", {"msg": 'got {"code":7}', "order-id": "A17"})
+    search = open_search()
+    assert list_messages(search(text='"code":7')) == ['got {"code":7}']
+    assert list_messages(search(text="order-id=A17"))
+    assert list_messages(search(text='"msg":"got'))
+
+
+def test_a_text_that_needs_the_original_layout_of_the_json_is_an_incomplete_search(google, open_search):
+    google.add_container_line(minutes_ago(5), "shop", "api-1", {"queue": "mail", "code": 7}, "ERROR")
+    search = open_search()
+    for text in ('"code":7,"queue":"mail"', '{"code":7', '"code":7,', '"coupon":null', '"severity":"ERROR"'):
+        assert search(text=text).text.startswith("incomplete:")
+
+
+@pytest.mark.parametrize("labels", [{}, {"severity": "INFO"}], ids=["no label", "label of the store"])
+def test_a_search_confirms_no_part_of_a_card_number(google, open_search, labels):
+    payload = {"message": "paid", "order": "A17", "pan": "4242" * 4, "secret": {"value": "Wm3kd92Lq"}}
+    google.add_container_line(minutes_ago(5), "shop", "api-1", payload)
+    search = open_search()
+    for text in ("pan=424242", '"pan":"424242', '"value":"Wm3'):
+        assert not list_messages(search(text=text, labels=labels))
+    [line] = list_messages(search(text='"order":"A17"', labels=labels))
+    assert line == "paid order=A17"

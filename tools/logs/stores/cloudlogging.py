@@ -25,6 +25,7 @@ from interlock.tools.logs.fields import (
     select_label_fields,
     stringify_json_value,
 )
+from interlock.tools.logs.json_search import list_json_names, needs_original_json
 from interlock.tools.logs.levels import parse_level_field
 from interlock.tools.logs.match import MaySee
 from interlock.tools.logs.settings import LogSourceSettings
@@ -71,6 +72,11 @@ _SUMMARY_PATHS = (
 """The fields that stand for the message of an audit entry or a request."""
 _STREAM_SEVERITIES = ("", "DEFAULT", "INFO", "ERROR")
 """GKE gives INFO to standard output and ERROR to standard error, so a marker in the text says more."""
+_MOVED_FIELD_PATTERN = re.compile(r"(?i)severity|time|timestamp|logging\.googleapis\.com/.*")
+"""The fields of a JSON line that Google moves from the payload into the entry."""
+_LAYOUT_NOTE = (
+    "Cloud Logging does not keep a JSON line as it was written; search for one value, or use labels or level"
+)
 
 
 class CloudLoggingStore:
@@ -111,7 +117,11 @@ class CloudLoggingStore:
         notes: list[str] = []
         pages = self._iter_line_pages(self._build_filter(query), page_size, notes)
         page = collect_newest_matches(self._name, pages, query, may_see)
-        return add_notes_to_page(replace(page, has_more=page.has_more or bool(notes)), notes)
+        page = replace(page, has_more=page.has_more or bool(notes))
+        has_moved_field = any(map(_MOVED_FIELD_PATTERN.fullmatch, list_json_names(query.text)))
+        if has_moved_field or needs_original_json(query.text):
+            notes.append(report_partial_read("logs", _LAYOUT_NOTE))
+        return add_notes_to_page(page, notes)
 
     def check(self) -> str:
         """Read the newest line of the last hour, and return a status text."""
