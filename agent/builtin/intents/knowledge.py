@@ -32,6 +32,7 @@ from interlock.agent.builtin.runbook_steps import (
     split_runbook_sections,
 )
 from interlock.agent.builtin.situation import Sources
+from interlock.agent.citations.sentences import quote_evidence_line
 from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.reader import Reader
 from interlock.agent.context.runbook_markup import convert_lines_to_markdown
@@ -580,10 +581,9 @@ def _build_reply_from_code_facts(facts: Sequence[Fact]) -> Reply:
 
 
 def _build_reply_from_tool_report(call: CompletedCall, max_lines: int) -> Reply:
-    """Build a reply that shows the lines of a tool's report without rewording them."""
+    """Build a reply that shows a tool's lines. Other people's words, such as a commit message, are quoted."""
     lines = [line for line in call.evidence.full_text.split("\n") if line.strip()] if call.evidence else []
-    return (
-        _build_reply_from_code_facts([call.build_fact(line) for line in lines[:max_lines]])
-        if lines
-        else build_cannot_tell_reply(call.error or "the tool found nothing")
-    )
+    if not call.evidence or not lines:
+        return build_cannot_tell_reply(call.error or "the tool found nothing")
+    texts = lines if call.evidence.kind == "report" else map(quote_evidence_line, lines)
+    return _build_reply_from_code_facts([call.build_fact(text) for text in islice(texts, max_lines)])

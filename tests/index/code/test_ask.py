@@ -7,11 +7,13 @@ from pathlib import Path
 
 import pytest
 
+from evals.runner import opened as open_product
 from interlock.agent.builtin.code_question import parse_code_question
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
+from tests.fakes.repositories import Repo
 from tests.support.database.migrated import migrated
 
 
@@ -49,6 +51,18 @@ def test_questions_about_code_are_answered_in_verified_sentences(runtime: Runtim
         "which code owns deployment refunds in namespace shop?": "no code here owns deployment shop/refunds",
     }.items():
         assert verified(runtime, ask)[0].startswith(starts), ask
+
+
+@pytest.mark.sandbox
+def test_a_commit_is_verified_whatever_its_message_says(tmp_path: Path) -> None:
+    repository = Repo(tmp_path / "infra")
+    repository.path.mkdir()
+    repository.git("init", "-q", "-b", "main")
+    message = 'Support "queue" `v1.12` (#36)\n\n* Update the example\nThe module should allow it. Try it.'
+    repository.commit(message, 1, queue__app_yaml="replicas: 2\n")
+    migrated(tmp_path / "state")
+    with open_product(tmp_path, knowledge=[repository.path]) as product:
+        assert "Ada Lovelace" in verified(product, "who last changed queue/app.yaml?")[0]
 
 
 @pytest.mark.parametrize(
