@@ -107,6 +107,12 @@ def _check_store_and_audit_log(runtime: SourceServices) -> Iterator[Health]:
         yield Health("store", "fail", runtime.store_problem, _suggest_store_remedy(runtime.settings))
         return
     yield Health("store", "ok", str(runtime.store.engine.url.render_as_string(hide_password=True)))
+    retention_days = runtime.settings.get_section(StoreSettings).retention_days
+    if retention_days <= 0:
+        message = (
+            f"store.retention_days is {retention_days}: conversations, evidence and incidents expire at once"
+        )
+        yield Health("store", "warn", message, "to keep them, set a number of days, such as 3650")
     verification, problems = verify_audit_log(
         runtime.audit, runtime.settings.get_section(AuditSettings), runtime.state_dir
     )

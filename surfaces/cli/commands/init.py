@@ -111,7 +111,7 @@ _TEAM_OPTIONS = frozenset(
     "namespaces",
     multiple=True,
     metavar="NAME",
-    help="Search only this namespace (repeatable).",
+    help="Look for data sources only in this namespace (repeatable). It does not restrict later reads.",
 )
 @click.option(
     "--forge", type=click.Choice(["github", "gitlab", "gitea"]), help="The kind of your own Git host."
