@@ -6,6 +6,7 @@ import posixpath
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
+from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.json_view import JsonView, iter_keyed_mappings
 from interlock.core.hcl.blocks import Attribute, Block, parse_hcl_file
 from interlock.core.hcl.parser import read_node_text
@@ -19,12 +20,8 @@ from interlock.tools.edits.guarded_content import (
 )
 from interlock.tools.terraform.terragrunt.units import read_terragrunt_units
 
-_LISTING_FILE_NAMES = (
-    "kustomization",
-    "kustomization.yaml",
-    "kustomization.yml",
-    "chart.yaml",
-    "requirements.yaml",
+_LISTING_FILE_NAMES = tuple(
+    name.lower() for name in (*KUSTOMIZATION_FILE_NAMES, CHART_FILE_NAME, "requirements.yaml")
 )
 _VERSION_PATTERN = compile_linear(r'\bversion\s*=\s*"[\w .,~<>=!+-]*"')
 _REVISION_PATTERN = compile_linear(r"[?&](?:ref|version)=([^&]*)")
@@ -114,6 +111,7 @@ def iter_chart_sources(*, repository: str = "", chart: str = "") -> Iterator[Sec
 
 
 def _normalize_address(address: str) -> str:
+    # `GitAddress` drops the login and the query, so any `?ref=` of a known repository would count as known.
     return address.removeprefix("oci://").rstrip("/").removesuffix(".git")
 
 
