@@ -21,12 +21,18 @@ import threading
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 import httpx  # noqa: TID251 - this module builds the clients for clusters and services
 
 from interlock.core.cancellation import Stop, Stopped
-from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, get_credential_source
+from interlock.core.connections.endpoint import (
+    ClusterCredentials,
+    Endpoint,
+    get_credential_source,
+    is_https_url,
+)
 from interlock.core.errors import BadInput
 
 _CONNECTED_TRACE_EVENTS = frozenset(
@@ -229,7 +235,7 @@ class Connections:
     def _build_endpoint_clients(self, credentials: ClusterCredentials) -> EndpointClients:
         url = self._endpoint.url.rstrip("/")
         try:
-            tls = build_endpoint_tls_context(self._endpoint, credentials) if url.startswith("https") else None
+            tls = build_endpoint_tls_context(self._endpoint, credentials) if is_https_url(url) else None
 
             def create_client() -> httpx.Client:
                 return self._build_http_client(url, tls)
@@ -245,7 +251,7 @@ class Connections:
         return httpx.Client(
             base_url=url,
             headers={"user-agent": "interlock"},
-            verify=tls or False,
+            verify=tls or _get_plain_http_context(),
             proxy=proxy,
             timeout=httpx.Timeout(self._timeout_seconds, read=self._read_timeout_seconds),
             limits=self._limits,
@@ -255,3 +261,9 @@ class Connections:
 
     def _build_unusable_cluster_error(self, error: Exception) -> BadInput:
         return BadInput(f"cannot use cluster {self._endpoint.url!r}: {error}")
+
+
+@cache
+def _get_plain_http_context() -> ssl.SSLContext:
+    """Return a context that trusts nobody. httpx would build one for each client, even for plain HTTP."""
+    return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

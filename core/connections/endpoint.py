@@ -112,3 +112,8 @@ def build_auth_headers(endpoint: Endpoint, credentials: ClusterCredentials) -> l
         headers += [("impersonate-group", group) for group in groups]
         headers += endpoint.impersonate_more
     return [(name.encode(), value.encode()) for name, value in headers]
+
+
+def is_https_url(url: str) -> bool:
+    """Accept the scheme in any letter case, as HTTP clients do."""
+    return url.lower().startswith("https://")

@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
+from interlock.core.connections.endpoint import is_https_url
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.http.rate_limits import compute_retry_delay
 
@@ -123,8 +124,8 @@ class OutboundClient:
         tls = get_client_tls_context(*(Path(ca_file) for ca_file in ca_files if ca_file))
         proxy = None
         # Plain HTTP is meant for this machine, and a proxy could read it.
-        if route and route.proxy and url.startswith("https://"):
-            proxy = httpx.Proxy(route.proxy, ssl_context=tls if route.proxy.startswith("https://") else None)
+        if route and route.proxy and is_https_url(url):
+            proxy = httpx.Proxy(route.proxy, ssl_context=tls if is_https_url(route.proxy) else None)
         return httpx.Client(
             timeout=self._timeout_seconds, verify=tls, proxy=proxy, trust_env=False, follow_redirects=False
         )

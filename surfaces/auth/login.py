@@ -22,6 +22,7 @@ from fastapi.responses import RedirectResponse, Response
 from starlette.concurrency import run_in_threadpool
 
 from interlock.core.clock import Clock
+from interlock.core.connections.endpoint import is_https_url
 from interlock.core.errors import Unauthenticated
 from interlock.core.http.outbound import OutboundClient
 from interlock.core.identity.oidc import Claims, Issuer
@@ -65,7 +66,7 @@ class Login:
         self._redirect_uri = f"{url}/login/callback"
         self._people = people
         self._signins = signins
-        self._uses_https = url.startswith("https://")
+        self._uses_https = is_https_url(url)
 
     def build_router(self) -> APIRouter:
         """Build the router for `/login`, `/login/callback` and `/logout`."""

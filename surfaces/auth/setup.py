@@ -20,6 +20,7 @@ from pydantic import JsonValue
 from starlette.exceptions import HTTPException
 
 from interlock.core.clock import Clock
+from interlock.core.connections.endpoint import is_https_url
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
 from interlock.core.http.outbound import OutboundClient
 from interlock.core.identity.display_names import DisplayNames, load_display_names
@@ -191,7 +192,7 @@ def wrap_in_security_middleware(app: App, settings: ServeSettings) -> SecurityMi
 
 
 def _is_served_over_https(settings: ServeSettings) -> bool:
-    return settings.tls_cert is not None or settings.public_url.startswith("https://")
+    return settings.tls_cert is not None or is_https_url(settings.public_url)
 
 
 def _list_allowed_hosts(settings: ServeSettings) -> list[str]:

@@ -21,6 +21,7 @@ from starlette.concurrency import run_in_threadpool
 from starlette.requests import ClientDisconnect
 from starlette.responses import JSONResponse, Response
 
+from interlock.core.connections.endpoint import is_https_url
 from interlock.core.errors import InterlockError, Unauthenticated
 from interlock.core.identity.oidc import Claims
 from interlock.surfaces.auth.authn import Authenticator
@@ -60,7 +61,7 @@ class OAuthResource:
 
         An HTTPS public URL sets the scheme, because a proxy may terminate TLS.
         """
-        scheme = "https" if self.public_url.startswith("https://") else request.url.scheme
+        scheme = "https" if is_https_url(self.public_url) else request.url.scheme
         return f"{scheme}://{request.url.netloc}"
 
     def build_metadata_response(self, request: Request) -> Response:

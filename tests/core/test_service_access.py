@@ -50,6 +50,17 @@ def test_a_service_behind_a_proxy_gets_the_client_certificate_and_the_headers(tm
             assert reader.get_json("/x")["cf-access-client-id"] == "team"
 
 
+@pytest.mark.parametrize("scheme", ["https", "HTTPS", "Https"])
+def test_the_certificate_is_checked_in_any_spelling_of_the_scheme(tmp_path: Path, scheme: str) -> None:
+    authority = Authority(tmp_path)
+    with served(echo, authority.server("store", ["127.0.0.1"])) as server_url:
+        url = server_url.replace("https", scheme)
+        with reading(url=url) as reader, pytest.raises(Unreachable, match=r"(?i)certificate"):
+            reader.get("/x")
+        with reading(url=url, ca_file=str(authority.file)) as reader:
+            assert reader.get_json("/x")["host"] == urlsplit(url).netloc
+
+
 class Provider:
     """A token endpoint by RFC 6749, 4.4, and a service that takes its newest token alone."""
 

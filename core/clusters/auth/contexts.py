@@ -18,7 +18,7 @@ from interlock.core.clusters.auth.credentials import KubeconfigCredentialReader
 from interlock.core.clusters.auth.kubeconfig import Kubeconfig, KubeContext
 from interlock.core.clusters.auth.plugins import run_credential_plugin
 from interlock.core.clusters.proxies import select_proxy_url
-from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, Headers
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, Headers, is_https_url
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.formats.json_view import JsonView
 
@@ -54,7 +54,7 @@ def build_context_endpoint(
         impersonate=(user, groups) if user else None,
         impersonate_more=_build_extra_impersonation_headers(context.user),
         logins=_build_credential_cache(context, config, allowed_plugins, environment, clock, ca_pem)
-        if _is_https_url(url)
+        if is_https_url(url)
         else None,
     )
 
@@ -96,27 +96,23 @@ def _resolve_server_url(context: KubeContext, environment: Mapping[str, str]) ->
     return server if "://" in server else f"http://{server}"
 
 
-def _is_https_url(url: str) -> bool:
-    return url.startswith("https://")
-
-
 def _load_certificate_authority(context: KubeContext, url: str) -> tuple[str, bool]:
     """Return the cluster's CA certificate as PEM, and whether TLS verification is enabled.
 
     The certificate is '' if none is set or the URL is not HTTPS. Raises BadInput if it cannot be read, or if
     it is combined with `insecure-skip-tls-verify`.
     """
-    if not _is_https_url(url):
+    if not is_https_url(url):
         return "", True
     from kubernetes.client import Configuration
     from kubernetes.config import ConfigException
     from kubernetes.config.kube_config import KubeConfigLoader
 
     # Given both a value and an empty alternative, the loader picks the empty one, so drop empty values. This
-    # document is already merged and has no user.
+    # document is already merged and has no user. The loader reads the authority only for a lowercase `https`.
     cluster = {key: value for key, value in context.cluster.raw.items() if value not in ("", None)}
     document = {
-        "clusters": [{"name": "", "cluster": {**cluster, "server": url}}],
+        "clusters": [{"name": "", "cluster": {**cluster, "server": url.lower()}}],
         "contexts": [{"name": "", "context": {"cluster": ""}}],
     }
     configuration = Configuration()

@@ -112,3 +112,14 @@ def test_a_user_without_a_login_is_nobody_to_the_server(eks: Endpoint, tmp_path:
     (tmp_path / "config").write_text(json.dumps(config("it", at, {})))
     one = ClusterSettings(kubeconfig=str(tmp_path / "config"))
     assert asked(resolve_cluster_endpoint("it", one, [], {})[0]) == "eks: nobody"
+
+
+def test_a_kubeconfig_may_spell_the_scheme_in_capitals(eks: Endpoint, tmp_path: Path) -> None:
+    server = {"server": eks.url.upper()}
+    kubeconfig = tmp_path / "config"
+    settings = ClusterSettings(kubeconfig=str(kubeconfig))
+    kubeconfig.write_text(json.dumps(config("it", server, {})))
+    with pytest.raises(Unreachable, match="CERTIFICATE_VERIFY_FAILED"):
+        asked(resolve_cluster_endpoint("it", settings, [], {})[0])
+    kubeconfig.write_text(json.dumps(config("it", {**server, "certificate-authority": "ca.crt"}, {})))
+    assert asked(resolve_cluster_endpoint("it", settings, [], {})[0]) == "eks: nobody"
