@@ -12,7 +12,9 @@ credentials are taken from the environment. The bytes that one session may recei
 
 from __future__ import annotations
 
+import ssl
 from collections.abc import AsyncIterator, Mapping
+from functools import cache
 
 import httpx2  # noqa: TID251 - the one room that may
 
@@ -86,7 +88,8 @@ def build_bounded_http_client(
     Raises BadInput if the URL neither uses HTTPS nor points to this machine.
     """
     require_secure_url(url)
-    transport = BoundedTransport(httpx2.AsyncHTTPTransport(trust_env=False), max_bytes)
+    http_transport = httpx2.AsyncHTTPTransport(verify=_get_system_tls_context(), trust_env=False)
+    transport = BoundedTransport(http_transport, max_bytes)
     client = httpx2.AsyncClient(
         headers={"accept-encoding": "identity", **headers},
         timeout=timeout_seconds,
@@ -95,3 +98,9 @@ def build_bounded_http_client(
         transport=transport,
     )
     return client, transport
+
+
+@cache
+def _get_system_tls_context() -> ssl.SSLContext:
+    """Read the system's authorities once, because that takes 40 ms and every session has a new client."""
+    return httpx2.create_ssl_context(trust_env=False)

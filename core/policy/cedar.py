@@ -10,7 +10,7 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import cached_property, lru_cache
+from functools import cache, cached_property, lru_cache
 from typing import TYPE_CHECKING, Protocol
 
 from pydantic import JsonValue
@@ -68,7 +68,7 @@ class CedarPolicy:
         self.bundle = bundle
         self._directory = directory or BundleGroups(bundle)
         self._cedar = cedarpy
-        self._schema = cedarpy.Schema.from_str(read_cedar_schema())
+        self._schema = _parse_cedar_schema()
         self._policies = cedarpy.PolicySet.from_str(bundle.text)
         self._system_entities = _build_system_entities(bundle)
         self.by_namespace = '"attr": "namespace"' in json.dumps(dict(bundle.policies))
@@ -208,3 +208,10 @@ def _build_system_entities(bundle: Bundle) -> list[JsonValue]:
         for (kind, system), parent_environments in parents.items()
     ]
     return environments + systems
+
+
+@cache
+def _parse_cedar_schema() -> cedarpy.Schema:
+    import cedarpy
+
+    return cedarpy.Schema.from_str(read_cedar_schema())
