@@ -10,8 +10,10 @@ is loopback. Only the demo takes writes, and keeps them in its own folder.
 from __future__ import annotations
 
 import ipaddress
+import socket
 import threading
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import TracebackType
@@ -22,7 +24,8 @@ from interlock.replay.kube_api.api import ReplayState, handle_api_request
 from interlock.replay.kube_api.statuses import Failure, Response
 from interlock.replay.manifest import Replay
 
-POLL_SECONDS = 0.05
+POLL_SECONDS = 0.5
+"""How long a stop can take on a system where shutting down a listening socket does not wake its thread."""
 MAX_BODY_BYTES = 1_000_000
 Responder = Callable[[str, str, Mapping[str, str], str, bytes], Response]
 """Answers a request, given its method, path, query, Accept header and body."""
@@ -60,14 +63,16 @@ class ReplayServer:
 
     def run(self) -> None:
         """Serve in the current thread until `stop` is called or the process is interrupted."""
-        self._http.serve_forever(poll_interval=POLL_SECONDS)
+        while not self._http.stopping.is_set():
+            self._http.handle_request()
 
     def stop(self) -> None:
         """End every stream and close the port. A second call does nothing."""
         self._http.stopping.set()
         thread, self._thread = self._thread, None
+        with suppress(OSError):
+            self._http.socket.shutdown(socket.SHUT_RDWR)
         if thread:
-            self._http.shutdown()
             thread.join()
         self._http.server_close()
 
@@ -96,6 +101,7 @@ class Listener(ThreadingHTTPServer):
     daemon_threads = True
     block_on_close = False
     request_queue_size = 64
+    timeout = POLL_SECONDS
 
     def __init__(self, address: tuple[str, int], respond: Responder) -> None:
         self.respond = respond

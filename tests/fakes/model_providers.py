@@ -30,6 +30,7 @@ from tests.fakes.model_protocols import (
     OllamaChat,
     Responses,
 )
+from tests.fakes.server_thread import serve_in_thread
 
 KEY, ENTRA_TOKEN, AWS_KEY_ID = "stand-in-key-0123456789", "stand-in-entra-token", "AKIASTANDIN000000000"
 PING_SECONDS = 5
@@ -194,11 +195,8 @@ def standing_in(script: Callable[[Request], Answer], tls: ssl.SSLContext | None 
         if tls:
             server.socket = tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
         fake.url = f"{'https' if tls else 'http'}://127.0.0.1:{server.server_port}"
-        thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True)
-        thread.start()
-        try:
-            yield fake
-        finally:
-            fake.closing.set()
-            server.shutdown()
-            thread.join()
+        with serve_in_thread(server):
+            try:
+                yield fake
+            finally:
+                fake.closing.set()

@@ -8,6 +8,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from socketserver import StreamRequestHandler, ThreadingTCPServer
 
+from tests.fakes.server_thread import serve_in_thread
+
 HOST = "api.internal"
 
 
@@ -77,8 +79,5 @@ def proxy(kind: str, ports: dict[int, int]) -> Iterator[str]:
     """A running proxy of kind `http` or `socks5`: its URL. `ports` says where a port of `api.internal` leads to."""
     with _Server(("127.0.0.1", 0), _Socks if kind == "socks5" else _Http) as server:
         server.ports = ports
-        thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02), daemon=True)
-        thread.start()
-        yield f"{kind}://127.0.0.1:{server.server_address[1]}"
-        server.shutdown()
-        thread.join()
+        with serve_in_thread(server):
+            yield f"{kind}://127.0.0.1:{server.server_address[1]}"

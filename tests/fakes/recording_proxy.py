@@ -7,12 +7,14 @@ what is on its list is what the server got. Plain HTTP on loopback towards the c
 from __future__ import annotations
 
 import ssl
-import threading
+from contextlib import ExitStack
 from dataclasses import dataclass
 from http.client import HTTPSConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import TracebackType
 from typing import Any
+
+from tests.fakes.server_thread import serve_in_thread
 
 HOP_BY_HOP = {"connection", "keep-alive", "transfer-encoding", "content-length", "host", "accept-encoding"}
 
@@ -38,9 +40,7 @@ class RecordingProxy:
         self._http = ThreadingHTTPServer(("127.0.0.1", 0), _handler(port, context, self.asked))
         self._http.daemon_threads = True
         self._http.block_on_close = False
-        self._thread = threading.Thread(
-            target=lambda: self._http.serve_forever(poll_interval=0.02), daemon=True
-        )
+        self._cleanup = ExitStack()
 
     @property
     def url(self) -> str:
@@ -48,15 +48,14 @@ class RecordingProxy:
         return f"http://127.0.0.1:{self._http.server_address[1]}"
 
     def __enter__(self) -> RecordingProxy:
-        self._thread.start()
+        self._cleanup.enter_context(self._http)
+        self._cleanup.enter_context(serve_in_thread(self._http))
         return self
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        self._http.shutdown()
-        self._thread.join()
-        self._http.server_close()
+        self._cleanup.close()
 
 
 def _handler(port: int, context: ssl.SSLContext, asked: list[Asked]) -> type[BaseHTTPRequestHandler]:

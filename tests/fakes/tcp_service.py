@@ -1,8 +1,9 @@
 """A loopback server for protocols other than HTTP."""
 
 import socketserver
-import threading
 from contextlib import contextmanager, suppress
+
+from tests.fakes.server_thread import serve_in_thread
 
 
 @contextmanager
@@ -16,8 +17,5 @@ def serve_tcp(answer_connection):
 
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler) as server:
         server.daemon_threads = True
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        try:
+        with serve_in_thread(server):
             yield server.server_address[1]
-        finally:
-            server.shutdown()

@@ -12,6 +12,8 @@ from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
+from tests.fakes.server_thread import serve_in_thread
+
 POD = {
     "apiVersion": "v1", "kind": "Pod",
     "metadata": {"name": "api-1", "namespace": "shop", "uid": "1", "creationTimestamp": "2026-11-01T00:00:00Z"},
@@ -81,10 +83,5 @@ class _Handler(BaseHTTPRequestHandler):
 @contextmanager
 def served(*, endless: bool) -> Iterator[Slow]:
     """The server, running."""
-    server = Slow(endless=endless)
-    thread = threading.Thread(target=lambda: server.serve_forever(poll_interval=0.02))
-    thread.start()
-    yield server
-    server.shutdown()
-    thread.join()
-    server.server_close()
+    with Slow(endless=endless) as server, serve_in_thread(server):
+        yield server

@@ -15,6 +15,8 @@ from http.client import HTTPSConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Literal
 
+from tests.fakes.server_thread import serve_in_thread
+
 Fault = Literal[
     "", "lose answer", "lose request", "half an answer", "no json", "redirect", "503", "408", "late"
 ]
@@ -43,16 +45,12 @@ def between(port: int, ca_file: str) -> Iterator[Between]:
     held = Between()
     http = ThreadingHTTPServer(("127.0.0.1", 0), _handler(held, port, ca_file))
     http.daemon_threads = True
-    thread = threading.Thread(target=lambda: http.serve_forever(poll_interval=0.02), daemon=True)
-    thread.start()
     held.url = f"http://127.0.0.1:{http.server_address[1]}"
-    try:
-        yield held
-    finally:
-        held.ended.set()
-        http.shutdown()
-        thread.join()
-        http.server_close()
+    with http, serve_in_thread(http):
+        try:
+            yield held
+        finally:
+            held.ended.set()
 
 
 def _handler(held: Between, port: int, ca_file: str) -> type[BaseHTTPRequestHandler]:  # noqa: C901 - one class

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.fakes.certificates import Authority
+from tests.fakes.server_thread import serve_in_thread
 from tests.tools.terraform.runs import configuration, state_of
 
 NAME = "cloud.localhost"
@@ -78,14 +79,8 @@ def _module() -> bytes:
 @contextmanager
 def running(folder: Path) -> Iterator[Cloud]:
     """The service, for as long as the context lasts."""
-    server = Cloud(folder)
-    thread = threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True)
-    thread.start()
-    try:
+    with Cloud(folder) as server, serve_in_thread(server):
         yield server
-    finally:
-        server.shutdown()
-        server.server_close()
 
 
 def state_at(address: str) -> str:

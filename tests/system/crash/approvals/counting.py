@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
+from tests.fakes.server_thread import serve_in_thread
 from tests.system.crash.approvals.spots import Spot
 
 HOP_BY_HOP = {"connection", "keep-alive", "transfer-encoding", "content-length", "host", "accept-encoding"}
@@ -101,15 +102,9 @@ def counting_plain(port: int) -> Iterator[Counting]:
 
 
 def _served(held: Counting, http: _Server, scheme: str) -> Iterator[Counting]:
-    thread = threading.Thread(target=lambda: http.serve_forever(poll_interval=0.02), daemon=True)
-    thread.start()
     held.url = f"{scheme}://127.0.0.1:{http.server_address[1]}"
-    try:
+    with http, serve_in_thread(http):
         yield held
-    finally:
-        http.shutdown()
-        thread.join()
-        http.server_close()
 
 
 class _Server(ThreadingHTTPServer):
