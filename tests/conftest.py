@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import gc
 import itertools
 import os
@@ -25,6 +26,7 @@ FOLDER_NUMBERS = itertools.count()
 pytest_plugins = [
     "tests.support.properties",
     "tests.support.lanes",
+    "tests.support.trust_store",
     "tests.support.confinements",
     "tests.support.browser.plugin",
     "tests.support.cluster.plugin",
@@ -39,7 +41,8 @@ if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
 def pytest_collection_finish() -> None:
     """Keep the collector off the modules and the ten thousand tests, which stay to the end."""
     gc.freeze()
-    gc.set_threshold(20_000)
+    gc.set_threshold(100_000, 50)
+    atexit.register(gc.freeze)  # Python would otherwise scan every object several times at exit.
 
 
 @pytest.fixture

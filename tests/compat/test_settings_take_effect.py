@@ -30,8 +30,9 @@ PACKAGES = ("agent", "approvals", "core", "index", "replay", "surfaces", "tools"
 NOW = datetime(2026, 4, 18, 10, 50, tzinfo=UTC)
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_the_product_reads_every_released_key(release: str, repo_root: Path) -> None:
+@pytest.fixture(scope="module")
+def attributes(repo_root: Path) -> set[str]:
+    """The names of all attributes that the product reads."""
     attributes = {
         name
         for package in PACKAGES
@@ -41,6 +42,11 @@ def test_the_product_reads_every_released_key(release: str, repo_root: Path) -> 
     # The admission policy reads some settings as CEL variables.
     admission_policy = (repo_root / "approvals/edits/admission.yaml").read_text()
     attributes.update(re.findall(r"variables\.(\w+)", admission_policy))
+    return attributes
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_product_reads_every_released_key(release: str, attributes: set[str]) -> None:
     unread = [
         f"{section}.{key}"
         for section, keys in listed(release, "surface")["settings"].items()
