@@ -167,13 +167,13 @@ def test_the_service_seals_the_record_by_itself(serve: Serve) -> None:
 def test_a_lost_database_is_not_ready_but_alive(serve: Serve) -> None:
     with serve() as service, service.client() as client:
         assert client.get("/readyz").status_code == 200
-        service.runtime.store.engine.dispose()
         # The service's own jobs may open the database again in between.
         while not (service.runtime.state_dir / "interlock.db").is_dir():
             for file in service.runtime.state_dir.glob("interlock.db*"):
                 file.unlink(missing_ok=True)
             with suppress(FileExistsError):
                 (service.runtime.state_dir / "interlock.db").mkdir()
+        service.runtime.store.engine.dispose()
         assert client.get("/readyz").status_code == 503
         assert client.get("/healthz").status_code == 200
 
