@@ -88,7 +88,7 @@ def _place_unit(unit: UnitComparison, live: LiveCluster) -> tuple[PlacedUnit, st
     if live.reader and (not landmarks or any(map(live.find_object, landmarks))):
         return placed_unit, ""
     if live.reader:
-        return placed_unit, f"it is not among what you can read of cluster {live.name}"
+        return placed_unit, f"it is not deployed in cluster {live.name}, or you may not read it there"
     return placed_unit, "no cluster could be read for it"
 
 
