@@ -78,6 +78,9 @@ class _AtCollection:
     def __init__(self, then: Collected) -> None:
         self._then = then
 
+    def pytest_configure(self, config: pytest.Config) -> None:
+        config.addinivalue_line("markers", "xdist_group: has no effect, because xdist is not loaded")
+
     def pytest_runtestloop(self, session: pytest.Session) -> bool:
         session.config.pluginmanager.unregister(name="terminalreporter")
         self._then(session)
