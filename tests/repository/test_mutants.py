@@ -9,6 +9,7 @@ from typing import Literal
 import pytest
 
 from evals.prove.mutation.failures import RecentFailures
+from evals.prove.mutation.journal import MutantJournal
 from evals.prove.mutation.mutants import mutants
 from evals.prove.mutation.trial import only_bodies
 from evals.prove.mutation.watch import Watched
@@ -88,3 +89,24 @@ def test_the_latest_failure_runs_first_and_no_test_is_dropped() -> None:
     for test, outcome in reports:
         failures.pytest_runtest_logreport(pytest.TestReport(test, ("", 0, ""), {}, outcome, None, "call"))
     assert failures.sort_tests(tests) == ["fourth", "third", "first", "second"]
+
+
+def test_the_help_text_of_a_setting_is_left_alone_but_its_limit_is_not():
+    assert changes('size: int = Field(le=3, description="help")') == ["without le=3", "3 -> 4"]
+    assert "without description=text" in changes("card: Card = Card(description=text)")
+
+
+def test_an_alias_of_callable_is_left_alone_but_one_that_can_validate_is_not():
+    assert changes("Loader = Callable[[], str]") == []
+    assert "'low' -> 'XXlow'" in changes('Risk = Literal["low"]')
+
+
+def test_a_journal_skips_a_noticed_mutant_only_in_the_same_code_of_the_same_module(tmp_path):
+    file = tmp_path / "journal"
+    all_mutants = list(mutants(SOURCE))
+    later_mutants = list(mutants(SOURCE + "LIMIT = 1"))
+    assert MutantJournal(file, "box").list_pending(all_mutants) == all_mutants
+    MutantJournal(file, "box").record_noticed(all_mutants[0])
+    assert MutantJournal(file, "box").list_pending(all_mutants) == all_mutants[1:]
+    assert MutantJournal(file, "crate").list_pending(all_mutants) == all_mutants
+    assert MutantJournal(file, "box").list_pending(later_mutants) == later_mutants

@@ -1,7 +1,7 @@
 """Every small fault that a module can be given, one at a time, each named by where it is and what is changed.
 
-Left alone: docstrings, imports, annotations, type variables, decorators, and the words of an exception that is raised,
-which are prose.
+Left alone: docstrings, imports, annotations, type variables, aliases of `Callable`, decorators, and prose: the words of an
+exception that is raised, and the `description` of a setting.
 """
 
 from __future__ import annotations
@@ -84,7 +84,7 @@ def _places(node: ast.AST, path: Path, where: str) -> Iterator[tuple[Path, ast.A
             continue
         many = value if isinstance(value, list) else [value]
         for index, child in enumerate(many):
-            if not isinstance(child, ast.AST) or _left_alone(child):
+            if not isinstance(child, ast.AST) or _left_alone(child) or _is_help_text(node, child):
                 continue
             at = (*path, (name, index if isinstance(value, list) else None))
             inner = f"{where}.{child.name}".lstrip(".") if isinstance(child, _NAMED) else where
@@ -102,11 +102,19 @@ def _left_alone(node: ast.AST) -> bool:
     if isinstance(node, ast.If):
         return isinstance(node.test, ast.Name) and node.test.id == "TYPE_CHECKING"
     if isinstance(node, ast.Assign):
+        if isinstance(node.value, ast.Subscript) and ast.unparse(node.value.value) == "Callable":
+            return True
         called = node.value.func if isinstance(node.value, ast.Call) else None
         return ast.unparse(node.targets[0]) == "__all__" or (
             isinstance(called, ast.Name) and called.id == "TypeVar"
         )
     return isinstance(node, _NEVER)
+
+
+def _is_help_text(parent: ast.AST, node: ast.AST) -> bool:
+    if not isinstance(node, ast.keyword) or node.arg != "description":
+        return False
+    return isinstance(parent, ast.Call) and ast.unparse(parent.func) == "Field"
 
 
 def _put(tree: ast.AST, path: Path, replacement: ast.AST) -> None:
@@ -191,6 +199,8 @@ def _call(node: ast.Call) -> Iterator[tuple[str, ast.AST]]:
         setattr(other, "id" if isinstance(other, ast.Name) else "attr", _CALLED[name])
         yield f"{name} -> {_CALLED[name]}", ast.Call(other, node.args, node.keywords)
     for index, keyword in enumerate(node.keywords):
+        if _is_help_text(node, keyword):
+            continue
         rest = [*node.keywords[:index], *node.keywords[index + 1 :]]
         yield f"without {ast.unparse(keyword)}", ast.Call(function, node.args, rest)
 

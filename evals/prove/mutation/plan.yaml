@@ -108,7 +108,6 @@ explained:
   ": SealKind = Literal[\"card\", \"plan\"]: SealKind = None": &type a type, which annotations alone name
   ": SealKind = Literal[\"card\", \"plan\"]: 'card' -> 'XXcard'": *type
   ": SealKind = Literal[\"card\", \"plan\"]: 'plan' -> 'XXplan'": *type
-  ": PolicyLoader = Callable[[], EffectivePolicy]: PolicyLoader = None": *type
   ": BundleFingerprint = tuple[tuple[str, int, int, int, int], ...]: BundleFingerprint = None": *type
   ": FieldPath = tuple[str, ...]: FieldPath = None": *type
   "PolicyReloader.__call__: self._cached = None: self._cached = None": the mutant is the same code
@@ -124,14 +123,7 @@ explained:
   "ExecutionRecorder._update_change_note: if transaction.row.state == state and transaction.row.note != note:: transaction.row.state == state and transaction.row.note != note -> transaction.row.state == state": the same note written again leaves the row as it is
   "ProposalBuilder.build_proposal: args=args.model_dump(mode=\"json\", exclude_unset=True),: without mode='json'": *text
   "ProposalBuilder.build_proposal: args=args.model_dump(mode=\"json\", exclude_unset=True),: 'json' -> 'XXjson'": *text
-  "TaskParameter: pattern: str = Field(\"\", max_length=300, description=\"a regular expression for the whole value\"): without description='a regular expression for the whole value'": help text of a setting
-  "TaskParameter: pattern: str = Field(\"\", max_length=300, description=\"a regular expression for the whole value\"): 'a regular expression for the whole value' -> 'XXa regular expression for the whole value'": help text of a setting
-  "TaskParameter: default: str | int | None = Field(None, description=\"without it, the parameter is required\"): without description='without it, the parameter is required'": help text of a setting
-  "TaskParameter: default: str | int | None = Field(None, description=\"without it, the parameter is required\"): 'without it, the parameter is required' -> 'XXwithout it, the parameter is required'": help text of a setting
   "TaskParameter._validate_type: _matches_pattern(self.pattern, \"\"): '' -> 'XX'": the call only compiles the pattern, so any value does
-  "TaskTemplate: image: str = Field(description=\"with its digest: `NAME@sha256:...`\"): without description='with its digest: `NAME@sha256:...`'": help text of a setting
-  "TaskTemplate: image: str = Field(description=\"with its digest: `NAME@sha256:...`\"): 'with its digest: `NAME@sha256:...`' -> 'XXwith its digest: `NAME@sha256:...`'": help text of a setting
-  ": EffectVerifier = Callable[[Action[Any], ActionArgs, WriteIntent], EffectStatus]: EffectVerifier = None": *type
   "SequenceRun.build_result: if intent.inverse.action and intent.inverse.reason:: intent.inverse.action and intent.inverse.reason -> intent.inverse.reason": only the wording of a report after the steps have ended
   "SequenceRun.build_result: report += f\"\\n{intent.inverse.reason}\": '\\n' -> 'XX\\n'": only the wording of a report after the steps have ended
   "SequenceRun._build_intent: version=\"\",: '' -> 'XX'": a sequence sends no write of its own; each step has its version

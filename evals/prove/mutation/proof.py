@@ -1,6 +1,6 @@
 """Mutation testing of the rules that let changes pass.
 
-    python -m evals run prove-mutation [--only MODULE] [--workers 2] [--results FILE]
+    python -m evals run prove-mutation [--only MODULE] [--workers 2] [--results FILE] [--resume FILE]
 
 Every mutant of the modules in `plan.yaml` is run against their tests. At least 90 % have to be noticed, and every one that
 is not has to be explained there.
@@ -11,8 +11,10 @@ from __future__ import annotations
 import argparse
 import ast
 import gc
+import multiprocessing
 import os
 from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import ProcessPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -30,6 +32,7 @@ from evals.bench.report import Figure, report
 from evals.commits import commit_of_checkout
 from evals.places import ROOT
 from evals.prove.mutation.failures import RecentFailures
+from evals.prove.mutation.journal import MutantJournal
 from evals.prove.mutation.mutants import Mutant, mutants
 from evals.prove.mutation.trial import (
     collected,
@@ -85,6 +88,8 @@ class MutationOutcome:
     target: MutationTarget
     total: int
     survivors: tuple[Mutant, ...]
+    resumed_count: int
+    """How many of the noticed mutants come from the journal."""
 
     @property
     def share(self) -> float:
@@ -118,12 +123,20 @@ class MutationBench:
         return forked(seen.patience(tests), lambda: swapped(self.session, functions, bodies, tests))
 
 
-def tried(target: MutationTarget, workers: int) -> MutationOutcome:
-    """Run every mutant of a module."""
+def run_target(target: MutationTarget, workers: int, journal_file: Path | None) -> MutationOutcome:
+    """Run a module's mutants from a new process, because what its tests load would slow down every later fork."""
+    journal = MutantJournal(journal_file, target.module)
+    with ProcessPoolExecutor(max_workers=1, mp_context=multiprocessing.get_context("fork")) as pool:
+        return pool.submit(_run_pending_mutants, target, workers, journal).result()
+
+
+def _run_pending_mutants(target: MutationTarget, workers: int, journal: MutantJournal) -> MutationOutcome:
     whole = target.file.read_text(encoding="utf-8")
     # As the mutants are written: the same text but for the fault.
     source = ast.unparse(ast.parse(whole))
-    all_ = list(mutants(whole))
+    all_mutants = list(mutants(whole))
+    pending_mutants = journal.list_pending(all_mutants)
+    resumed_count = len(all_mutants) - len(pending_mutants)
     failed: list[str] = []
     outcomes: list[MutationOutcome] = []
 
@@ -134,12 +147,15 @@ def tried(target: MutationTarget, workers: int) -> MutationOutcome:
         _prepare_shared_state(seen)
         failed.extend(seen.failed or _control(target, source, seen))
         if seen.seconds and not failed:
-            click.echo(f"{target.module}: {len(all_)} mutants, {len(seen.seconds)} tests", err=True)
+            click.echo(
+                f"{target.module}: {len(pending_mutants)} mutants, {len(seen.seconds)} tests", err=True
+            )
             failures = RecentFailures(list(seen.seconds))
             session.config.pluginmanager.register(failures)
             bench = MutationBench(target, source, session, seen, failures)
-            left = sorted(_left(bench, all_, workers), key=lambda m: m.line)
-            outcomes.append(MutationOutcome(target, len(all_), tuple(left)))
+            survivors = list(_iter_survivors(bench, pending_mutants, workers, journal))
+            survivors.sort(key=lambda mutant: mutant.line)
+            outcomes.append(MutationOutcome(target, len(all_mutants), tuple(survivors), resumed_count))
 
     collected(target.module, target.file, source, target.tests, go_on)
     # Said here: pytest survives whatever is raised while it runs, and tells its caller nothing of it.
@@ -167,8 +183,10 @@ def _control(target: MutationTarget, source: str, seen: Watched) -> list[str]:
     return ["they fail on the module imported anew"] if noticed(os.waitpid(child, 0)[1]) else []
 
 
-def _left(bench: MutationBench, all_: Sequence[Mutant], workers: int) -> Iterator[Mutant]:
-    waiting, running = iter(all_), dict[int, Mutant]()
+def _iter_survivors(
+    bench: MutationBench, pending_mutants: Sequence[Mutant], workers: int, journal: MutantJournal
+) -> Iterator[Mutant]:
+    waiting, running = iter(pending_mutants), dict[int, Mutant]()
     functions = functions_of(bench.target.file)
     gc.freeze()  # so that the processes share what is there
     while True:
@@ -179,7 +197,9 @@ def _left(bench: MutationBench, all_: Sequence[Mutant], workers: int) -> Iterato
             return
         child, status = os.waitpid(-1, 0)
         done = running.pop(child)
-        if not noticed(status):
+        if noticed(status):
+            journal.record_noticed(done)
+        else:
             click.echo(f"not noticed: {done.line} {done.key}", err=True)
             yield done
 
@@ -188,12 +208,12 @@ HEAD = """\
 # Mutation testing
 
 `python -m evals run prove-mutation`, {date}, {cores} cores, commit {commit}: {noticed} of {total} mutants noticed ({share:.1%}), in {cpu:.0f} \
-seconds of the processor.
+seconds of the processor. {resumed_count} results come from the journal of earlier runs.
 
 A mutant is the module with one small fault: a comparison, a constant, a word, an operator, a branch, a loop, a keyword, a \
 filter, a call, an assignment or a returned value changed or taken away, an exception not raised. It is noticed when one of \
-the tests named for its module fails or does not end, or the module cannot be imported. No mutants are made of annotations, docstrings, imports, decorators \
-and type variables, nor of the words of an exception that is raised, which are prose.
+the tests named for its module fails or does not end, or the module cannot be imported. No mutants are made of annotations, docstrings, imports, decorators, \
+type variables and aliases of `Callable`, nor of prose: the words of an exception that is raised, and the help text of a setting.
 
 """
 
@@ -222,6 +242,7 @@ def head(outcomes: Sequence[MutationOutcome]) -> str:
         commit=commit_of_checkout(ROOT),
         noticed=total - left,
         total=total,
+        resumed_count=sum(outcome.resumed_count for outcome in outcomes),
         share=(total - left) / total,
         cpu=used.user + used.system + used.children_user + used.children_system,
     )
@@ -233,11 +254,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--only", action="append", default=[], help="a module of the plan (repeatable)")
     parser.add_argument("--workers", type=int, default=2)
     parser.add_argument("--results", type=Path, help="write the page of results here")
+    parser.add_argument(
+        "--resume", type=Path, metavar="FILE", help="record noticed mutants here, and skip those recorded"
+    )
     said = parser.parse_args(arguments)
     plan = MutationPlan.model_validate(yaml.safe_load(PLAN.read_text(encoding="utf-8")))
     load_libraries()
     chosen = [target for target in plan.targets if target.module in said.only or not said.only]
-    outcomes = [tried(target, said.workers) for target in chosen]
+    outcomes = [run_target(target, said.workers, said.resume) for target in chosen]
     survivors = [one for outcome in outcomes for one in outcome.survivors]
     text = page(outcomes, plan.explained)
     click.echo(text)
@@ -248,7 +272,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         click.echo(f"explained, but noticed now: {stale}", err=True)
     unexplained = len([one for one in survivors if one.key not in plan.explained])
     total = sum(outcome.total for outcome in outcomes)
-    peer = f"{total} mutants of {len(outcomes)} modules, {len(survivors)} not noticed"
+    resumed_count = sum(outcome.resumed_count for outcome in outcomes)
+    peer = f"{total} mutants of {len(outcomes)} modules, {len(survivors)} not noticed, {resumed_count} results from a journal"
     figures = [
         *(
             Figure(
