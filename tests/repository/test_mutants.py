@@ -110,3 +110,8 @@ def test_a_journal_skips_a_noticed_mutant_only_in_the_same_code_of_the_same_modu
     assert MutantJournal(file, "box").list_pending(all_mutants) == all_mutants[1:]
     assert MutantJournal(file, "crate").list_pending(all_mutants) == all_mutants
     assert MutantJournal(file, "box").list_pending(later_mutants) == later_mutants
+
+
+def test_a_removed_filter_is_reported_at_its_own_line():
+    (mutant,) = mutants("names: list = [name for name in words if name]\npass")
+    assert mutant.line == 1

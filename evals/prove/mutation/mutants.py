@@ -74,7 +74,8 @@ def mutants(source: str) -> Iterator[Mutant]:
             _put(tree, path, replacement)
             broken_source = ast.unparse(tree)
             _put(tree, path, node)
-            line = getattr(node, "lineno", 0)
+            located_node = node.target if isinstance(node, ast.comprehension) else node
+            line = getattr(located_node, "lineno", 0)
             yield Mutant(where, line, lines[line - 1].strip(), change, broken_source)
 
 

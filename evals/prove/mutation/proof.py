@@ -42,6 +42,7 @@ from evals.prove.mutation.trial import (
     load_libraries,
     noticed,
     only_bodies,
+    ran,
     swapped,
 )
 from evals.prove.mutation.watch import Watched, watched
@@ -107,6 +108,13 @@ class MutationBench:
     seen: Watched
     failures: RecentFailures
 
+    def passes_without_fault(self) -> bool:
+        """Check that neither the latest order of the tests nor the state of this process makes a fork fail."""
+        tests = self.failures.sort_tests(list(self.seen.seconds))
+        child = forked(self.seen.patience(tests), lambda: ran(self.session, tests))
+        _, status = os.waitpid(child, 0)
+        return not noticed(status)
+
     def begun(self, mutant: Mutant, functions: Mapping[str, Sequence[FunctionType]]) -> int:
         """A mutant's run; its process."""
         target, seen = self.target, self.seen
@@ -154,6 +162,9 @@ def _run_pending_mutants(target: MutationTarget, workers: int, journal: MutantJo
             session.config.pluginmanager.register(failures)
             bench = MutationBench(target, source, session, seen, failures)
             survivors = list(_iter_survivors(bench, pending_mutants, workers, journal))
+            if not bench.passes_without_fault():
+                failed.append("they fail without a fault after the mutants, so delete the journal too")
+                return
             survivors.sort(key=lambda mutant: mutant.line)
             outcomes.append(MutationOutcome(target, len(all_mutants), tuple(survivors), resumed_count))
 
