@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import threading
 from datetime import timedelta
+from itertools import count
 
 import pytest
 
 from interlock.core.clock import format_time
+from interlock.core.errors import Unreachable
 from tests.approvals.tasks.gate import build_step
 from tests.approvals.tasks.interruptions import ProcessDied
 from tests.support.stuck_pods import (
@@ -25,6 +28,7 @@ def test_one_approval_rolls_back_and_replaces_the_stuck_pod(gate):
     change = gate.run_change(gate.request_steps(ROLLBACK, REPLACEMENT))
     assert change.state == "SUCCEEDED", change.outcome.evidence
     assert gate.board.verbs == ["patch", "evict"]
+    assert "nothing was sent" not in change.outcome.evidence
     assert change.card.steps[1] == "step 2, restart-statefulset-pod pods shop/db-0 in prod"
 
 
@@ -32,15 +36,15 @@ def test_a_pod_that_the_rollout_replaces_itself_is_not_evicted(gate):
     StatefulSetController(gate.board, is_ready=True)
     change = gate.run_change(gate.request_steps(ROLLBACK, REPLACEMENT))
     assert (change.state, gate.board.verbs) == ("SUCCEEDED", ["patch"])
-    assert "the rollout had replaced the pod" in change.outcome.evidence
+    assert " nothing was sent: the rollout had replaced the pod" in change.outcome.evidence
 
 
 def test_the_pod_stays_until_the_controller_has_seen_the_new_template(gate):
     StatefulSetController(gate.board)
-    gate.board.slow = True
-    gate.board.landed = lambda _: None
+    delay_controller(gate)
     change = gate.run_change(gate.request_steps(ROLLBACK, REPLACEMENT))
     assert (change.state, gate.board.verbs) == ("FAILED", ["patch"])
+    assert "controller" in change.outcome.evidence
 
 
 @pytest.mark.parametrize("write_count", [1, 2])
@@ -115,3 +119,106 @@ def test_a_return_that_deletes_its_stuck_pod_needs_one_approver(gate, difference
     assert change.card.need["quorum"] == quorum
     if quorum == 1:
         assert gate.run_change(change).state == "SUCCEEDED"
+
+
+def delay_controller(gate):
+    gate.board.slow = True
+    gate.board.landed = lambda _: None
+
+
+def run_with_waits(gate, change, on_wait):
+    """Execute the change, and call `on_wait` whenever the executor waits. A true result stops the executor."""
+
+    class PassingTime(threading.Event):
+        def wait(self, timeout=None):
+            gate.clock.pass_by(seconds=30)
+            if on_wait():
+                self.set()
+            return self.is_set()
+
+    executor = gate.another(verify_within=timedelta(minutes=1), stop=PassingTime())
+    executor.execute_change(gate.approve_change(change).id)
+    return gate.change_client.get_redacted_change(change.id)
+
+
+def test_a_ready_pod_is_left_to_a_slow_rollout(gate):
+    controller = StatefulSetController(gate.board, is_ready=True)
+    gate.board.landed = lambda _: controller.update_status("db-r1")
+    change = run_with_waits(gate, gate.request_steps(ROLLBACK, REPLACEMENT), controller.reconcile)
+    assert (change.state, gate.board.verbs) == ("SUCCEEDED", ["patch"])
+
+
+@pytest.mark.parametrize("read_number", [2, 3])
+def test_a_pod_that_is_replaced_between_two_reads_is_not_evicted(gate, read_number):
+    controller = StatefulSetController(gate.board)
+    read_numbers = count(1)
+
+    def replace_pod(point):
+        if point == "read" and gate.board.written and next(read_numbers) == read_number:
+            del gate.board.objects[POD]
+            controller.reconcile()
+
+    gate.board.reached = replace_pod
+    change = gate.run_change(gate.request_steps(ROLLBACK, REPLACEMENT))
+    assert (change.state, gate.board.verbs) == ("SUCCEEDED", ["patch"])
+
+
+def test_a_pod_that_is_ending_does_not_keep_the_next_stuck_pod_waiting(gate):
+    controller = StatefulSetController(gate.board)
+    other_pod = gate.board.put("pods", "shop", "db-1", kind="Pod", metadata=controller.metadata, spec={})
+
+    def end_other_pod(_):
+        other_pod["metadata"]["deletionTimestamp"] = format_time(gate.clock.now())
+        controller.reconcile()
+
+    gate.board.landed = end_other_pod
+    change = gate.run_change(gate.request_steps(ROLLBACK, build_step("delete-pod", name="db-1"), REPLACEMENT))
+    assert (change.state, gate.board.verbs) == ("SUCCEEDED", ["patch", "evict"])
+
+
+def test_an_executor_that_stops_before_the_controller_has_answered_evicts_nothing(gate):
+    StatefulSetController(gate.board)
+    delay_controller(gate)
+    change = run_with_waits(gate, gate.request_steps(ROLLBACK, REPLACEMENT), on_wait=lambda: True)
+    assert (change.state, gate.board.verbs) == ("CLAIMED", ["patch"])
+
+
+def test_a_pod_that_does_not_come_back_fails_its_own_step_even_after_a_restart(gate):
+    def update_status_once(_):
+        controller.update_status("db-r1")
+        delay_controller(gate)
+
+    controller = StatefulSetController(gate.board)
+    gate.board.landed = update_status_once
+    change = run_with_waits(gate, gate.request_steps(ROLLBACK, REPLACEMENT), on_wait=lambda: True)
+    assert (change.state, gate.board.verbs) == ("CLAIMED", ["patch", "evict"])
+    assert "stopped at step 2 of 2" in gate.recover_change(change).note
+
+
+def test_a_pod_that_cannot_be_read_is_neither_evicted_nor_called_replaced(gate):
+    def fail_read(point):
+        if point == "read" and gate.board.written:
+            raise Unreachable("the cluster does not answer")
+
+    StatefulSetController(gate.board)
+    gate.board.reached = fail_read
+    change = gate.run_change(gate.request_steps(ROLLBACK, REPLACEMENT))
+    assert (change.state, gate.board.verbs) == ("FAILED", ["patch"])
+    assert "step 2: the cluster does not answer" in change.note
+
+
+def test_another_executor_does_not_wait_again_for_a_finished_rollout(gate):
+    def kill_executor(point):
+        if point == "dry run" and gate.board.written:
+            raise ProcessDied
+
+    controller = StatefulSetController(gate.board, is_ready=True)
+    gate.board.landed = lambda _: controller.update_status("db-r2")
+    gate.board.reached = kill_executor
+    change = gate.request_steps(ROLLBACK, REPLACEMENT)
+    with pytest.raises(ProcessDied):
+        gate.run_change(change)
+    gate.board.reached = lambda _: None
+    gate.board.landed = lambda _: controller.reconcile()
+    gate.board.objects[POD]["status"]["conditions"][0]["status"] = "False"
+    assert (gate.recover_change(change).state, gate.board.verbs) == ("SUCCEEDED", ["patch", "evict"])

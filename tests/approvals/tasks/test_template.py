@@ -10,12 +10,13 @@ import pytest
 import yaml
 from hypothesis import example, given
 from hypothesis import strategies as st
+from pydantic import ValidationError
 
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.tasks.catalogue import Task, load_shipped_template, load_template_file
 from interlock.approvals.tasks.job import build_task_job
 from interlock.approvals.tasks.settings import ShippedTaskName, TaskSettings
-from interlock.approvals.tasks.template import TaskParameter, TaskTemplate
+from interlock.approvals.tasks.template import TaskParameter, TaskTemplate, describe_validation_error
 from interlock.core.errors import BadInput
 from tests.approvals.tasks.gate import IMAGE, TEMPLATE
 
@@ -178,3 +179,16 @@ def test_a_session_task_without_its_transaction_is_told_where_to_find_it():
         "the task cannot run: session must be a whole number from 1 to 2147483647; "
         "transaction_start is missing (as database_status shows it; none for an idle session)"
     )
+
+
+@pytest.mark.parametrize(
+    ("fields", "pattern"),
+    [
+        ({"command": [1], "risk": "low"}, r"command\.0: .* string; risk: "),
+        ({"image": "tools"}, "file: .*digest"),
+    ],
+)
+def test_each_problem_is_named_with_its_field_or_else_with_the_file(fields, pattern):
+    with pytest.raises(ValidationError) as refusal:
+        TaskTemplate(**TEMPLATE | fields)
+    assert re.match(pattern, describe_validation_error(refusal.value))
