@@ -133,3 +133,8 @@ def test_a_kept_revision_does_not_excuse_a_safeguard_removed_outside_its_templat
     before = build_workload("Pool", concurrencyPolicy="Forbid")
     after = build_workload("Pool")
     assert list_levels(assess_versions((before, after), revisions=[after])) == [("weakened", "review")]
+
+
+def test_a_write_whose_neighbours_were_all_read_has_nothing_to_report():
+    versions = (WORKLOAD, patch_object(WORKLOAD, spec={"minReadySeconds": 5}))
+    assert assess_versions(versions, board=Board()) == WriteFindings()

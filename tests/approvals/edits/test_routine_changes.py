@@ -121,7 +121,7 @@ def get_quorum(change):
 def test_a_volume_grows_with_one_approver_and_offers_no_undo(gate):
     change = gate.request_action(*build_growth_step("40Gi"))
     assert change.card.risk == "high"
-    assert change.card.quorum.endswith("one approver is enough, because it raises bounds, at most 4 times")
+    assert change.card.quorum.endswith("; one approver is enough, because it raises bounds, at most 4 times")
     assert change.card.undone_by.startswith("nothing: this cannot be undone")
     assert gate.say("ben", change).state == "APPROVED"
     gate.executor.execute_change(change.id)
@@ -135,6 +135,7 @@ def test_without_the_switch_a_proposal_is_as_before(gate):
     gate.changes()
     change = gate.request_action(*build_growth_step("20Gi"))
     assert get_quorum(change) == 2
+    assert "enough" not in change.card.quorum
     assert b"routine" not in gate.change_store.get(change.id)[0].proposal
 
 
@@ -349,3 +350,9 @@ def test_a_required_group_without_an_approver_is_a_shortage(gate):
 def test_the_card_of_an_edit_names_a_rollback_only_for_a_workload(gate):
     assert gate.request_patch("Service", OLD_PORTS).card.undone_by == "patch-object with the earlier values"
     assert gate.request_patch("Deployment", OLD_POOL).card.undone_by.endswith("or rollout-undo")
+
+
+def test_the_card_of_a_routine_change_names_the_quorum_of_medium_risk(gate):
+    gate.changes(one_approver_for_routine=True, defaults={"medium": {"quorum": 2}, "high": {"quorum": 3}})
+    change = gate.request_action(*build_growth_step("20Gi"))
+    assert "; 2 approvers are enough, because" in change.card.quorum

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from typing import Any
 
 import pytest
@@ -165,3 +166,11 @@ def test_a_card_warns_that_a_change_expires_under_a_freeze_without_an_end(world)
     change = world.change_client.request_change(world.who("ana"), "scale", args, reason="load")
     warning = "it will expire without running, because audit freezes such changes for longer"
     assert change.card.warnings == (warning,)
+
+
+def test_a_change_of_the_cluster_neither_waits_for_days_nor_counts_as_a_repeated_call(world):
+    world.changes(approval_days=2)
+    world.scale(replicas=4)
+    change = world.scale(replicas=5)
+    assert change.expires_at - change.requested_at == timedelta(hours=1)
+    assert change.card.warnings == ()

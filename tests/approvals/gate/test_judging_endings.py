@@ -340,3 +340,17 @@ def test_an_unknown_outcome_that_fails_stores_its_final_intent_and_reports_its_e
     endings.resolve_unknown_outcome_as_failed("chg-1", execution_result)
     assert row(change_store).intent == serialize_write_intent(INTENT)
     assert told(change_store) == "stopped\nstep 1 is done"
+
+
+def test_a_running_change_says_what_it_waits_for_without_secrets(endings, change_store, clock):
+    endings.record_awaited_effect("chg-1", f"{SECRET} waits", clock.now() + timedelta(minutes=5))
+    note = row(change_store).note
+    assert note.endswith(" waits until 12:05 UTC")
+    assert "hunter2" not in note
+
+
+@pytest.mark.parametrize("columns", [{"owner": "other"}, {"state": "FAILED"}])
+def test_an_executor_that_lost_its_claim_writes_no_status(columns, endings, change_store):
+    put(change_store, note="taken over", **columns)
+    endings.record_running_status("chg-1", "step 2 runs")
+    assert row(change_store).note == "taken over"

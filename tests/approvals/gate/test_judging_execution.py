@@ -524,3 +524,9 @@ def test_an_action_of_another_version_waits_for_that_version(stage: Stage) -> No
     stage.reseal(action="unknown")
     with pytest.raises(RetryLater, match=r"^this version cannot make it"):
         stage.judge.load_proposal_for_reading(stage.row)
+
+
+def test_the_run_gets_the_policy_that_was_loaded_after_the_dry_run(stage):
+    stage.world.board.reached = lambda _: stage.under(login_groups=frozenset({"newer"}))
+    validated = stage.judge.validate_for_execution(stage.row, stage.signed)
+    assert validated.effective_policy.login_groups == {"newer"}

@@ -581,3 +581,49 @@ def test_what_ended_on_record_has_ended_and_nothing_else_has(event: str, change_
     assert not has_final_event_record(change_store.audit, "d1", at)
     assert not has_final_event_record(change_store.audit, "d2", 0)
     assert has_claim_record(change_store.audit, "d1", 0) is (event == "claim")
+
+
+def list_outbox_texts(change_store):
+    return [row["event"]["text"] for row in rows(change_store, outbox)]
+
+
+def test_an_event_without_a_transition_is_recorded_for_its_own_change(change_store):
+    add(change_store)
+    add(change_store, "chg-2")
+    with change_store.open_transaction("chg-1") as transaction:
+        assert not transaction.has_event("review")
+        transaction.record_event("review", actor="oidc:cho", note="agreed", audit_fields={})
+        assert transaction.has_event("review")
+    with change_store.open_transaction("chg-2") as transaction:
+        assert not transaction.has_event("review")
+    assert records(change_store)[-1].kind == "change.review"
+    assert list_outbox_texts(change_store)[-1] == "agreed"
+
+
+def test_a_repeated_note_reaches_the_conversation_once(change_store):
+    add(change_store)
+    for _ in range(2):
+        with change_store.open_transaction("chg-1") as transaction:
+            transaction.update_note("waits for a cap")
+    assert list_outbox_texts(change_store).count("waits for a cap") == 1
+
+
+@pytest.mark.parametrize("conversation", ["", "c1"])
+def test_a_claim_is_announced_once_and_counts_for_other_changes(conversation, change_store, clock):
+    add(change_store, conversation=conversation)
+    add(change_store, "chg-2")
+    put(change_store, state="APPROVED", digest=proposal().digest, proposal=proposal().to_canonical_json())
+    earlier_texts = list_outbox_texts(change_store)
+    with change_store.open_transaction("chg-1") as transaction:
+        transaction.claim_execution(owner="executor", lease_until=clock.now(), audit_fields={})
+    assert list_outbox_texts(change_store) == [*earlier_texts, ""]
+    other_row, _ = change_store.get("chg-2")
+    assert change_store.list_other_execution_times(other_row, since=clock.now() - SECOND) == [clock.now()]
+
+
+def test_only_a_process_with_outdated_settings_advises_a_restart(change_store, clock):
+    outdated_store = ChangeStore(
+        change_store.store, change_store.audit, clock, has_outdated_settings=lambda: True
+    )
+    assert change_store.add_restart_advice("refused") == "refused"
+    assert outdated_store.add_restart_advice("refused").startswith("refused. The process that decided this")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from typing import Any
 
 import pytest
@@ -12,6 +13,7 @@ from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.identity.oidc import Claims
+from interlock.core.policy.source_access import SourceAccess
 from interlock.core.settings import Settings
 from tests.approvals.gate.alone import store_kind  # noqa: F401  a fixture
 from tests.approvals.gate.world import World
@@ -58,3 +60,50 @@ def test_a_bundle_that_is_a_file_gives_no_policy(world: World) -> None:
 def test_the_rules_for_changes_come_from_the_bundle(world: World) -> None:
     world.changes(rules=[{"name": "two", "quorum": 2}])
     assert [rule.name for rule in world.rules().changes.rules] == ["two"]
+
+
+def record_signin(world, name, groups):
+    LastSignIns(world.store, world.clock).record_signin(Claims(name, groups, 0, None, "", {}))
+
+
+def test_the_switches_of_the_settings_apply_under_access_and_in_solo_mode(world):
+    settings = {"changes": {"approval_days": 2}}
+    access_policy = load_policy(
+        world, {"policy": settings | {"access": {"ask": ["dev"], "approve": ["sre"]}}}
+    )
+    solo_policy = load_policy(world, {"policy": settings}, solo=True)
+    assert access_policy.changes.approval_days == solo_policy.changes.approval_days == 2
+    assert solo_policy.version == "solo-2d"
+
+
+def test_a_sign_in_replaces_the_groups_of_an_older_login_or_of_one_without_any(world):
+    record_signin(world, "ana", ("dev",))
+    minute = timedelta(minutes=1)
+    policy = load_policy(world, {})
+    assert policy.update_login_groups("oidc:ana", ("data",), world.clock.now() - minute) == ("dev",)
+    assert policy.update_login_groups("oidc:ana", ("data",), world.clock.now() + minute) == ("data",)
+    assert policy.update_login_groups("oidc:ana", (), world.clock.now() + minute) == ("dev",)
+
+
+def test_only_access_adds_signed_in_and_named_people_to_the_listed_ones(world):
+    world.restart({"oidc:ana": ()})
+    record_signin(world, "fay", ("sre",))
+    policy = load_policy(world, {"policy": {"access": {"ask": ["dev"], "approve": ["sre", "user:oidc:gus"]}}})
+    groups_by_id = {person.id: person.groups for person in policy.list_known_people()}
+    assert groups_by_id == {"oidc:ana": (), "oidc:fay": ("sre",), "oidc:gus": ()}
+    assert world.rules().list_known_people() == [Principal("oidc:ana")]
+
+
+def test_a_loaded_policy_follows_the_current_readers_of_a_source(world):
+    reloader = PolicyReloader(
+        Settings({}),
+        world.store,
+        world.audit,
+        world.clock,
+        world.people,
+        solo=True,
+        find_current_rule=lambda rule: SourceAccess(rule.label, readers=("finance",)),
+    )
+    stored_rules = [SourceAccess("payroll", readers=())]
+    assert reloader().can_read_sources(Principal("oidc:ana", groups=("finance",)), stored_rules) is True
+    assert reloader().can_read_sources(Principal("oidc:ana"), stored_rules) is False

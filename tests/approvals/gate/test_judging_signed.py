@@ -11,16 +11,20 @@ from typing import Any
 import pytest
 
 from interlock.approvals.framework.repositories import PullRequest
+from interlock.approvals.state.cap_delay import CapDelay
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.changes import NOT_WORKING_NOTE, Change, Outcome
 from interlock.approvals.state.decisions import SignedDecision, Signer, parse_unverified_decision
 from interlock.approvals.state.follow_ups import FollowUp, Milestone, Stage
+from interlock.approvals.state.night_approvals import NightApproval, NightReview
 from interlock.approvals.state.proposal import ChangeRequest, parse_and_verify_proposal, parse_stored_request
+from interlock.approvals.state.remaining_approvers import RemainingApprovers
 from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import encode_canonical_json
 from interlock.core.policy.change_rules import ImpliedAction
+from interlock.core.policy.source_access import SourceAccess
 from tests.approvals.gate.judging import NOW, PROPOSAL, decision, proposal
 
 REQUEST = ChangeRequest("scale", {"replicas": 2}, ("ana", "ben"), "load is low", "cli")
@@ -404,5 +408,87 @@ def test_the_digest_without_autoscaled_replicas_is_signed_only_where_there_is_on
 
 
 def test_a_later_field_is_signed_only_where_it_is_set() -> None:
-    later_fields = {"implied_actions", "min_quorum", "step_count", "harms"}
+    later_fields = {
+        "implied_actions",
+        "min_quorum",
+        "step_count",
+        "harms",
+        "night_effect",
+        "routine",
+        "own_aliases",
+    }
     assert later_fields.isdisjoint(json.loads(PROPOSAL.to_canonical_json()))
+
+
+def test_a_stored_source_names_its_tool_unless_it_is_knowledge():
+    sources = (SourceAccess("handbook", ()), SourceAccess("airflow", (), tool="platform_runs"))
+    document = replace(REQUEST, sources=sources).to_json()
+    assert [source.get("tool") for source in document["sources"]] == [None, "platform_runs"]
+
+
+def test_the_alert_of_a_night_approval_is_signed_and_shown(signer):
+    night_decision = decision("ana", night_alert="ShopIsDown")
+    assert signer.verify_decision(signer.sign_decision(night_decision)) == night_decision
+    assert change_of(decisions=(night_decision,)).to_json()["decisions"][0]["night_alert"] == "ShopIsDown"
+
+
+def test_an_inverse_that_holds_only_a_reason_is_no_undo():
+    assert not replace(UNVERIFIED_OUTCOME, inverse={"reason": "the pod is gone"}).can_be_undone
+
+
+@pytest.mark.parametrize(
+    "fields", [{}, {"is_symptom_gone": True}, {"is_last_check_clean": True}, {"replaced_by": "chg-2"}]
+)
+def test_no_undo_is_shown_once_the_symptom_is_gone_or_the_change_is_replaced(fields):
+    change = change_of(state="FAILED", outcome=UNVERIFIED_OUTCOME, follow_up=FollowUp(**fields))
+    is_undo_current = not fields
+    assert change.should_offer_undo is is_undo_current
+    assert (UNDO_LINE in change.format_outcome_lines()) is is_undo_current
+    assert (UNDO_LINE in change.render_text("")) is is_undo_current
+
+
+def test_a_request_matches_its_change_apart_from_what_requesting_adds():
+    change = change_of(args={"replicas": 2, "replaces": "chg-0", "bound_to": "uid-1"})
+    assert change.matches_request("scale", {"replicas": 2})
+    assert change.matches_request("scale", {"replicas": 2, "bound_to": "uid-1"})
+    assert not change.matches_request("scale", {"replicas": 2, "bound_to": "uid-2"})
+    assert not change.matches_request("label", {"replicas": 2})
+
+
+def test_a_lifetime_counts_whole_days():
+    assert change_of(expires_at=NOW + timedelta(hours=71)).lifetime_days == 2
+
+
+def test_a_night_approval_is_shown_and_awaits_review_until_it_has_one():
+    approval = NightApproval("chg-1", "ana", "", at=NOW, review_due_at=NOW)
+    review = NightReview(principal="ben", verdict="agree", reason="it was right", at=NOW)
+    change = change_of(night_approval=approval)
+    assert approval.format_status() in change.render_text("")
+    assert change.to_json()["night_approval"] == approval.to_json()
+    assert change.awaits_review
+    assert not change_of(night_approval=replace(approval, review=review)).awaits_review
+    assert not change_of().awaits_review
+
+
+def test_a_waiting_change_shows_what_holds_it_up():
+    change = change_of(
+        approvers=RemainingApprovers(known_ids=("cho",), shortage="Too few can approve."),
+        owner_notice="No owner can approve.",
+        cap_delay=CapDelay(starts_at=NOW, text="cap calm"),
+    )
+    notices = "\nToo few can approve.\nNo owner can approve.\nEven if approved, it must wait: cap calm.\n"
+    assert notices in change.render_text("")
+    assert replace(change, state="APPROVED").format_cap_warning() == ""
+    assert change.to_json() == change_of().to_json() | {
+        "approvers": {"known_ids": ["cho"], "may_have_more": False, "shortage": "Too few can approve."},
+        "owner_notice": "No owner can approve.",
+        "cap_delay": {"starts_at": "2026-11-23T12:00:00Z", "text": "cap calm"},
+    }
+
+
+@pytest.mark.parametrize(
+    ("output", "last_line"), [("no such run", "no such run"), ("", "nothing will happen")]
+)
+def test_a_task_that_changed_nothing_still_shows_its_output(output, last_line):
+    outcome = Outcome(changed=False, verified=False, evidence=output)
+    assert change_of(state="FAILED", action="run-task", outcome=outcome).render_text("").endswith(last_line)

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from interlock.approvals.framework.model import Assessment
 from interlock.approvals.policy.checks import (
     HOUR,
     NoAnswer,
@@ -18,6 +19,8 @@ from interlock.approvals.policy.checks import (
     require_requester_still_authorized,
     require_valid_proposal,
 )
+from interlock.approvals.policy.effective_policy import ActionScope, build_action_scope
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.errors import PolicyDenied, Unreachable
 from interlock.core.identity.links import MISSING_ADDRESS_HINT
 from tests.approvals.gate.judging import NOW, Says, decision, effective_policy, proposal
@@ -266,3 +269,13 @@ def test_a_decision_counts_for_the_id_and_the_groups_that_signed_in() -> None:
 
 def test_no_answer_exits_like_an_unreachable_service() -> None:
     assert NoAnswer.exit_code == Unreachable.exit_code
+
+
+def test_a_change_is_routine_only_if_it_was_signed_so_and_no_later_finding_excludes_it():
+    routine_proposal = proposal(routine=True)
+    scope = build_action_scope(routine_proposal)
+    finding = ChangeFinding(rule="new-access", level="note", subject="web", text="reads a Secret")
+    assert effective_policy().build_attributes_from_proposal(routine_proposal).is_routine
+    assert scope.apply_assessment(Assessment()).is_routine
+    assert not scope.apply_assessment(Assessment(findings=(finding,))).is_routine
+    assert not ActionScope("scale", "high", "prod", "shop").apply_assessment(Assessment()).is_routine

@@ -16,17 +16,27 @@ from sqlalchemy import create_engine, delete, insert, update
 from sqlalchemy.exc import ProgrammingError
 
 from interlock.approvals.clusters.alert_confirmation import AlertConfirmation
-from interlock.approvals.policy.checks import NoAnswer, RetryLater
+from interlock.approvals.execution.preflight import PreflightValidator
+from interlock.approvals.policy.checks import NoAnswer, ProposalInvalid, RetryLater
+from interlock.approvals.policy.night_gate import NightGate
 from interlock.approvals.review.workflow import ApprovalWorkflow
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.decisions import Decision, SignedDecision, Signer
 from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.clusters.settings import ClustersSettings
-from interlock.core.errors import BadInput, Forbidden, InterlockError, PolicyDenied, Unreachable
+from interlock.core.errors import (
+    BadInput,
+    Forbidden,
+    InterlockError,
+    PolicyDenied,
+    Unauthenticated,
+    Unreachable,
+)
 from interlock.core.messaging.outbox import Outbox
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store import Store, open_store, tables
 from tests.approvals.gate.alone import store_kind  # noqa: F401 - a fixture
+from tests.approvals.gate.judging import PROPOSAL, decision
 from tests.approvals.gate.night import WEB, NightWorld, activate_signed_bundle
 from tests.approvals.gate.world import RULES
 from tests.approvals.tasks.gate import ControlledCluster
@@ -312,7 +322,7 @@ def test_approving_alone_needs_a_fresh_sign_in_on_an_allowed_channel(
 def test_somebody_who_did_not_sign_in_does_not_approve_alone(night: NightWorld) -> None:
     change = night.scale("ana")
     approver = replace(night.decider("ana"), login_at=None)
-    with pytest.raises(InterlockError, match="a sign-in"):
+    with pytest.raises(Unauthenticated, match=r"^the night rule does not apply: it needs a sign-in"):
         night.workflow.submit_decision(approver, change.id, change.digest, "approve", "it is down")
 
 
@@ -549,3 +559,69 @@ def test_an_unlisted_id_of_the_requester_is_not_another_person(
     if is_offered:
         night.say("ana", change)
         assert night.executor.execute_change(change.id) == "SUCCEEDED"
+
+
+def test_a_use_counts_against_the_cap_after_its_review_but_not_against_itself(night):
+    night.sign_night_rule(max_uses=1, review_within="1m")
+    change = night.approve_alone()
+    assert night.executor.execute_change(change.id) == "SUCCEEDED"
+    night.review_change("cho", change)
+    night.clock.pass_by(minutes=2)
+    with pytest.raises(PolicyDenied, match="cap of 1"):
+        night.approve_alone(replicas=5)
+
+
+def test_an_alert_that_ends_during_the_dry_run_stops_the_change(night):
+    def resolve_during_dry_run(point):
+        if point == "dry run":
+            resolve_alert(night)
+
+    change = night.approve_alone()
+    night.board.reached = resolve_during_dry_run
+    assert night.executor.execute_change(change.id) == "REVOKED"
+
+
+def test_after_its_alert_a_change_may_resume_but_gets_no_dry_run_to_start(night):
+    row, decisions = night.change_store.get(night.approve_alone().id)
+    former_approval = decision("oidc:eve", change=row.id, digest=row.digest)
+    decisions.insert(0, night.signer.sign_decision(former_approval))
+    resolve_alert(night)
+    cluster_calls = []
+    night.board.reached = cluster_calls.append
+    validator = PreflightValidator(night.change_store, night.rules, night.signer, night)
+    validator.validate_for_resume(row, decisions)
+    with pytest.raises(ProposalInvalid, match="no alert"):
+        validator.validate_for_execution(row, decisions)
+    assert cluster_calls == []
+
+
+def test_alertmanager_is_not_asked_if_no_alert_was_delivered(night):
+    connect_alertmanager(night).is_down = True
+    resolve_alert(night)
+    assert NightGate(night.change_store, night).list_firing_alerts(PROPOSAL) == []
+
+
+def require_valid_night_decision(night, signin_alias="", own_aliases=()):
+    proposal = replace(
+        PROPOSAL, requesters=("oidc:ana", *own_aliases), own_aliases=own_aliases, night_effect="harmless"
+    )
+    night_decision = decision("oidc:ana", alias=signin_alias, night_alert=ALERT_NAME)
+    gate = NightGate(night.change_store, night)
+    gate.require_valid_decision(proposal, night_decision, night.rules(), reads_alerts=False)
+
+
+def test_a_decision_belongs_to_whoever_has_its_sign_in_now(night):
+    require_valid_night_decision(night)
+    with pytest.raises(ProposalInvalid, match="another person"):
+        require_valid_night_decision(night, signin_alias="local:ben")
+
+
+def test_a_listed_person_does_not_pass_for_an_alias_of_the_requester(night):
+    with pytest.raises(ProposalInvalid, match="another person"):
+        require_valid_night_decision(night, own_aliases=("oidc:ben",))
+
+
+def test_a_decision_ends_when_the_night_rule_is_removed(night):
+    activate_signed_bundle(night, {})
+    with pytest.raises(ProposalInvalid, match="no night rule"):
+        require_valid_night_decision(night)

@@ -1,10 +1,12 @@
 """The rights to request, decide and cancel are no way to read a namespace."""
 
 import json
+from dataclasses import replace
 
 import pytest
 
-from interlock.approvals.policy.change_readers import UNREADABLE_NOTE
+from interlock.approvals.policy.change_readers import UNREADABLE_NOTE, select_change_view
+from interlock.approvals.state.changes import Outcome
 from tests.approvals.gate.world import HEADER, PEOPLE, RULES
 from tests.core.assessment.objects import build_workload
 from tests.support.change_routes import build_edit, open_gate
@@ -43,3 +45,39 @@ def test_only_a_reader_gets_the_old_value_back(act, is_reader):
     assert (PRIVATE_TEXT in json.dumps(result.to_json())) == is_reader
     assert (result.note == UNREADABLE_NOTE) != is_reader
     assert result.card.digest == result.digest
+
+
+def test_one_unreadable_step_hides_every_field_that_was_read_from_the_cluster():
+    read_ban = READ_BAN.replace('"shop" }', '"bank" && context.tool == "proposals" }')
+    card_fields = (
+        "args",
+        "diff",
+        "radius",
+        "owner",
+        "warnings",
+        "preview",
+        "steps",
+        "findings",
+        "related",
+        "owner_groups",
+    )
+    change_fields = ("follow_up", "approvers", "cap_delay", "owner_notice")
+    with open_gate(build_version("scratch")) as gate:
+        gate.bundle(HEADER, RULES + read_ban)
+        change = gate.request_action(build_edit(build_version("scratch"), build_version("other")))
+        private_change = replace(
+            change,
+            args={"steps": [{"args": {"namespace": "bank"}}]},
+            card=replace(change.card, **dict.fromkeys(card_fields, PRIVATE_TEXT)),
+            outcome=Outcome(
+                changed=True, verified=True, evidence=PRIVATE_TEXT, inverse={"reason": PRIVATE_TEXT}
+            ),
+            **dict.fromkeys(change_fields, PRIVATE_TEXT),
+        )
+        policy = gate.rules().policy
+        view = select_change_view(policy, gate.who("ana"), private_change)
+        assert select_change_view(policy, gate.who("ana"), replace(private_change, card=None)).card is None
+    assert [name for name in card_fields if getattr(view.card, name)] == []
+    assert [name for name in change_fields if getattr(view, name)] == []
+    assert view.outcome == Outcome(changed=True, verified=True, evidence="")
+    assert view.note.startswith("the details are left out")

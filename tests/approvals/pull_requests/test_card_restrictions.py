@@ -6,7 +6,7 @@ from interlock.approvals.actions.pull_request import build_pull_request_args
 from interlock.approvals.review.proposal_builder import ProposalBuilder
 from interlock.approvals.state.proposal import ChangeRequest
 from interlock.core.policy.source_access import SourceAccess
-from tests.approvals.gate.in_git import FILE, MORE_MEMORY
+from tests.approvals.gate.in_git import FILE, MANIFEST, MORE_MEMORY, WEB
 from tests.approvals.pull_requests.drafts import CONFIG_MAP, EDITABLE, build_draft
 from tests.fakes.forges import REPOSITORY
 
@@ -55,3 +55,25 @@ def test_a_new_file_is_restricted_only_for_its_addresses(world_with, has_address
         assert "first@acme-pay.com" in draft.restriction.address_changes[0].summary
     else:
         assert draft.restriction is None
+
+
+def test_an_address_in_an_old_value_is_not_kept_for_the_readers_of_a_repository(world, forge):
+    manifest = MANIFEST.replace("registry.example/web:1.5", "fay@acme-pay.com")
+    forge.push({FILE: manifest})
+    workload = world.board.objects["deployments.apps", "shop", "web"]
+    owner = {"kind": "Deployment", "name": "web", "uid": workload["metadata"]["uid"], "controller": True}
+    metadata = {
+        "labels": {"app": "web"},
+        "annotations": {"deployment.kubernetes.io/revision": "1"},
+        "ownerReferences": [owner],
+    }
+    world.board.put(
+        "replicasets.apps", "shop", "web-1", kind="ReplicaSet", metadata=metadata, spec=workload["spec"]
+    )
+    world.sync(manifest)
+    args = build_pull_request_args(
+        "set-image", WEB | {"container": "app", "image": "registry.example/web:1.5"}
+    )
+    draft = build_proposal_draft(world, "pull-request", args, restricted_repositories={REPOSITORY: SOURCES})
+    assert draft.restriction.sources == SOURCES
+    assert "fay@acme-pay.com" not in repr([draft.card, draft.restriction])
