@@ -9,6 +9,7 @@ targets:
       - tests/core/policy/test_changes_settings.py
       - tests/core/policy/test_changes_edges.py
       - tests/core/policy/test_changes_properties.py
+      - tests/core/policy/test_changes_small_teams.py
   - module: interlock.core.policy.change_rules
     tests: *changes
   - module: interlock.core.policy.windows
@@ -22,6 +23,7 @@ targets:
       - tests/core/policy/test_changes_settings.py
       - tests/core/policy/test_changes_edges.py
       - tests/core/policy/test_changes_properties.py
+      - tests/core/policy/test_changes_small_teams.py
   - module: interlock.approvals.edits.grants
     tests: &edits
       - tests/approvals/edits/test_rule_edges.py
@@ -56,6 +58,7 @@ targets:
       - tests/approvals/gate/test_judging_deciders.py
       - tests/approvals/gate/test_judging_loading.py
       - tests/approvals/gate/test_live_rules.py -k "not postgres"
+      - tests/approvals/gate/test_source_readers.py
   - module: interlock.approvals.clusters.access_review
     tests:
       - tests/approvals/gate/test_judging_rights.py
@@ -67,6 +70,12 @@ targets:
       - tests/approvals/gate/test_same_on_every_route.py::test_a_change_waits_while_it_would_hit_far_more_pods_than_its_approvers_saw
       - tests/approvals/gate/test_same_on_every_route.py::test_a_signed_harm_does_not_make_its_own_change_stale
       - tests/approvals/pull_requests/test_moving_base.py::test_a_proposal_that_signed_its_commit_holds_only_while_the_base_stands_still[never-SUCCEEDED]
+      - tests/approvals/gate/test_night_rule.py::test_the_executor_checks_the_night_rule_again
+      - tests/approvals/gate/test_night_rule.py::test_a_change_that_waits_for_a_cap_asks_alertmanager_only_when_it_can_start
+      - tests/approvals/tasks/test_waiting.py::test_waiting_for_a_cap_sends_nothing_to_the_cluster_and_is_told_once
+      - tests/approvals/tasks/test_request_readers.py::test_the_readers_are_checked_again_before_the_call
+      - tests/approvals/gate/test_night_rule.py::test_an_alert_that_ends_during_the_dry_run_stops_the_change
+      - tests/approvals/gate/test_night_rule.py::test_after_its_alert_a_change_may_resume_but_gets_no_dry_run_to_start
   - module: interlock.approvals.state.store
     tests:
       - tests/approvals/gate/test_judging_ledger.py
@@ -85,13 +94,22 @@ targets:
       - tests/approvals/pull_requests/test_card_restrictions.py
       - tests/approvals/pull_requests/test_signed_assessments.py
       - tests/approvals/gate/test_related_fields.py::test_a_resized_workload_shows_its_settings_without_their_secrets
+      - tests/approvals/gate/test_night_rule.py::test_an_unlisted_id_of_the_requester_is_not_another_person
+      - tests/approvals/gate/test_night_rule.py::test_without_the_rule_a_requester_is_refused_and_the_proposal_has_no_new_field
+      - tests/approvals/edits/test_routine_changes.py::test_a_volume_grows_with_one_approver_and_offers_no_undo
+      - tests/approvals/edits/test_routine_changes.py::test_without_the_switch_a_proposal_is_as_before
+      - tests/approvals/tasks/test_request_cards.py
+      - tests/approvals/edits/test_routine_changes.py::test_the_card_of_a_routine_change_names_the_quorum_of_medium_risk
   - module: interlock.approvals.execution.recorder
     tests:
       - tests/approvals/gate/test_judging_endings.py
   - module: interlock.approvals.tasks.template
     tests: [tests/approvals/tasks/test_template.py]
   - module: interlock.approvals.execution.sequence
-    tests: [tests/approvals/tasks/test_steps.py]
+    tests:
+      - tests/approvals/tasks/test_steps.py
+      - tests/approvals/tasks/test_stuck_pod.py
+      - tests/approvals/tasks/test_waiting.py::test_a_running_change_names_its_step_and_its_deadline
   - module: interlock.approvals.framework.autoscaling
     tests: [tests/approvals/test_autoscaled_fields.py]
   - module: interlock.approvals.framework.undo_binding
@@ -99,10 +117,27 @@ targets:
   - module: interlock.approvals.framework.assessment
     tests: [tests/approvals/test_write_findings.py]
   - module: interlock.core.assessment.rights
-    tests: [tests/core/assessment/test_gained_rights.py]
+    tests:
+      - tests/core/assessment/test_gained_rights.py
+      - tests/tools/drafts/test_gitops_changes.py::test_an_unknown_value_is_not_called_privileged
+  - module: interlock.core.policy.night_rule
+    tests:
+      - tests/core/policy/test_night_rule.py
+  - module: interlock.approvals.policy.night_gate
+    tests:
+      - tests/approvals/gate/test_night_rule.py -m "not system"
+      - tests/approvals/gate/test_night_gate.py
+  - module: interlock.approvals.policy.source_readers
+    tests:
+      - tests/approvals/gate/test_source_readers.py
+  - module: interlock.approvals.policy.change_readers
+    tests:
+      - tests/approvals/gate/test_unreadable_changes.py
+  - module: interlock.approvals.tasks.requests.placeholders
+    tests:
+      - tests/approvals/tasks/test_placeholders.py
 explained:
   "_is_medium_risk: return False  # A key of a ConfigMap may be a variable, through envFrom.: return -> return None": the caller only tests whether it is true
-  "_parse_last_applied: manifest = json.loads(subject.annotations.get(LAST_APPLIED_ANNOTATION, \"\")): '' -> 'XX'": neither text is JSON
   ": _MAX_ADJOINING_WINDOWS = 400: 400 -> 401": a bound on a search that otherwise need not end; any number near a year of days does
   "Weekly._compute_window_on_day: if end < start:: end < start -> end <= start": start and end are never the same, the validator of the model refuses it
   ": SealKind = Literal[\"card\", \"plan\"]: SealKind = None": &type a type, which annotations alone name
@@ -112,15 +147,14 @@ explained:
   ": FieldPath = tuple[str, ...]: FieldPath = None": *type
   "PolicyReloader.__call__: self._cached = None: self._cached = None": the mutant is the same code
   "_fingerprint_folder_files: return (): return -> return None": fingerprints are only compared with each other, and an empty folder gives no policy to keep
-  "ChangeTransaction._notify_conversation: event=event.model_dump(mode=\"json\"),: without mode='json'": &text all of it is text, numbers and mappings already, which are the same in either mode
-  "ChangeTransaction._notify_conversation: event=event.model_dump(mode=\"json\"),: 'json' -> 'XXjson'": *text
+  "ChangeTransaction._insert_outbox_event: event=event.model_dump(mode=\"json\"),: without mode='json'": &text all of it is text, numbers and mappings already, which are the same in either mode
+  "ChangeTransaction._insert_outbox_event: event=event.model_dump(mode=\"json\"),: 'json' -> 'XXjson'": *text
   "serialize_write_intent: document: JsonValue = _INTENT_ADAPTER.dump_python(intent, mode=\"json\"): without mode='json'": *text
   "serialize_write_intent: document: JsonValue = _INTENT_ADAPTER.dump_python(intent, mode=\"json\"): 'json' -> 'XXjson'": *text
   "SqlStepJournal.store_progress: document = _PROGRESS_ADAPTER.dump_python(records, mode=\"json\"): without mode='json'": *text
   "SqlStepJournal.store_progress: document = _PROGRESS_ADAPTER.dump_python(records, mode=\"json\"): 'json' -> 'XXjson'": *text
   ": _PAGE_SIZE = 1_000: 1000 -> 1001": how much is read at once, which any number near a thousand is
   "ChangeStore.list_changes_in_states: limit: int | None = 1_000,: 1000 -> 1001": a bound on what is read at once, which any number near a thousand is; that a limit holds is tested
-  "ExecutionRecorder._update_change_note: if transaction.row.state == state and transaction.row.note != note:: transaction.row.state == state and transaction.row.note != note -> transaction.row.state == state": the same note written again leaves the row as it is
   "ProposalBuilder.build_proposal: args=args.model_dump(mode=\"json\", exclude_unset=True),: without mode='json'": *text
   "ProposalBuilder.build_proposal: args=args.model_dump(mode=\"json\", exclude_unset=True),: 'json' -> 'XXjson'": *text
   "TaskParameter._validate_type: _matches_pattern(self.pattern, \"\"): '' -> 'XX'": the call only compiles the pattern, so any value does
@@ -140,3 +174,14 @@ explained:
   ": RightKind = Literal[\"account\", \"secret\", \"host\", \"other\"]: 'other' -> 'XXother'": *type
   "_describe_host_access: return \"\": return -> return None": the caller only tests whether it is true
   "ProposalBuilder.build_proposal: if preview.versions:: if -> if True": without versions there are no related lines, which the card says already
+  "list_reverted_fields: manifest = parse_json_view(subject.annotations.get(LAST_APPLIED_ANNOTATION, \"\")).get_value(): '' -> 'XX'": neither text is JSON
+  "Change._is_undo_outdated: return False: return -> return None": the callers only test whether it is true
+  ": Values = Mapping[str, str | None]: Values = None": *type
+  "fill_address.encode_segment: return quote(value, safe=\"\"): '' -> 'XX'": a letter is never encoded, so calling it safe changes nothing
+  "EffectivePolicy.require_readable_sources: if not stored_rules:: if -> if False": the condition only saves a query, because without sources nothing can refuse
+  "PreflightValidator.validate_for_execution: if any(decision.night_alert for decision in decisions):: if -> if True": without a night decision, the call repeats a check that has just passed
+  "SequenceRun._replace_pods: return step: return -> return None": the step has failed, so the caller stops at the same step when it tries to finish it
+  "ProposalBuilder.build_proposal: routine_reason = \"\": routine_reason = None": it is only tested for whether it is true
+  "ProposalBuilder.build_proposal: card, quorum=f\"{card.quorum}; {_explain_quorum(requirements.quorum, routine_reason)}\": '; ' -> 'XX; '": only the punctuation between two phrases of a card
+  "_describe_host_access: return f\"an unknown value for {key}, and so perhaps {text}\": 'an unknown value for ' -> 'XXan unknown value for '": only the wording of a right that is reported either way
+  "_describe_host_access: if text == template and is_filled_in_later(value):: text == template and is_filled_in_later(value) -> is_filled_in_later(value)": only the wording of a right that is reported either way
