@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import ast
+import subprocess
+import sys
 from pathlib import Path
 from typing import Literal
 
@@ -115,3 +117,19 @@ def test_a_journal_skips_a_noticed_mutant_only_in_the_same_code_of_the_same_modu
 def test_a_removed_filter_is_reported_at_its_own_line():
     (mutant,) = mutants("names: list = [name for name in words if name]\npass")
     assert mutant.line == 1
+
+
+@pytest.mark.system
+def test_the_proof_runs_with_the_current_test_plugins(repo_root: Path) -> None:
+    program = "from evals.prove.mutation.proof import main; raise SystemExit(main())"
+    module = "interlock.approvals.policy.source_readers"
+    process = subprocess.run(
+        [sys.executable, "-c", program, "--only", module],
+        cwd=repo_root,
+        capture_output=True,
+        text=True,
+        timeout=600,
+        check=False,
+    )
+    assert process.returncode == 0, process.stderr
+    assert f"| `{module}` |" in process.stdout
