@@ -166,12 +166,21 @@ class ProposalBuilder:
         """Name the unfinished changes that ask for the same declared request."""
         if not request.args.get("seen_target"):
             return []
+        unfinished_rows = self._change_store.list_changes_in_states(
+            {"PROPOSED", "APPROVED", "CLAIMED", "OUTCOME_UNKNOWN"}
+        )
         return [
-            f"{other_row.id} asks for the same call, and was not finished when this was requested"
-            for other_row in self._change_store.list_changes_in_states({"PROPOSED", "APPROVED", "CLAIMED"})
+            _describe_same_call(other_row)
+            for other_row in unfinished_rows
             if (other_row.cluster, other_row.namespace) == (row.cluster, row.namespace)
             and _identify_call(other_row.request.get("args")) == _identify_call(dict(request.args))
         ]
+
+
+def _describe_same_call(row: ChangeRow) -> str:
+    if row.state == "OUTCOME_UNKNOWN":
+        return f"{row.id} may already have sent the same call, and was not settled when this was requested"
+    return f"{row.id} asks for the same call, and was not finished when this was requested"
 
 
 def _identify_call(args: object) -> tuple[object, dict[str, str]] | None:

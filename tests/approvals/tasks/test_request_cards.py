@@ -80,6 +80,7 @@ def test_a_card_names_only_unfinished_requests_for_the_same_call(gate):
         "proposed": {"state": "PROPOSED"},
         "approved": {"state": "APPROVED"},
         "running": {"state": "CLAIMED"},
+        "unsettled": {"state": "OUTCOME_UNKNOWN"},
         "finished": {"state": "SUCCEEDED"},
         "other-namespace": {"namespace": "shop"},
         "other-task": {"request": {"args": ARGS | {"task": "cancel"}}},
@@ -96,3 +97,7 @@ def test_a_card_names_only_unfinished_requests_for_the_same_call(gate):
     warnings = build_draft(gate, request).card.warnings
     named_ids = {warning.split()[0] for warning in warnings if "asks for the same call" in warning}
     assert named_ids == {"proposed", "approved", "running"}
+    assert (
+        "unsettled may already have sent the same call, and was not settled when this was requested"
+        in warnings
+    )
