@@ -6,6 +6,7 @@ It gives times in whole seconds, and cannot check a session and end it in one st
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -23,6 +24,11 @@ _FIND_STATEMENT = """SELECT command, db, info, UTC_TIMESTAMP() - INTERVAL time S
     trx_id, CONVERT_TZ(trx_started, 'SYSTEM', '+00:00')
     FROM information_schema.processlist LEFT JOIN information_schema.innodb_trx ON trx_mysql_thread_id = id
     WHERE id = %s AND user = %s"""
+_FIND_OWN_TRANSACTION = (
+    "SELECT 1 FROM information_schema.innodb_trx WHERE trx_mysql_thread_id = CONNECTION_ID()"
+)
+_MAX_LIST_READS = 20
+_LIST_PAUSE_SECONDS = 0.15
 _ROUNDING_SECONDS = 1
 """A statement's start is the difference of two clock reads, so it can be one second off."""
 
@@ -111,6 +117,8 @@ def _signal_session(url: str, signal: _Signal, work: str, is_approved: Callable[
         ssl_verify_identity=bool(ca_file),
     )
     with connection, connection.cursor() as cursor:
+        if signal is _END_SESSION:
+            _require_current_transaction_list(cursor)
         cursor.execute(_FIND_STATEMENT, (session_id, login))
         row = cursor.fetchone()
         if row is None:
@@ -128,6 +136,20 @@ def _signal_session(url: str, signal: _Signal, work: str, is_approved: Callable[
         require_described_session(login=login, database=session.database, statement=session.statement)
         _send_signal(cursor, signal, session_id)
     return f"session {session_id} of {login}"
+
+
+def _require_current_transaction_list(cursor: pymysql.cursors.Cursor) -> None:
+    """Start a transaction, and wait until it is listed. InnoDB renews the list only after 0.1 s without a read."""
+    cursor.execute("START TRANSACTION WITH CONSISTENT SNAPSHOT")
+    for _ in range(_MAX_LIST_READS):
+        if cursor.execute(_FIND_OWN_TRANSACTION):
+            cursor.execute("ROLLBACK")
+            return
+        time.sleep(_LIST_PAUSE_SECONDS)
+    raise TaskFailed(
+        "the server's list of transactions is out of date, so nothing was changed; "
+        "pause whatever reads information_schema.innodb_trx many times a second, and request the task again"
+    )
 
 
 def _send_signal(cursor: pymysql.cursors.Cursor, signal: _Signal, session_id: int) -> None:

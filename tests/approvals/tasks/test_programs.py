@@ -7,10 +7,11 @@ import subprocess
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, contextmanager
 from datetime import UTC
 from functools import partial
 from pathlib import Path
+from threading import Event
 
 import pika
 import psycopg
@@ -211,6 +212,24 @@ def test_an_error_does_not_quote_the_password():
     assert "***" in output and "tulip" not in output
 
 
+@contextmanager
+def poll_transaction_list(options):
+    """Keep InnoDB's list of transactions out of date, as a busy monitor does."""
+    stopping = Event()
+
+    def read_until_stopped(cursor):
+        while not stopping.is_set():
+            cursor.execute("SELECT trx_id FROM information_schema.innodb_trx")
+
+    with pymysql.connect(user="root", **options) as connection, ThreadPoolExecutor() as threads:
+        reads = threads.submit(read_until_stopped, connection.cursor())
+        try:
+            yield
+        finally:
+            stopping.set()
+        reads.result()
+
+
 @pytest.mark.prove
 def test_a_mysql_session_is_signalled_only_in_the_work_that_the_reader_saw():
     with run_mysql() as server, ThreadPoolExecutor() as threads:
@@ -258,10 +277,13 @@ def test_a_mysql_session_is_signalled_only_in_the_work_that_the_reader_saw():
 
         client.execute("BEGIN")
         client.execute("INSERT INTO orders VALUES (1)")
+        client.execute("DO SLEEP(0.2)")  # InnoDB lists transactions anew only after 0.1 s without a read.
         earlier_session = read_session()
         assert "transaction_id" in earlier_session.task_parameters
-        client.execute("BEGIN")
-        client.execute("INSERT INTO orders VALUES (2)")
+        with poll_transaction_list(options):
+            client.execute("BEGIN")
+            client.execute("INSERT INTO orders VALUES (2)")
+            assert "nothing was changed" in end_session(earlier_session, exit_code=1)
         assert "no longer in that transaction" in end_session(earlier_session, exit_code=1)
         end_session(read_session())
         with pytest.raises(pymysql.OperationalError):
@@ -278,6 +300,7 @@ def test_a_mysql_session_is_signalled_through_the_procedures_of_rds():
             admin = connection.cursor()
             admin.execute("CREATE USER shop, task IDENTIFIED BY 'tulip-7'")
             admin.execute("GRANT PROCESS ON *.* TO task")
+            admin.execute("SET GLOBAL transaction_isolation = 'READ-COMMITTED'")
             client = pymysql.connect(user="shop", **options).cursor()
             session_id = client.connection.thread_id()
 
