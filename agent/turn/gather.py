@@ -10,7 +10,7 @@ from interlock.agent.backends.platforms import build_connected_platforms_evidenc
 from interlock.agent.context.everyday import plan_cluster_reads, plan_knowledge_reads
 from interlock.agent.context.reader import Reader
 from interlock.agent.llm.evidence_text import format_evidence_for_model
-from interlock.agent.llm.offered_tools import find_first_subjects, has_live_sources, list_unavailable_tools
+from interlock.agent.llm.offered_tools import has_live_sources, list_unavailable_tools
 from interlock.agent.question.discussion import DISCUSSION_PROMPT, convert_discussion_to_evidence
 from interlock.agent.question.frames import (
     DIAGNOSING_FRAMES,
@@ -19,7 +19,6 @@ from interlock.agent.question.frames import (
     is_about_files_only,
 )
 from interlock.agent.question.model import read_stored_question
-from interlock.agent.question.subjects import Subject
 from interlock.agent.question.words import extract_content_words
 from interlock.agent.spend import Spend
 from interlock.agent.turn.notes import recall_notes_for_model
@@ -29,7 +28,6 @@ from interlock.core.clock import format_time
 from interlock.core.evidence.model import Evidence
 from interlock.core.messaging.events import Event
 from interlock.core.policy.egress import Origins, Purpose, can_send_to_provider
-from interlock.tools.drafts.report import DRAFT_TOOL
 from interlock.tools.tool import ToolCall
 
 UNREAD_CONTENT_PROMPT = (
@@ -68,21 +66,6 @@ def gather_initial_context(turn: ActiveTurn, emit: Callable[[Event], None]) -> s
     both_questions = f"{turn.question_prompt} {previous_question}"
     provider = turn.models[0].provider
     return context_text + turn.briefing.load_team_instructions(provider, reader, both_questions, context_text)
-
-
-def list_first_subjects(turn: ActiveTurn, *, has_earlier_draft: bool) -> list[Subject]:
-    """Return the subjects whose tools the model gets with the question and its initial context."""
-    texts: list[str] = [turn.question_text]
-    if turn.alert:
-        texts += [str(turn.alert["summary"]), str(turn.alert["description"])]
-    if turn.previous_turns:
-        texts.append(read_stored_question(turn.previous_turns[-1]).text)
-    if turn.route.fleet_call:
-        texts.append(turn.route.fleet_call.tool)
-    if has_earlier_draft:
-        texts.append(DRAFT_TOOL)
-    first_evidence = [evidence for _, evidence in turn.evidence.list_with_display_ids()]
-    return find_first_subjects("\n".join(texts), first_evidence)
 
 
 def _gather_summary_blocks(turn: ActiveTurn) -> list[str]:
@@ -129,7 +112,7 @@ def _choose_frame(turn: ActiveTurn, reader: Reader, previous_question: str) -> F
         return "open"
     frame = choose_question_frame(turn.question_text, has_live_sources=is_live)
     if frame == "open" and previous_question and not extract_content_words(turn.question_text):
-        # A follow-up such as "and now?" keeps its frame, and with it the provider's cache.
+        # A follow-up such as "and now?" keeps its frame.
         frame = choose_question_frame(previous_question, has_live_sources=is_live)
     if frame == "open" and is_about_files_only(turn.question_text):
         names_object = any(

@@ -30,7 +30,7 @@ from interlock.agent.llm.models import open_chat_model, validate_model_configura
 from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.llm.prompts import build_system_prompt
 from interlock.agent.spend import Spend
-from interlock.agent.turn.gather import gather_initial_context, list_first_subjects
+from interlock.agent.turn.gather import gather_initial_context
 from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.approvals.settings import ApprovalsSettings
@@ -78,10 +78,8 @@ def ask_language_models(
         turn.previous_turns, runtime.evidence, turn.question.principal, turn.evidence
     ):
         initial_context += f"\n\n{previous_evidence}"
-    earlier_draft = turn.drafts.describe_earlier_draft()
-    initial_context += earlier_draft
-    subjects = list_first_subjects(turn, has_earlier_draft=bool(earlier_draft))
-    offering = build_tool_offering(runtime.sources, turn.tool_runner, turn.frame, subjects)
+    initial_context += turn.drafts.describe_earlier_draft()
+    offering = build_tool_offering(runtime.sources, turn.tool_runner, turn.frame)
     fallbacks = ModelFallbacks(turn.models, limits=turn.limit_messages, notices=turn.notices)
     call_context = ModelCallContext(
         runtime.audit,
