@@ -4,15 +4,15 @@ Each hit is a page and points to the page's best section. Hits are sorted best f
 its alert's rule links to comes first, then a page that the query names exactly. Copies of a page form one
 hit.
 
-A hit is weak if its score is low relative to the query, which means that no good page was found. Meaning
+A hit is weak if its score is low relative to the query. Meaning
 counts only for chunks that have a vector, and only while the embedder responds.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from heapq import nsmallest
 from itertools import chain
 from typing import TYPE_CHECKING
@@ -48,7 +48,8 @@ _MIN_LONG_NAME_PARTS = 3  # a shorter name, such as PostgreSQL, may be a product
 _MAX_PAGES_WITH_SHORT_NAME = 10  # a short name identifies a page only if at most this many pages contain it
 _MAX_PHRASE_SECTIONS = 128  # sections of the reranked pages that are read for phrases
 _POSSIBLE_LINK_PATTERN = re.compile(
-    r"://|book\w{0,4}\W{0,3}[:=]|\.(?:md|markdown|a(?:scii)?doc|htm|pdf|docx|ipynb|rst|txt)", re.IGNORECASE
+    r"://|book\w{0,4}\W{0,3}[:=]|\.(?:[qr]?md|markdown|a(?:scii)?doc|htm|pdf|docx|xlsx|pptx|csv|ipynb|rst|txt)",
+    re.IGNORECASE,
 )
 
 
@@ -87,12 +88,15 @@ class SearchResults:
     """The hits of a search, and messages about its limits.
 
     `is_linked_runbook_missing` is true if the query or its alert's rule links to a runbook, but no link could
-    be resolved to an indexed page.
+    be resolved to an indexed page. `link_notes` describe every link that leads to no page.
     """
 
     hits: tuple[Hit, ...]
     limits: tuple[str, ...] = ()
     is_linked_runbook_missing: bool = False
+    link_notes: tuple[str, ...] = ()
+    linked_hits: tuple[Hit, ...] = ()
+    page_chunks_by_hit: Mapping[Hit, Sequence[Chunk]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -219,8 +223,15 @@ class Index:
             for duplicate_group in groups
         ]
         best_hits = tuple(sorted(hits, key=lambda hit: hit.is_weak)[: max(k, 0)])
+        page_by_hit = {hit: group[0] for hit, group in zip(hits, groups, strict=True)}
+        other_link_notes = link_targets.other_notes if link_targets else ()
         return SearchResults(
-            best_hits, (*unresolved_link_notes, *limits), bool(unresolved_link_notes) and not linked_pages
+            best_hits,
+            limits=(*unresolved_link_notes, *limits),
+            is_linked_runbook_missing=bool(unresolved_link_notes) and not linked_pages,
+            link_notes=(*unresolved_link_notes, *other_link_notes),
+            linked_hits=tuple(hit for hit in best_hits if page_by_hit[hit] in linked_pages),
+            page_chunks_by_hit={hit: self.pages[page_by_hit[hit]].chunks for hit in best_hits},
         )
 
     def compute_ranking_features(self, query: str, query_vector: Vectors | None = None) -> RankingFeatures:

@@ -469,7 +469,7 @@ class ToolRunner:
         text = tool.render_text(redacted_data)
         text = self._qualify_none_found(result, text)
         redacted = redactor.clean(Untrusted(text))
-        truncated = truncate_middle_lines(redacted.text)
+        truncated = truncate_middle_lines(redacted.text, tool.compute_text_limit(redacted.text))
         evidence = Evidence(
             id=generate_evidence_id(),
             tool=tool.name,

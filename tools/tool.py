@@ -23,6 +23,7 @@ from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy
 from interlock.core.strict_model import LazyModel
+from interlock.core.text.truncation import DEFAULT_MAX_RESULT_BYTES
 
 Cost = Literal["cheap", "moderate", "expensive"]
 ArgumentUse = Literal[
@@ -178,6 +179,10 @@ class Tool(ABC, Generic[ArgsT]):
     @abstractmethod
     def run(self, args: ArgsT, context: Context) -> Result:
         """Read the data and return it. Raises only errors from `core.errors`."""
+
+    def compute_text_limit(self, text: str) -> int:
+        """Return the size in bytes to which the rendered text is cut."""
+        return DEFAULT_MAX_RESULT_BYTES
 
     def render_text(self, data: JsonValue) -> str:
         """Render the redacted `data` as plain text, one record per line.

@@ -241,14 +241,21 @@ def list_cited_evidence(
 
 
 def collect_answer_limits(
-    evidence_list: EvidenceList, turn_limits: Sequence[str], reply_limits: Sequence[str]
+    evidence_list: EvidenceList,
+    turn_limits: Sequence[str],
+    reply_limits: Sequence[str],
+    cited_evidence: Sequence[Shown] = (),
 ) -> list[str]:
     """List the things that were not checked, without duplicates.
 
     The limits of the turn come first, then those of the tools, then those that the reply states.
     """
+    unused_ids = evidence_list.unasked_ids - {evidence.id for evidence in cited_evidence}
     tool_limits = (
-        limit for _, evidence in evidence_list.list_with_display_ids() for limit in evidence.limits
+        limit
+        for display_id, evidence in evidence_list.list_with_display_ids()
+        if display_id not in unused_ids
+        for limit in evidence.limits
     )
     return list(dict.fromkeys([*turn_limits, *tool_limits, *reply_limits]))
 

@@ -22,6 +22,8 @@ class EvidenceList:
         self._evidence: list[Evidence] = []
         self._display_ids: dict[str, str] = {}
         self._branch = get_current_branch()
+        self.unasked_ids: set[str] = set()
+        """The display ids of evidence whose limits matter only to an answer that cites it."""
 
     def add(self, evidence: Evidence) -> None:
         """Add evidence unless the list has it. In a parallel call, it gets its id when the branch is merged."""

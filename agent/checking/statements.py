@@ -37,11 +37,12 @@ from interlock.agent.checking.support import Statement, Support, SupportFinder
 from interlock.agent.citations.file_lines import iter_active_lines, strip_line_place
 from interlock.agent.citations.sentences import unquote_evidence_line
 from interlock.agent.citations.values import extract_checkable_values
-from interlock.agent.llm.evidence_text import drop_repeated_paths, format_tool_call
+from interlock.agent.llm.evidence_text import format_tool_call
 from interlock.agent.question.language import detect_language
 from interlock.core.clock import format_time
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence
+from interlock.core.text.repeated_paths import drop_repeated_paths
 from interlock.core.text.wording import shorten_with_ellipsis
 
 _CLAUSE_SEPARATOR_PATTERN = re.compile(r"[;:] |, (?:and|but|while|where|so) |\bbecause\b")

@@ -1,4 +1,4 @@
-"""Reads the first evidence for a question that reports no incident: the objects that it names, and the best pages."""
+"""Reads the first evidence for a question that reports no incident: the objects that it names, and the best code."""
 
 from __future__ import annotations
 
@@ -37,11 +37,11 @@ def plan_cluster_reads(reader: Reader, question: str, frame: Frame) -> Iterator[
         )
 
 
-def plan_knowledge_reads(question: str, frame: Frame) -> Iterator[ToolCall]:
-    """Yield a map of the repositories, and the searches of the runbooks and the code."""
+def plan_code_reads(question: str, frame: Frame) -> Iterator[ToolCall]:
+    """Yield a map of the repositories, and a search of the code."""
     if frame in ("incident", "inventory"):
         return
     if frame != "open":
         yield ToolCall.from_arguments("iac_grep", limit=_MAX_MAP_ROWS)
-    tool = "runbook_search" if frame == "how_to" else "iac_search"
-    yield ToolCall.from_arguments(tool, query=question, limit=_MAX_PAGES)
+    if frame != "how_to":
+        yield ToolCall.from_arguments("iac_search", query=question, limit=_MAX_PAGES)

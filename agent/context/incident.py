@@ -100,10 +100,7 @@ class Incident:
         hits = parse_file_excerpts(calls.call_tool("runbook_search", query=query, limit=3)) if query else []
         if not hits or hits[0].weak:
             return []
-        pages = parse_file_excerpts(calls.call_tool("runbook_read", path=hits[0].path))
-        # A path is read from the first source that has it, which may not be the source of the hit.
-        lines = pages[0].lines if pages and pages[0].folder == hits[0].folder else hits[0].lines
-        return list(dropwhile(lambda line: not line.text.startswith("#"), lines))
+        return list(dropwhile(lambda line: not line.text.startswith("#"), hits[0].lines))
 
     def find_runbook_advice(self, kind: str, symptom_text: str) -> list[FileLine]:
         """Return what the runbook says on a kind of follow-up."""

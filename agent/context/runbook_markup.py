@@ -8,6 +8,7 @@ from dataclasses import replace
 from itertools import groupby
 
 from interlock.agent.context.search import FileLine
+from interlock.tools.knowledge.page import strip_cited_commit
 
 _FENCE = "```"
 _PROSE_SUFFIXES = (".erb", ".inc")
@@ -16,20 +17,17 @@ _PROSE_SUFFIXES = (".erb", ".inc")
 def convert_lines_to_markdown(lines: Sequence[FileLine], page_path: str) -> tuple[FileLine, ...]:
     """Convert headings, code blocks and numbered steps, and put included code between fences."""
     texts = [line.text for line in lines]
-    if _strip_commit(page_path).endswith((".adoc", ".asciidoc")):
+    if strip_cited_commit(page_path).endswith((".adoc", ".asciidoc")):
         texts = list(_convert_asciidoc(texts))
-    elif _strip_commit(page_path).endswith(".rst"):
+    elif strip_cited_commit(page_path).endswith(".rst"):
         texts = _convert_rst(texts)
     elif any(line.path != page_path for line in lines):
         texts = [text.replace("--8<--", "") for text in texts]
     converted_lines = [
-        replace(line, text=text, original_text=line.text) for line, text in zip(lines, texts, strict=True)
+        replace(line, text=text, original_text=line.original_text or line.text)
+        for line, text in zip(lines, texts, strict=True)
     ]
     return tuple(_fence_included_code(converted_lines, page_path))
-
-
-def _strip_commit(path: str) -> str:
-    return re.sub("@[0-9a-f]+$", "", path)
 
 
 def _convert_asciidoc(texts: Sequence[str]) -> Iterator[str]:
@@ -72,7 +70,7 @@ def _fence_included_code(lines: Sequence[FileLine], page_path: str) -> Iterator[
     fence_count = 0
     for path, group in groupby(lines, key=lambda line: line.path):
         file_lines = list(group)
-        name = _strip_commit(path)
+        name = strip_cited_commit(path)
         is_code = select_kind_and_splitter(name)[0] == "iac" and not name.endswith(_PROSE_SUFFIXES)
         if is_code and path != page_path and fence_count % 2 == 0:
             file_lines = [

@@ -12,6 +12,7 @@ from interlock.agent.context.calls import CompletedCall, Fact
 from interlock.agent.context.names import parse_object_ref
 from interlock.agent.question.words import list_synonyms
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.json_view import JsonView
 from interlock.tools.knowledge.library import shipped_folder
 from interlock.tools.knowledge.pages import get_excerpt_path, iter_excerpt_lines
 from interlock.tools.kubernetes.relevance import extract_word_stems
@@ -57,7 +58,7 @@ class FileLine:
     text: str
     display: str
     original_text: str = ""
-    """The text in the file, if `text` was converted to Markdown."""
+    """The text in the file, before withdrawn parts were dropped and the rest was converted to Markdown."""
 
     @property
     def fact(self) -> Fact:
@@ -80,6 +81,10 @@ class FileExcerpt:
     anchored_to: int | None = None
     """The last line number of the section, if a link pointed to a section."""
     score: float = 0.0
+    match: range = range(0)
+    """The numbers of the lines that the search found or the link points to."""
+    line_count: int = 0
+    """The number of lines in the whole page, if it is known."""
 
 
 def contains_word_or_synonym(word: str, text_stems: frozenset[str]) -> bool:
@@ -132,15 +137,22 @@ def parse_file_excerpts(call: CompletedCall) -> list[FileExcerpt]:
             node.get_text("folder"),
             node.get_text("title"),
             tuple(
-                FileLine(path, number, text, call.display_id)
-                for path, number, text in iter_excerpt_lines(node, keep_directives=False)
+                FileLine(line.path, line.number, line.live_text, call.display_id, original_text=line.text)
+                for line in iter_excerpt_lines(node, keep_directives=False)
             ),
             bool(node.get_bool("weak")),
             anchored_to=node.get_int("anchored_to"),
             score=score if isinstance(score := node.get_value("score"), float) else 0.0,
+            match=_parse_match_range(node),
+            line_count=node.get_int("line_count") or 0,
         )
         for node in call.data.get_children("pieces")
     ]
+
+
+def _parse_match_range(excerpt: JsonView) -> range:
+    end = excerpt.get_int("anchored_to") or excerpt.get_int("match_end")
+    return range(excerpt.get_int("match_start") or 1, (end or 0) + 1)
 
 
 def select_best_passages(

@@ -7,7 +7,6 @@ is read page by page.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
 
 from pydantic import Field
 
@@ -15,6 +14,7 @@ from interlock.agent.answers.markers import wrap_in_evidence_markers
 from interlock.agent.llm.log_digest import collapse_repeated_lines, summarize_omitted_lines
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence
+from interlock.core.text.repeated_paths import drop_repeated_paths
 from interlock.core.text.truncation import DEFAULT_MAX_RESULT_BYTES
 from interlock.tools.tool import Args
 
@@ -22,7 +22,6 @@ PAGING_TOOL = "evidence_read"
 PAGING_TOOL_DESCRIPTION = "Reads lines left out of evidence, or evidence of an earlier question."
 _TRUNCATION_SUFFIX = "; page them by the handle ...]"
 _EMPTY_CHECK_PATTERN = re.compile(r"^checked \w+: (?!\d+ active$)|^\w+ of .+ led to \w+ of ")
-_PLACE_PATTERN = re.compile(r"([^\s:]{1,500}:)\d{1,9}(?:[ @]|$)")
 _MAX_CREATION_LINES = 8
 
 
@@ -77,16 +76,6 @@ def _format_evidence_title(evidence: Evidence) -> str:
     return (
         f"{evidence.tool}: {evidence.subject or evidence.kind}{f' in cluster {cluster}' if cluster else ''}"
     )
-
-
-def drop_repeated_paths(lines: Iterable[str]) -> Iterator[str]:
-    """Shorten `path:12 text` to `12 text` after a line of the same file. Paths are half the bytes of a search."""
-    previous_path = ""
-    for line in lines:
-        place = _PLACE_PATTERN.match(line)
-        path = place[1] if place else ""
-        yield line.removeprefix(path) if path == previous_path else line
-        previous_path = path
 
 
 def _condense_evidence_text(display_id: str, evidence: Evidence) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from interlock.agent.answers.markers import wrap_in_evidence_markers
 from interlock.agent.backends.metrics import has_monitors
 from interlock.agent.backends.platforms import build_connected_platforms_evidence
-from interlock.agent.context.everyday import plan_cluster_reads, plan_knowledge_reads
+from interlock.agent.context.everyday import plan_cluster_reads, plan_code_reads
 from interlock.agent.context.reader import Reader
 from interlock.agent.llm.evidence_text import format_evidence_for_model
 from interlock.agent.llm.offered_tools import has_live_sources, list_unavailable_tools
@@ -21,13 +21,13 @@ from interlock.agent.question.frames import (
 from interlock.agent.question.model import read_stored_question
 from interlock.agent.question.words import extract_content_words
 from interlock.agent.spend import Spend
+from interlock.agent.turn.first_runbooks import FirstRunbookSearch, can_send_source
 from interlock.agent.turn.notes import recall_notes_for_model
 from interlock.agent.turn.own_records import OWN_RECORDS_PROMPT, OWN_RECORDS_SUBJECT, collect_own_records
 from interlock.agent.turn.state import ActiveTurn
 from interlock.core.clock import format_time
 from interlock.core.evidence.model import Evidence
 from interlock.core.messaging.events import Event
-from interlock.core.policy.egress import Origins, Purpose, can_send_to_provider
 from interlock.tools.tool import ToolCall
 
 UNREAD_CONTENT_PROMPT = (
@@ -48,12 +48,16 @@ def gather_initial_context(turn: ActiveTurn, emit: Callable[[Event], None]) -> s
     turn.prompt_time = reader.now
     reader.calls.unavailable_tools = list_unavailable_tools(turn.runtime.sources, turn.tool_runner)
     previous_question = ""
+    if not turn.route.fleet_call:
+        if turn.previous_turns:
+            previous_question = read_stored_question(turn.previous_turns[-1]).text
+        turn.frame = _choose_frame(turn, reader, previous_question)
+    runbook_search = FirstRunbookSearch(turn, previous_question)
     if turn.route.fleet_call:
         blocks = _gather_fleet_blocks(turn, reader, turn.route.fleet_call)
     else:
-        if turn.previous_turns:
-            previous_question = read_stored_question(turn.previous_turns[-1]).text
         blocks = _gather_frame_blocks(turn, reader, previous_question)
+    blocks += runbook_search.collect_blocks(emit)
     blocks += _format_evidence_blocks(turn, turn.quoted_evidence.values())
     blocks += recall_notes_for_model(turn, previous_question)
     if turn.question.asks_for_summary:
@@ -81,7 +85,6 @@ def _gather_summary_blocks(turn: ActiveTurn) -> list[str]:
 
 
 def _gather_frame_blocks(turn: ActiveTurn, reader: Reader, previous_question: str) -> list[str]:
-    turn.frame = _choose_frame(turn, reader, previous_question)
     text = f"{turn.append_default_namespace(reader)} {previous_question}".strip()
     if turn.frame in DIAGNOSING_FRAMES:
         blocks = [_describe_incident(turn, reader, text)]
@@ -97,8 +100,9 @@ def _gather_frame_blocks(turn: ActiveTurn, reader: Reader, previous_question: st
     blocks += _format_evidence_blocks(turn, [*platforms, turn.route.lookup])
     # The model gets the following results whole, so they count as its own calls for who may see the answer.
     turn.initial_evidence_count = len(turn.evidence.list_with_display_ids())
-    if _can_send_knowledge(turn) and not turn.question.asks_for_summary:
-        calls += plan_knowledge_reads(text, turn.frame)
+    labels = {folder.label for folder in turn.runtime.knowledge.folders}
+    if all(can_send_source(turn, label) for label in labels) and not turn.question.asks_for_summary:
+        calls += plan_code_reads(text, turn.frame)
     results = [call.evidence for call in reader.calls.run_calls_in_parallel(calls)]
     return blocks + _format_evidence_blocks(turn, results)
 
@@ -126,21 +130,6 @@ def _choose_frame(turn: ActiveTurn, reader: Reader, previous_question: str) -> F
     if turn.previous_turns and choose_question_frame(previous_question, has_live_sources=True) == "incident":
         return "open"
     return frame
-
-
-def _can_send_knowledge(turn: ActiveTurn) -> bool:
-    """Return whether every source may reach every provider. One hit that may not would lock that provider out."""
-    runtime = turn.runtime
-    origins = Origins(sources=frozenset(folder.label for folder in runtime.knowledge.folders))
-    recipients: list[tuple[str, Purpose]] = [(model.provider, "model") for model in turn.models]
-    if check_model := runtime.limits.check_model:
-        recipients.append((check_model.partition(":")[0], "model"))
-    if embedding_provider := runtime.knowledge.means.provider:
-        recipients.append((embedding_provider, "embedding"))
-    return all(
-        can_send_to_provider(runtime.policy, turn.question.principal, provider, purpose, origins)
-        for provider, purpose in recipients
-    )
 
 
 def _describe_incident(turn: ActiveTurn, reader: Reader, text: str) -> str:

@@ -41,13 +41,14 @@ class ResolvedLinks:
     `query` is the question without the links that were used. `pages` maps each page number to the chunks of
     the section that the link's anchor names, if any. `is_certain` is false if the question matches a rule
     only loosely by name, such as `high error rate` for `HighErrorRate`. `unresolved_notes` describe the
-    runbook links that lead to no single indexed page.
+    runbook links that lead to no single indexed page, and `other_notes` the other such links.
     """
 
     query: str
     pages: Mapping[int, Sequence[Chunk]] = field(default_factory=dict)
     is_certain: bool = True
     unresolved_notes: tuple[str, ...] = ()
+    other_notes: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,11 +72,17 @@ class LinkResolver:
         links = runbook_mentions or [
             mention for mention, page_numbers in pages_by_mention.items() if len(page_numbers) == 1
         ]
-        if not links:
-            return self._resolve_alert_rule_links(query)
-        return self._build_resolved_links(
-            _remove_links_from_query(query, links), {link.link: pages_by_mention[link] for link in links}
+        if links:
+            pages_by_link = {link.link: pages_by_mention[link] for link in links}
+            resolved_links = self._build_resolved_links(_remove_links_from_query(query, links), pages_by_link)
+        else:
+            resolved_links = self._resolve_alert_rule_links(query)
+        other_notes = tuple(
+            f"{_describe_unresolved_link(mention.link, len(page_numbers))}, and links are never fetched"
+            for mention, page_numbers in pages_by_mention.items()
+            if not mention.is_runbook and len(page_numbers) != 1
         )
+        return replace(resolved_links, other_notes=other_notes)
 
     def _resolve_alert_rule_links(self, query: str) -> ResolvedLinks:
         matches = [
@@ -109,7 +116,8 @@ class LinkResolver:
             if len(page_numbers) == 1
         }
         unresolved_notes = tuple(
-            _describe_unresolved_link(link, len(page_numbers))
+            f"the linked runbook {_describe_unresolved_link(link, len(page_numbers))}: "
+            "other pages are shown for their words alone"
             for link, page_numbers in pages_by_link.items()
             if len(page_numbers) != 1
         )
@@ -198,4 +206,4 @@ def _remove_links_from_query(query: str, links: Sequence[LinkMention]) -> str:
 
 def _describe_unresolved_link(link: str, match_count: int) -> str:
     reason = f"fits {match_count} indexed pages equally well" if match_count else "is not indexed"
-    return f"the linked runbook {shorten_with_ellipsis(link, _MAX_DISPLAYED_LINK_CHARS)} {reason}: other pages are shown for their words alone"
+    return f"{shorten_with_ellipsis(link, _MAX_DISPLAYED_LINK_CHARS)} {reason}"

@@ -7,17 +7,20 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import AbstractContextManager
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, Unreachable
 from interlock.core.progress import listen_to_progress
 from interlock.core.settings.withheld import NeedsTrust
+from interlock.core.text.repeated_paths import drop_repeated_paths
 from interlock.surfaces.mcp.cluster_names import build_cluster_fields, list_evidence_clusters
 from interlock.surfaces.mcp.compact_evidence import compact_evidence_text
 from interlock.surfaces.mcp.plans import PlanReview
-from interlock.surfaces.mcp.result_size import build_sized_result
+from interlock.surfaces.mcp.result_size import PAGING_BYTES, build_sized_result
 from interlock.surfaces.mcp.results import EVIDENCE_SCHEMA, Reply
 from interlock.surfaces.mcp.schemas import compact_json_schema
+from interlock.surfaces.mcp.settings import McpSettings
 from interlock.surfaces.mcp.setup_advice import describe_setup
 from interlock.surfaces.mcp.tool import Args, McpTool, McpToolDescriptor
 
@@ -96,6 +99,9 @@ class RegistryMcpTool(McpTool):
             raise
         clusters = list_evidence_clusters(evidence) or self._list_target_clusters(args, runtime)
         reply = build_evidence_reply(evidence, build_cluster_fields(clusters, runtime, caller.principal))
+        max_bytes = runtime.settings.get_section(McpSettings).max_result_bytes - PAGING_BYTES
+        if evidence.tool in ("runbook_search", "runbook_read") and reply.measure_bytes() > max_bytes:
+            reply = replace(reply, text="\n".join(drop_repeated_paths(reply.text.split("\n"))))
         return build_sized_result(
             reply, runtime, caller, keeps_end=evidence.kind not in ("report", "document")
         )

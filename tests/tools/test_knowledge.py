@@ -12,6 +12,7 @@ from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.core.evidence.model import Evidence, FileLocator
 from interlock.core.redaction import Redactor
 from interlock.tools.knowledge.library import KnowledgeBase, KnowledgeSource
+from interlock.tools.knowledge.runbook_lint.gaps import mentions_no_good_page
 from tests.fakes.replays import MakeCalls
 
 LIMPET = """---
@@ -70,7 +71,9 @@ def opened(evidence: Evidence, folder: Path) -> list[str]:
 def test_a_hit_shows_the_lines_it_names(library: MakeLibrary, calls: MakeCalls, tmp_path: Path) -> None:
     evidence = calls(library()).call_tool("runbook_search", {"query": "LimpetQueueStalled consumer stopped"})
     assert evidence.kind == "document"
-    assert evidence.text.split("\n") == opened(evidence, tmp_path / "team")
+    extent, *lines = evidence.text.split("\n")
+    assert extent == "[the whole page limpet.md, lines 1-11 of 11]"
+    assert lines[:-1] == opened(evidence, tmp_path / "team")[:-1]  # the last line is redacted
     assert "limpet.md:8 The limpet consumer stopped taking messages." in evidence.text
 
 
@@ -90,7 +93,7 @@ def test_a_page_is_read_by_lines(library: MakeLibrary, calls: MakeCalls) -> None
         "limpet.md:7 ## Meaning",
         "limpet.md:8 The limpet consumer stopped taking messages.",
     ]
-    assert evidence.limits == ("3 more lines follow",)
+    assert evidence.limits == ("6 earlier lines of 11 are not shown", "3 more lines follow")
     assert [str(place) for place in evidence.locators] == ["limpet.md:7-8"]
 
 
@@ -160,7 +163,8 @@ def test_pages_of_ones_own_come_before_shipped_ones(library: MakeLibrary, tmp_pa
 def test_weak_pages_are_flagged(library: MakeLibrary, calls: MakeCalls) -> None:
     query = "consumer of certificates for satellite telescopes with frozen mirrors"
     evidence = calls(library()).call_tool("runbook_search", {"query": query})
-    assert evidence.limits == ("no good page: all 1 runbook pages match weakly",)
+    assert mentions_no_good_page(evidence.limits)
+    assert "does not mention “certificates”, “satellite”, “telescopes”, “frozen” and" in evidence.text
     assert evidence.data["pieces"][0]["weak"] is True
 
 

@@ -12,7 +12,7 @@ from interlock.tools.knowledge.exact_lines import add_exact_lines, list_exact_li
 from interlock.tools.knowledge.pages import (
     render_page_excerpts,
     require_knowledge_base,
-    search_knowledge_pages,
+    search_code_blocks,
 )
 from interlock.tools.tool import Args, Context, Result, Tool
 
@@ -45,14 +45,7 @@ class IacSearch(Tool[IacSearchArgs]):
 
     def run(self, args: IacSearchArgs, context: Context) -> Result:
         """Search the code. The values of settings that the query names come first, then the blocks that it names."""
-        result = search_knowledge_pages(
-            context,
-            args.query,
-            args.limit,
-            "iac",
-            "blocks of code",
-            is_preferred=_build_identifier_matcher(args.query),
-        )
+        result = search_code_blocks(context, args.query, args.limit, _build_identifier_matcher(args.query))
         names = _SETTING_NAME_PATTERN.list_matched_strings(args.query)[:_MAX_SETTING_NAMES]
         if not names:
             return result

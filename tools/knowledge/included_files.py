@@ -15,7 +15,12 @@ from interlock.core.errors import NotFound
 from interlock.core.formats.json_view import JsonView
 from interlock.index.readers.includes import Include, iter_includes
 from interlock.tools.knowledge.library import KnowledgeBase
-from interlock.tools.knowledge.page import format_cited_path, list_page_readers
+from interlock.tools.knowledge.page import (
+    build_line_fields,
+    find_live_texts,
+    format_cited_path,
+    list_page_readers,
+)
 from interlock.tools.knowledge.repositories import NamedSource
 
 MAX_INCLUDES = 30
@@ -81,6 +86,7 @@ class IncludeResolver:
         ranges = include.select_line_ranges(lines)
         if not ranges:
             raise NotFound("the selected lines were not found")
+        live_texts = find_live_texts(path, lines)
         for numbers in ranges:
             shown_lines = [lines[number - 1] for number in numbers[: self._remaining_lines]]
             self._remaining_lines -= len(shown_lines)
@@ -91,8 +97,6 @@ class IncludeResolver:
                     "path": format_cited_path(path, named.source.commit),
                     "folder": str(named.source.path),
                     "repository": self._library.get_path_prefix(str(named.source.path)),
-                    "start": numbers.start,
-                    "end": numbers.start + len(shown_lines) - 1,
-                    "text": "\n".join(shown_lines),
+                    **build_line_fields(lines, numbers[: len(shown_lines)], live_texts),
                     "includes": self._resolve_lines(named, (*chain, path), shown_lines, numbers.start),
                 }

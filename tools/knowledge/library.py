@@ -126,6 +126,7 @@ class KnowledgeBase:
         validate_source_reader_isolation(self._configured_sources)
         self.means = means or KnowledgeOptions(_require_redactor(clean), rules, cache_dir)
         self._use_shipped_runbooks = use_shipped_runbooks
+        self._searches_shipped_runbooks = use_shipped_runbooks
         self._shared_state = _SharedLibraryState()
         self.layouts = LayoutTracker(self._configured_sources, self.means.cache_dir, self.means.refresh)
         self._pinned_layout: SourceLayout | None = None
@@ -214,6 +215,13 @@ class KnowledgeBase:
         view.hidden = self.hidden  # sources that were not requested do not count as hidden
         return view
 
+    def select_sources(self, labels: Collection[str], *, use_shipped_runbooks: bool) -> KnowledgeBase:
+        """Return a view with only the sources that have these labels. The others do not count as hidden."""
+        view = self._pin_layout()
+        view._visible_sources = tuple(source for source in view.folders if source.label in labels)
+        view._searches_shipped_runbooks = self._use_shipped_runbooks and use_shipped_runbooks
+        return view
+
     def search(self, query: str, k: int = 10, kind: ContentKind | None = None) -> list[Hit]:
         """Return the best pages: first the deployment's good matches, then good matches in shipped runbooks,
         then weak matches.
@@ -237,7 +245,7 @@ class KnowledgeBase:
             index = indexed_library.index if use_embeddings else indexed_library.index.copy_without_embedder()
         if chroma := self._shared_state.chroma:
             index = chroma.attach_to_index(index)
-        shipped_paths = [str(shipped_folder())] if self._use_shipped_runbooks else []
+        shipped_paths = [str(shipped_folder())] if self._searches_shipped_runbooks else []
         results = index.find_best_pages(
             query, k, kind, [*visible_paths, *shipped_paths], low_priority_folders=shipped_paths
         )

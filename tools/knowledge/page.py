@@ -5,7 +5,8 @@ No other path works, so nothing outside the sources can be read.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -16,6 +17,8 @@ from interlock.core.errors import NotFound, find_similar_names
 from interlock.tools.knowledge.folders import KnowledgeSource
 
 if TYPE_CHECKING:
+    from pydantic import JsonValue
+
     from interlock.index.chunks import ContentKind, RedactText
     from interlock.index.folder import SourceFile
 
@@ -39,6 +42,34 @@ class Page:
 def format_cited_path(path: str, commit: str) -> str:
     """Return a path as citations show it, with a short commit id if there is a commit."""
     return f"{path}@{commit[:CITED_COMMIT_LENGTH]}" if commit else path
+
+
+def build_line_fields(
+    lines: Sequence[str], numbers: range, live_texts: Mapping[int, str]
+) -> dict[str, JsonValue]:
+    """Return the fields of an excerpt. `withdrawn` has what remains of each commented or struck-out line."""
+    text = "\n".join(lines[numbers.start - 1 : numbers.stop - 1])
+    fields: dict[str, JsonValue] = {"start": numbers.start, "end": numbers.stop - 1, "text": text}
+    withdrawn: dict[str, JsonValue] = {
+        str(number): live_texts[number] for number in numbers if number in live_texts
+    }
+    if withdrawn:
+        fields["withdrawn"] = withdrawn
+    return fields
+
+
+def find_live_texts(cited_path: str, lines: Sequence[str]) -> Mapping[int, str]:
+    """Return what remains of each commented or struck-out line of a document. Code has no such lines."""
+    from interlock.index.formats import select_kind_and_splitter
+    from interlock.index.splitting.markup import parse_page_markup
+
+    path = strip_cited_commit(cited_path)
+    kind, _ = select_kind_and_splitter(path)
+    return parse_page_markup(path, lines).live_texts if kind == "runbook" else {}
+
+
+def strip_cited_commit(path: str) -> str:
+    return re.sub("@[0-9a-f]+$", "", path)
 
 
 def build_section_url(url: str, headings: Sequence[str]) -> str:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from pathlib import PurePosixPath
 from posixpath import join
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from pydantic import JsonValue
 
@@ -17,12 +18,26 @@ from interlock.tools.knowledge.page import build_section_url, format_cited_path
 from interlock.tools.tool import Context, Result
 
 if TYPE_CHECKING:
-    from interlock.index.chunks import ContentKind
     from interlock.index.search import Hit
 
 MAX_EXCERPT_LINES = 60
 """Maximum number of lines shown for one hit. The rest of a longer page can be read with runbook_read."""
 _MAX_FILE_WARNINGS = 3
+_WITHDRAWN_MARK = "(WITHDRAWN) "
+_MEDIA_TYPES = ("image/", "audio/", "video/", "font/")
+_DOCUMENT_SUFFIXES = (
+    ".doc",
+    ".xls",
+    ".xlsx",
+    ".ppt",
+    ".pptx",
+    ".odt",
+    ".ods",
+    ".odp",
+    ".rtf",
+    ".epub",
+    ".one",
+)
 OVERFETCH_FACTOR = 4
 """Factor by which more hits are fetched when some hits may be moved to the front."""
 
@@ -40,28 +55,21 @@ def require_knowledge_base(context: Context) -> KnowledgeBase:
     return library
 
 
-def search_knowledge_pages(
-    context: Context,
-    query: str,
-    limit: int,
-    kind: ContentKind,
-    result_label: str,
-    is_preferred: Callable[[Hit], bool] | None = None,
-) -> Result:
-    """Search the knowledge base and return the hits as a tool result.
-
-    Hits that `is_preferred` accepts come first, even before hits with a better score. Raises BadInput if the
-    query is empty.
-    """
+def require_search_query(query: str) -> None:
     if not query.strip():
         raise BadInput(
             "the search query is empty", hint="search for an alert's name or for words of a symptom"
         )
+
+
+def search_code_blocks(
+    context: Context, query: str, limit: int, is_preferred: Callable[[Hit], bool]
+) -> Result:
+    """Search the code. Hits that `is_preferred` accepts come first, even before hits with a better score."""
+    require_search_query(query)
     library = require_knowledge_base(context)
-    results = library.results(query, limit if is_preferred is None else limit * OVERFETCH_FACTOR, kind)
-    hits = list(results.hits)
-    if is_preferred is not None:
-        hits = sorted(hits, key=lambda hit: not is_preferred(hit))[:limit]
+    results = library.results(query, limit * OVERFETCH_FACTOR, "iac")
+    hits = sorted(results.hits, key=lambda hit: not is_preferred(hit))[:limit]
     resolver = IncludeResolver(library)
     excerpts: list[JsonValue] = [
         resolver.add_includes(
@@ -69,21 +77,25 @@ def search_knowledge_pages(
         )
         for hit in hits
     ]
-    locators = tuple(iter_excerpt_locators(library, list(map(view_json, excerpts))))
-    data: dict[str, JsonValue] = {"about": f"{result_label} for {query}", "pieces": excerpts}
+    limits = [*_describe_code_hit_limits(hits, query), *results.limits, *resolver.limits]
+    limits += summarize_file_warnings(library)
+    return build_search_result(library, {"pieces": excerpts}, limits, query=query, label="blocks of code")
+
+
+def build_search_result(
+    library: KnowledgeBase, data: dict[str, JsonValue], limits: Sequence[str], *, query: str, label: str
+) -> Result:
+    """Return the result for the excerpts in `data["pieces"]`."""
+    excerpts = JsonView(data).get_children("pieces")
+    locators = tuple(iter_excerpt_locators(library, excerpts))
     return Result(
         kind="document",
         subject="",
-        data={**data, "link_missed": True} if results.is_linked_runbook_missing else data,
-        locators=locators or (QueryLocator(system="knowledge", query=f"{result_label}: {query}"),),
-        limits=(
-            *_describe_search_hit_limits(hits, query, result_label),
-            *results.limits,
-            *resolver.limits,
-            *summarize_file_warnings(library),
-        ),
-        summary=f"{len(hits)} {result_label}",
-        says_none_found=not hits,
+        data={"about": f"{label} for {query}", **data},
+        locators=locators or (QueryLocator(system="knowledge", query=f"{label}: {query}"),),
+        limits=tuple(limits),
+        summary=f"{len(excerpts)} {label}",
+        says_none_found=not excerpts,
     )
 
 
@@ -136,7 +148,7 @@ def build_hit_excerpt(hit: Hit, query: str = "") -> dict[str, JsonValue]:
 def render_page_excerpts(data: JsonValue) -> str:
     """Render every line of the excerpts as `path:LINE text`."""
     view = view_json(data)
-    lines = [line for excerpt in view.get_children("pieces") for line in _format_numbered_lines(excerpt)]
+    lines = [line for excerpt in view.get_children("pieces") for line in format_numbered_lines(excerpt)]
     return "\n".join(lines) or f"0 found: {view.get_text('about')}"
 
 
@@ -145,29 +157,51 @@ def get_excerpt_path(excerpt: JsonView) -> str:
     return join(excerpt.get_text("repository"), excerpt.get_text("path"))
 
 
-def iter_excerpt_lines(excerpt: JsonView, *, keep_directives: bool = True) -> Iterator[tuple[str, int, str]]:
-    """Yield the path, number and text of each line, with included lines in their places."""
+class ExcerptLine(NamedTuple):
+    """`live_text` is the text without its commented and struck-out parts."""
+
+    path: str
+    number: int
+    text: str
+    live_text: str
+
+
+def iter_excerpt_lines(excerpt: JsonView, *, keep_directives: bool = True) -> Iterator[ExcerptLine]:
+    """Yield the lines of the earlier excerpts, then the excerpt's own, with included lines in their places."""
+    for earlier_excerpt in excerpt.get_children("earlier"):
+        yield from iter_excerpt_lines(earlier_excerpt, keep_directives=keep_directives)
     path = get_excerpt_path(excerpt)
     includes = excerpt.get_children("includes")
+    live_texts = excerpt.get_string_map("withdrawn")
     for number, text in enumerate(excerpt.get_text("text").split("\n"), excerpt.get_int("start") or 1):
-        included_excerpts = [include for include in includes if include.get_int("at") == number]
+        live_text = live_texts.get(str(number), text)
+        included_excerpts = [include for include in includes if live_text and include.get_int("at") == number]
         # MyST's directive also opens a code block, which a later line closes.
         if keep_directives or not included_excerpts or text.lstrip().startswith("```"):
-            yield path, number, text
+            yield ExcerptLine(path, number, text, live_text)
         for include in included_excerpts:
             yield from iter_excerpt_lines(include, keep_directives=keep_directives)
 
 
 def iter_excerpt_locators(library: KnowledgeBase, excerpts: Sequence[JsonView]) -> Iterator[FileLocator]:
-    """Yield a locator for each excerpt, and then for each file that they include."""
+    """Yield a locator for each excerpt, and then for their earlier lines and included files."""
     for excerpt in excerpts:
         yield link_locator(library, _build_excerpt_locator(excerpt))
     for excerpt in excerpts:
+        yield from iter_excerpt_locators(library, excerpt.get_children("earlier"))
         yield from iter_excerpt_locators(library, excerpt.get_children("includes"))
 
 
-def _format_numbered_lines(excerpt: JsonView) -> list[str]:
-    return [f"{path}:{number} {text}".rstrip() for path, number, text in iter_excerpt_lines(excerpt)]
+def format_numbered_lines(excerpt: JsonView) -> list[str]:
+    """Return each line as `path:LINE text`, and mark those that their author has withdrawn."""
+    lines = list(iter_excerpt_lines(excerpt))
+    texts = []
+    if any(line.text != line.live_text for line in lines):
+        texts.append(f"[text in comments, between ~~ or marked {_WITHDRAWN_MARK}is not to be followed]")
+    for line in lines:
+        mark = _WITHDRAWN_MARK if line.text.strip() and not line.live_text else ""
+        texts.append(f"{line.path}:{line.number} {mark}{line.text}".rstrip())
+    return texts
 
 
 def _build_excerpt_locator(excerpt: JsonView) -> FileLocator:
@@ -180,31 +214,50 @@ def _build_excerpt_locator(excerpt: JsonView) -> FileLocator:
     )
 
 
-def _describe_search_hit_limits(hits: Sequence[Hit], query: str, result_label: str) -> list[str]:
+def _describe_code_hit_limits(hits: Sequence[Hit], query: str) -> list[str]:
     limits = [
         f"{hit.path}: lines {_describe_omitted_lines(hit, query)} of this section are not shown"
         for hit in hits
         if hit.end_line - hit.start_line >= MAX_EXCERPT_LINES
     ]
-    limits += [
+    limits += describe_page_copies(hits)
+    if weak_paths := dict.fromkeys(hit.path for hit in hits if hit.is_weak):
+        limits.append(f"weak matches: {', '.join(weak_paths)}")
+    return limits
+
+
+def describe_page_copies(hits: Sequence[Hit]) -> list[str]:
+    return [
         f"{hit.path}: the same page is also {duplicate.path} in {duplicate.folder}"
         for hit in hits
         for duplicate in hit.copies
     ]
-    weak_paths = [hit.path for hit in hits if hit.is_weak]
-    if hits and len(weak_paths) == len(hits):
-        limits.append(f"no good page: all {len(hits)} {result_label} match weakly")
-    elif weak_paths:
-        limits.append(f"weak matches: {', '.join(dict.fromkeys(weak_paths))}")
-    return limits
 
 
-def summarize_file_warnings(library: KnowledgeBase) -> list[str]:
-    """Return messages about files that were not read, or were read only in part.
+def _may_hold_documents(path: str) -> bool:
+    """A path without a suffix may be a folder."""
+    from interlock.index.formats import select_kind_and_splitter
+
+    suffix = PurePosixPath(path).suffix.lower()
+    kind, _ = select_kind_and_splitter(path)
+    return kind == "runbook" or suffix in ("", *_DOCUMENT_SUFFIXES)
+
+
+def _is_media_file(path: str) -> bool:
+    import mimetypes
+
+    media_type, _ = mimetypes.guess_type(path, strict=False)
+    return (media_type or "").startswith(_MEDIA_TYPES)
+
+
+def summarize_file_warnings(library: KnowledgeBase, *, documents_only: bool = False) -> list[str]:
+    """Return messages about files, other than pictures and media, that were not read in full.
 
     The first few are listed and the rest are counted.
     """
-    notes = library.notes
+    notes = [note for note in library.notes if not _is_media_file(note.path)]
+    if documents_only:
+        notes = [note for note in notes if _may_hold_documents(note.path)]
     messages = [f"{note.path}: {note.message}" for note in notes[:_MAX_FILE_WARNINGS]]
     return (
         [*messages, f"{len(notes) - _MAX_FILE_WARNINGS} more notes on files"]

@@ -7,12 +7,13 @@ from pydantic import Field, JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.knowledge.included_files import IncludeResolver
-from interlock.tools.knowledge.page import build_section_url_for_line
+from interlock.tools.knowledge.page import build_line_fields, build_section_url_for_line, find_live_texts
 from interlock.tools.knowledge.pages import (
     iter_excerpt_locators,
     render_page_excerpts,
     require_knowledge_base,
 )
+from interlock.tools.knowledge.procedures import compute_page_text_limit
 from interlock.tools.knowledge.runbook_actions import DeclaredActions, read_declared_actions
 from interlock.tools.knowledge.runbook_tasks import add_runbook_tasks, format_runbook_tasks
 from interlock.tools.tool import Args, Context, Result, Tool
@@ -49,17 +50,18 @@ class RunbookRead(Tool[RunbookReadArgs]):
         if args.start_line > len(page.lines):
             raise BadInput(f"{page.path} has {len(page.lines)} lines", hint="start_line is past its end")
         end = min(end, len(page.lines))
-        text = "\n".join(page.lines[args.start_line - 1 : end])
+        live_texts = find_live_texts(page.path, page.lines)
         excerpt: dict[str, JsonValue] = {
             "path": page.path,
             "folder": page.folder,
             "repository": library.get_path_prefix(page.folder),
-            "start": args.start_line,
-            "end": end,
+            "line_count": len(page.lines),
+            **build_line_fields(page.lines, range(args.start_line, end + 1), live_texts),
         }
         resolver = IncludeResolver(library)
-        excerpt = resolver.add_includes({**excerpt, "text": text})
+        excerpt = resolver.add_includes(excerpt)
         url = build_section_url_for_line(page.lines, args.start_line)
+        earlier_count = args.start_line - 1
         remaining_count = len(page.lines) - end
         declared = read_declared_actions(library, page)
         data: dict[str, JsonValue] = {"about": page.path, "pieces": [excerpt]}
@@ -75,12 +77,20 @@ class RunbookRead(Tool[RunbookReadArgs]):
                 *library.describe_old_copies(
                     source for source in library.folders if source.was_cited_as(page.folder)
                 ),
+                *(
+                    [f"{earlier_count} earlier lines of {len(page.lines)} are not shown"]
+                    if earlier_count
+                    else []
+                ),
                 *([f"{remaining_count} more lines follow"] if remaining_count else []),
                 *_describe_ignored_actions(page.path, declared),
             ),
             summary=f"{end - args.start_line + 1} lines",
         )
         return add_runbook_tasks(result, library)
+
+    def compute_text_limit(self, text: str) -> int:
+        return compute_page_text_limit(text)
 
     def render_text(self, data: JsonValue) -> str:
         """Render each line as `path:LINE text`, followed by the declared actions if the page is trusted."""

@@ -15,7 +15,7 @@ from interlock.index.ranking.stem import stem_word
 if TYPE_CHECKING:
     from interlock.core.store.question_history import PastQuestion
 
-NO_GOOD_PAGE_MARKERS = ("no good page", "no runbook matches")
+NO_GOOD_PAGE_MARKERS = ("no good page", "no runbook matches", "the nearest runbook does not mention")
 MIN_SIMILARITY = 0.5
 _WORD_PATTERN = re.compile(r"[a-z0-9][a-z0-9-]*")
 _STOP_WORDS: frozenset[str] = frozenset(

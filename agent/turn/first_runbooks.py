@@ -1,0 +1,135 @@
+"""Searches the runbooks while the other first reads of a question run.
+
+Nobody asked for this search, so it must cost the question nothing. It has a tool runner of its own, and joins the
+turn's evidence only if it finds a page in time. A failure therefore restricts neither readers nor providers.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from functools import partial
+
+from pydantic import JsonValue
+
+from interlock.agent.answers.evidence_list import summarize_evidence
+from interlock.agent.answers.markers import wrap_in_evidence_markers
+from interlock.agent.context.quoted_alerts import extract_quoted_text
+from interlock.agent.context.runbooks import build_runbook_query, choose_runbook_scope
+from interlock.agent.llm.evidence_text import format_evidence_for_model
+from interlock.agent.turn.state import ActiveTurn
+from interlock.core.cancellation import BackgroundCall, raise_if_stopped
+from interlock.core.errors import InterlockError
+from interlock.core.evidence.model import Evidence
+from interlock.core.formats.json_view import view_json
+from interlock.core.messaging.events import Event, ToolFinished, ToolStarted
+from interlock.core.policy.egress import Origins, Purpose, can_send_to_provider
+from interlock.core.source_outages import MissedDeadline
+from interlock.tools.knowledge.library import KnowledgeBase
+
+_TOOL = "runbook_search"
+_CALL_ID = "call_runbooks"
+_MAX_PAGES = 3
+_POLL_SECONDS = 0.1
+NOT_READY_MESSAGE = (
+    "the first search of the runbooks did not end in time: `interlock index build` prepares it"
+)
+
+
+class FirstRunbookSearch:
+    """Starts the search. The turn's frame must be chosen already."""
+
+    def __init__(self, turn: ActiveTurn, previous_question: str) -> None:
+        self._turn = turn
+        self._deadline = time.monotonic() + turn.runtime.limits.initial_read_seconds
+        query = build_runbook_query(
+            turn.question_text,
+            alert=turn.alert,
+            quoted_texts=[extract_quoted_text(evidence) for evidence in turn.quoted_evidence.values()],
+            previous_question=previous_question,
+        )
+        self._args: dict[str, JsonValue] = {"query": query, "limit": _MAX_PAGES}
+        self._search = self._start_search(query)
+
+    def collect_blocks(self, emit: Callable[[Event], None]) -> list[str]:
+        """Wait for the search, and return its text for the model."""
+        if self._search is None:
+            return []
+        emit(ToolStarted(call=_CALL_ID, tool=_TOOL, args=self._args))
+        try:
+            evidence = self._wait_for_evidence(self._search)
+        except InterlockError as error:
+            emit(ToolFinished(call=_CALL_ID, tool=_TOOL, error=error.message))
+            return ["The runbooks were not searched."]
+        turn = self._turn
+        data = view_json(evidence.data)
+        link_notes = data.get_string_list("link_notes")
+        if data.get_bool("link_missed"):
+            turn.limit_messages += link_notes[:1]
+        if not data.get_children("pieces") or not self._can_send_evidence(evidence):
+            emit(ToolFinished(call=_CALL_ID, tool=_TOOL, summary="no page"))
+            title = "No runbook comes with this question; a search of your own may find one."
+            return [wrap_in_evidence_markers(title, "\n".join(link_notes)) if link_notes else title]
+        turn.origin_tracker.add_evidence_origins(evidence)
+        display_id = turn.evidence.assign_display_id(evidence)
+        if turn.frame != "how_to":
+            turn.evidence.unasked_ids.add(display_id)
+        emit(
+            ToolFinished(call=_CALL_ID, tool=_TOOL, evidence=display_id, summary=summarize_evidence(evidence))
+        )
+        return [
+            format_evidence_for_model(display_id, evidence, "; found by the question's words, may not apply")
+        ]
+
+    def _start_search(self, query: str) -> BackgroundCall[Evidence] | None:
+        turn = self._turn
+        library = turn.tool_runner.get_backend(KnowledgeBase)
+        if library is None or not query or turn.question.asks_for_summary:
+            return None
+        scope = choose_runbook_scope(
+            library,
+            query,
+            frame=turn.frame,
+            is_shared=turn.question.shared,
+            can_send=partial(can_send_source, turn),
+        )
+        if scope is None:
+            return None
+        runner = turn.runtime.calls(turn.question.principal, turn.conversation, cluster=turn.target.cluster)
+        runner.add_backend(scope)
+        return BackgroundCall(partial(runner.call_tool, _TOOL, self._args))
+
+    def _wait_for_evidence(self, search: BackgroundCall[Evidence]) -> Evidence:
+        """A late search is not cancelled, so that the index is ready for the next one."""
+        while not search.wait(_POLL_SECONDS):
+            raise_if_stopped()
+            if time.monotonic() > self._deadline:
+                self._turn.limit_messages.append(NOT_READY_MESSAGE)
+                raise MissedDeadline(NOT_READY_MESSAGE)
+        return search.take_result()
+
+    def _can_send_evidence(self, evidence: Evidence) -> bool:
+        """A result can name a source that was not searched."""
+        return all(
+            can_send_source(self._turn, label)
+            for source in self._turn.runtime.sources
+            for label in source.find_evidence_origins(evidence).sources
+        )
+
+
+def can_send_source(turn: ActiveTurn, label: str) -> bool:
+    """Return whether data of a knowledge source would lock out none of the providers that the turn can use."""
+    runtime = turn.runtime
+    recipients: set[tuple[str, Purpose]] = {(model.provider, "model") for model in turn.models}
+    recipients.update((system, "tool") for tool in runtime.remote.values() for system in tool.systems)
+    if check_model := runtime.limits.check_model:
+        recipients.add((check_model.partition(":")[0], "model"))
+    if embedding_provider := runtime.knowledge.means.provider:
+        recipients.add((embedding_provider, "embedding"))
+    can_send = partial(can_send_to_provider, runtime.policy, turn.question.principal)
+    current_origins = turn.origin_tracker.get_origins()
+    return all(
+        can_send(provider, purpose, Origins(sources=frozenset({label})))
+        for provider, purpose in recipients
+        if can_send(provider, purpose, current_origins)
+    )
