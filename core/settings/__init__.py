@@ -103,7 +103,11 @@ class Settings:
         refuses.
         """
         name = _find_section_name(model)
-        return _validate_settings_section(name, model, self._raw_sections.get(name) or {}, self)
+        raw_section = self._raw_sections.get(name)
+        if not raw_section and not model.__pydantic_complete__:
+            # The defaults need no validation, and building a section's validator is slow.
+            return model.model_construct()
+        return _validate_settings_section(name, model, raw_section or {}, self)
 
     def get_raw_value(self, *path: str) -> JsonValue:
         """Return a setting as it was written, without validation or default. Return None if it is not set."""

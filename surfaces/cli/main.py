@@ -22,6 +22,7 @@ from interlock.core.errors import InterlockError, find_similar_names
 from interlock.core.extensions.extras import build_missing_extra_error
 from interlock.surfaces.cli.command_groups import summarize_command, write_command_groups
 from interlock.surfaces.cli.options import is_interactive_terminal
+from interlock.surfaces.cli.startup.tuning import tune_process
 
 ENTRY_POINT_GROUP = "interlock.commands"
 EXIT_INTERRUPTED = 130
@@ -46,29 +47,6 @@ _WINDOWS_HINT = (
     "run `wsl --install`, and install Interlock there\n"
     "for an IDE on Windows, then run in WSL: interlock mcp install --wsl --client CLIENT"
 )
-_DEFAULT_GC_THRESHOLD = 50_000
-"""Garbage collection threshold.
-
-With Python's default of 700, a tenth of the startup time is spent scanning modules, which leave no garbage.
-"""
-_GC_THRESHOLDS_BY_COMMAND = {
-    "ask": 5_000_000,
-    "triage": 5_000_000,
-    "review": 5_000_000,
-    "serve": 2_000,
-    "slack": 2_000,
-    "mcp": 2_000,
-    "planner": 2_000,
-}
-"""Higher thresholds for commands that exit soon and use nearly everything that they load until then.
-
-Lower ones for services: a question leaves its lists in reference cycles, which only a full collection frees.
-"""
-_UNUSED_OPTIONAL_MODULES = ("httpx._main", "openai._vendor.httpx_aiohttp")
-"""Parts that a library loads unless their import fails.
-
-The command line of httpx brings rich and pygments. OpenAI's second transport brings aiohttp and its TLS contexts.
-"""
 
 
 class EntryPointCommands(click.Group):
@@ -157,11 +135,7 @@ def cli() -> None:
 def main(arguments: list[str] | None = None) -> None:
     """Run the command line and exit."""
     command = next(iter(sys.argv[1:] if arguments is None else arguments), "")
-    gc.set_threshold(_GC_THRESHOLDS_BY_COMMAND.get(command, _DEFAULT_GC_THRESHOLD))
-    for module_name in _UNUSED_OPTIONAL_MODULES:
-        sys.modules.setdefault(module_name, None)  # type: ignore[arg-type]
-    # Pydantic reads the metadata of every installed package to find its plug-ins, and we use none.
-    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
+    tune_process(command)
     exit_code = run_cli(arguments)
     gc.freeze()  # otherwise Python scans every object of every module several more times at exit
     sys.exit(exit_code)

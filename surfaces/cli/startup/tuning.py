@@ -1,0 +1,52 @@
+"""Turns off the work that Python and the libraries would do at a command's start without need."""
+
+from __future__ import annotations
+
+import gc
+import os
+import sys
+
+from interlock.surfaces.cli.startup.dataclass_methods import defer_dataclass_methods
+
+_FIRST_GC_THRESHOLD = 400_000
+"""The new objects before the first garbage collection. Most belong to modules, which leave no garbage."""
+_DEFAULT_GC_THRESHOLD = 50_000
+_GC_THRESHOLDS_BY_COMMAND = {
+    "ask": 5_000_000,
+    "triage": 5_000_000,
+    "review": 5_000_000,
+    "serve": 2_000,
+    "slack": 2_000,
+    "mcp": 2_000,
+    "planner": 2_000,
+}
+"""Higher thresholds for commands that exit soon and use nearly everything that they load until then.
+
+Lower ones for services: a question leaves its lists in reference cycles, which only a full collection frees.
+"""
+_UNUSED_OPTIONAL_MODULES = ("httpx._main", "openai._vendor.httpx_aiohttp")
+"""Parts that a library loads unless their import fails.
+
+The command line of httpx brings rich and pygments. OpenAI's second transport brings aiohttp and its TLS contexts.
+"""
+
+
+def tune_process(command: str) -> None:
+    """Tune this process for a command. Call it before the command's code is imported."""
+    _postpone_garbage_collection(_GC_THRESHOLDS_BY_COMMAND.get(command, _DEFAULT_GC_THRESHOLD))
+    defer_dataclass_methods()
+    for module_name in _UNUSED_OPTIONAL_MODULES:
+        sys.modules.setdefault(module_name, None)  # type: ignore[arg-type]
+    # Pydantic reads the metadata of every installed package to find its plug-ins, and we use none.
+    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
+    # NumPy's idle threads, one for each further core, spin for 2 to this power of cycles. The default is 28.
+    os.environ.setdefault("OPENBLAS_THREAD_TIMEOUT", "16")
+
+
+def _postpone_garbage_collection(later_threshold: int) -> None:
+    def set_later_threshold(_phase: str, _statistics: dict[str, int]) -> None:
+        gc.set_threshold(later_threshold)
+        gc.callbacks.remove(set_later_threshold)
+
+    gc.set_threshold(max(_FIRST_GC_THRESHOLD, later_threshold))
+    gc.callbacks.append(set_later_threshold)

@@ -1,0 +1,13 @@
+"""A section without settings is not validated, so its defaults must be what validation would give."""
+
+import pytest
+
+from interlock.core.settings import SECTIONS, Settings, import_section_model
+
+
+@pytest.mark.parametrize("name", SECTIONS)
+def test_validation_does_not_change_the_defaults_of_a_section(name):
+    model = import_section_model(name)
+    validated_section = model.model_validate({}, context=Settings({}))
+    assert model.model_construct() == validated_section
+    assert not validated_section.model_fields_set
