@@ -110,6 +110,12 @@ class ModelSettings(LazyModel):
         description="The most tokens that the model may write in one call. If it is not set, the limit "
         "depends on the provider and the model.",
     )
+    max_tools: int | None = Field(
+        default=None,
+        ge=2,
+        description="The most tools that the model is sent in full. It calls the others by name, through one "
+        "of them. If it is not set, the limit is 12 for Ollama, 32 for Databricks and otherwise 128.",
+    )
     stream: bool = Field(
         default=True,
         description="Receive the model's reply piece by piece while it is written. Turn this off for a "
@@ -169,7 +175,7 @@ class AgentSettings(LazyModel):
         ge=0,
         le=10,
         description="How often a call is repeated when the provider is busy. If you do not set it, a rate "
-        "limit of the last available model is retried for a minute.",
+        "limit or an overload of the last available model is retried for a minute.",
     )
     max_model_calls: int = Field(
         default=20, ge=1, le=100, description="The most calls to language models for one question."

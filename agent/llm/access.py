@@ -20,6 +20,11 @@ from interlock.agent.settings import AgentSettings, ModelSettings
 from interlock.core.errors import BadInput, UnknownName
 
 EXAMPLE_MODEL_NAME = "anthropic:claude-sonnet-5-6"
+"""The one hosted model that the help and the manual name. Before each release, check that it is not retired.
+
+Last checked: 2026-12-31.
+"""
+SMALL_MODEL_TOOL_COUNT = 12
 _NAME_FORMAT_HINT = f"write it as provider:name, for example {EXAMPLE_MODEL_NAME} or ollama:qwen3"
 _CREDENTIAL_HEADER_PATTERN = re.compile(r"auth|key|token|secret|password|cookie|signature", re.IGNORECASE)
 _CLOUD_SECRET_VARIABLES = ("AZURE_CLIENT_SECRET", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN")
@@ -41,6 +46,8 @@ class Provider:
     url: str = ""
     private: bool = False
     keyless: bool = False
+    max_tools: int = 128
+    """The longest list of tools that a request may have. The default is OpenAI's limit."""
 
 
 # The public URLs are explicit, because without a URL LANGSMITH_GATEWAY sends the prompt to LangSmith.
@@ -61,7 +68,9 @@ PROVIDERS = {
         "langchain_openai", "AZURE_OPENAI_API_KEY", ("AZURE_OPENAI_ENDPOINT",), private=True
     ),
     "azure_ai": Provider("langchain_openai", "AZURE_AI_API_KEY", ("AZURE_AI_ENDPOINT",), private=True),
-    "databricks": Provider("langchain_openai", "DATABRICKS_TOKEN", ("DATABRICKS_HOST",), private=True),
+    "databricks": Provider(
+        "langchain_openai", "DATABRICKS_TOKEN", ("DATABRICKS_HOST",), private=True, max_tools=32
+    ),
     "bedrock_converse": Provider("langchain_aws", "AWS_BEARER_TOKEN_BEDROCK", keyless=True),
     "google_genai": Provider(
         "langchain_google_genai",
@@ -70,7 +79,7 @@ PROVIDERS = {
         "https://generativelanguage.googleapis.com/",
     ),
     "google_vertexai": Provider("langchain_google_genai", keyless=True),
-    "ollama": Provider("langchain_ollama", keyless=True),
+    "ollama": Provider("langchain_ollama", keyless=True, max_tools=SMALL_MODEL_TOOL_COUNT),
 }
 
 

@@ -42,7 +42,7 @@ from interlock.agent.llm.offered_tools import ToolDefinition, ToolOffering
 from interlock.agent.llm.prompts import FINAL_ANSWER_PROMPT
 from interlock.agent.llm.schemas import to_portable_schema
 from interlock.agent.llm.streaming import ModelHandler
-from interlock.agent.llm.tool_opening import ToolOpening, build_opening_tool
+from interlock.agent.llm.tool_list import INDIRECT_TOOL, ToolLookup
 from interlock.agent.llm.tools import ToolArtifact
 from interlock.core.cancellation import Stopped
 from interlock.core.errors import UnknownName
@@ -67,23 +67,14 @@ MAX_TOOL_DESCRIPTION_LENGTH = 1_024
 ToolCaller = Callable[[str, Mapping[str, JsonValue]], Evidence]
 
 
-def _build_tool_opening(model_run: ModelRun) -> ToolOpening:
-    """Wrap every tool as a LangChain tool, and choose those of the first request.
-
-    Only the registry validates arguments.
-    """
+def _build_tools(model_run: ModelRun) -> list[BaseTool]:
+    """Wrap every tool as a LangChain tool. Only the registry validates arguments."""
     definitions = model_run.offer.define_tools(model_run.extra_tools)
-    tools_by_subject = model_run.offer.group_tools_by_subject(definitions)
-    own_tools = [build_opening_tool(tools_by_subject), _build_evidence_paging_tool(model_run.evidence)]
     wrapped_tools = [
         _wrap_as_langchain_tool(definition, model_run.call_tool, model_run.evidence)
         for definition in definitions.values()
     ]
-    return ToolOpening(
-        tools_by_name={tool.name: tool for tool in (*own_tools, *wrapped_tools)},
-        tools_by_subject=tools_by_subject,
-        first_names=[*(tool.name for tool in own_tools), *model_run.offer.list_first_tools(definitions)],
-    )
+    return [_build_evidence_paging_tool(model_run.evidence), *wrapped_tools]
 
 
 def _build_evidence_paging_tool(evidence_list: EvidenceList) -> BaseTool:
@@ -183,12 +174,15 @@ def run_agent_loop(
     calls = model_run.calls
     context = calls.context
     fallbacks = calls.fallbacks
-    tool_opening = _build_tool_opening(model_run)
+    tools = _build_tools(model_run)
+    offered_tools = [tool for tool in tools if tool.name not in model_run.offer.omitted_tools]
     system_prompt = model_run.system_prompt
-    terraform_tools = (name for name in tool_opening.tools_by_name if name.startswith("terra"))
+    terraform_tools = (tool.name for tool in tools if tool.name.startswith("terra"))
     middleware = [
-        ToolCallOrder(context.spend, stateful_tools={*model_run.extra_tools, *terraform_tools}),
-        tool_opening,
+        ToolCallOrder(
+            context.spend, stateful_tools={*model_run.extra_tools, *terraform_tools, INDIRECT_TOOL}
+        ),
+        ToolLookup(tools),
         ToolCallGuard(context.spend, context.redact),
         _Investigation(calls),
         Fallback(calls),
@@ -198,15 +192,16 @@ def run_agent_loop(
         "recursion_limit": context.limits.max_model_calls * STEPS_PER_MODEL_CALL + 4,
         "max_concurrency": MAX_PARALLEL_TOOL_CALLS + 1,  # one thread waits on the stream
     }
-    history = build_history(earlier_turns, since_last_answer)
+    history = build_history(earlier_turns)
     fallbacks.notices += history.notices
     fallbacks.limits += history.notices
-    question_parts = filter(None, [question_text, model_run.initial_context, *history.notices])
+    question_parts = filter(
+        None, [question_text, since_last_answer, model_run.initial_context, *history.notices]
+    )
     messages: list[AnyMessage] = [*history.messages, HumanMessage("\n\n".join(question_parts))]
     try:
         model = calls.try_models_in_order(calls.open_current_model, lambda _: None)
-        first_tools = tool_opening.list_open_tools(messages)
-        agent = create_agent(model, first_tools, system_prompt=system_prompt, middleware=middleware)
+        agent = create_agent(model, offered_tools, system_prompt=system_prompt, middleware=middleware)
         state = InputAgentState(messages=[*messages])
         for part in agent.stream(state, config, stream_mode=["values", "custom"], version="v2"):
             if part["type"] == "values":
@@ -230,7 +225,7 @@ def run_agent_loop(
     yield ModelAnswer(
         answer_text,
         ask_again=lambda text: ask_current_model(
-            calls, system_prompt, [*messages, HumanMessage(text)], tool_opening.list_open_tools(messages)
+            calls, system_prompt, [*messages, HumanMessage(text)], offered_tools
         ),
     )
 

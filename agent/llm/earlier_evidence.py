@@ -1,7 +1,8 @@
 """Gives a follow-up question the evidence that earlier answers cited, under new display ids.
 
 Only the user's own evidence is included, because the store refuses another person's evidence in a shared
-thread. Diagnoses, chat messages and team guidance are excluded, because each question reads them again.
+thread. Evidence that the user has since lost the right to read is left out.
+Diagnoses, chat messages and team guidance are excluded, because each question reads them again.
 """
 
 from __future__ import annotations
@@ -9,9 +10,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
+from typing import Protocol
 
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.llm.evidence_text import PAGING_TOOL, format_evidence_for_model, format_tool_call
+from interlock.agent.visibility.audience import VisibilityServices, can_all_see_call_results
 from interlock.core.clock import format_time
 from interlock.core.errors import Forbidden, NotFound, StoreFailed
 from interlock.core.formats.json_view import JsonView
@@ -31,13 +34,21 @@ _ALWAYS_REREAD_TOOLS = ("diagnose", "team_guidance", "team_notes", "chat_read", 
 _MAX_FULL_TEXT_SIZE = 2_000_000
 
 
+class EvidenceServices(VisibilityServices, Protocol):
+    """The stored evidence, and what decides who may see it."""
+
+    @property
+    def evidence(self) -> EvidenceStore: ...
+
+
 def load_earlier_evidence(
-    earlier_turns: Sequence[Turn], store: EvidenceStore, reader: Principal, evidence_list: EvidenceList
+    earlier_turns: Sequence[Turn], runtime: EvidenceServices, reader: Principal, evidence_list: EvidenceList
 ) -> str:
     """Add the evidence of earlier answers to the question's evidence list.
 
     Return it formatted for the model, or '' if there is none.
     """
+    store = runtime.evidence
     citations = (
         citation
         for turn in reversed(earlier_turns)
@@ -52,6 +63,9 @@ def load_earlier_evidence(
     for ref in list(refs)[:MAX_ITEMS]:
         with suppress(Forbidden, NotFound, StoreFailed):
             stored_evidence = store.get(ref, reader)
+            calls = [record for record in stored_evidence.list_call_records() if not record.has_failed]
+            if not can_all_see_call_results(runtime, [reader], calls):
+                continue
             if stored_evidence.handle:
                 stored_evidence = replace(
                     stored_evidence,

@@ -22,6 +22,7 @@ class Failure(Enum):
     RATE_LIMIT = ("its rate limit or quota is used up", "raise the quota, or name a fallback")
     NO_CREDIT = ("its rate limit or quota is used up", "add credit to its account, or name a fallback")
     BUSY = ("the provider is overloaded or failing", "try again later, or name a fallback")
+    OVERLOADED = ("the provider is overloaded or failing", "ask again in a few minutes, or name a fallback")
     TIMEOUT = (
         "its time ran out",
         "raise agent.max_seconds (and agent.call_seconds, if set), or lower its `effort`",
@@ -42,6 +43,10 @@ class Failure(Enum):
         "the provider rejected the request",
         "check `api`, `effort`, and that the model can call tools",
     )
+    SIGNATURE = (
+        "the provider refused its own earlier reasoning",
+        "check that no gateway changes the requests",
+    )
     OTHER = ("its library failed", "check its entry in agent.models")
 
     def __init__(self, reason: str, hint: str) -> None:
@@ -50,7 +55,13 @@ class Failure(Enum):
     @property
     def is_transient(self) -> bool:
         """Whether the same request may succeed a moment later."""
-        return self in (Failure.RATE_LIMIT, Failure.BUSY, Failure.UNREACHABLE, Failure.BROKEN)
+        return self in (
+            Failure.RATE_LIMIT,
+            Failure.BUSY,
+            Failure.OVERLOADED,
+            Failure.UNREACHABLE,
+            Failure.BROKEN,
+        )
 
 
 class ModelFailed(Exception):
@@ -73,6 +84,11 @@ _NO_CREDIT_PATTERN = re.compile(r"insufficient_quota")
 # OpenAI also uses HTTP 429 for one request that exceeds the tokens of a whole minute.
 _OVERSIZED_REQUEST_PATTERN = re.compile(r"Request too large for")
 _MALFORMED_CALL_PATTERN = re.compile(r"invalid sequence as part of ToolUse")
+_REFUSED_REASONING_PATTERN = re.compile(
+    r"signature\W+in\W+thinking|thinking\W+blocks.{0,60}cannot be modified|invalid_encrypted_content"
+    r"|Corrupted thought signature"
+)
+"""Matches the errors of Anthropic, OpenAI and Google, also inside a gateway's error."""
 _RETRY_DELAY_PATTERN = re.compile(
     r"(?:retryDelay\W{1,6}|(?:retry|try again) (?:after|in) )(\d{1,9}(?:\.\d{1,9})?) ?s", re.IGNORECASE
 )
@@ -85,11 +101,13 @@ _FAILURE_BY_HTTP_STATUS = {
     408: Failure.BUSY,
     413: Failure.OVERFLOW,
     429: Failure.RATE_LIMIT,
+    503: Failure.OVERLOADED,
+    529: Failure.OVERLOADED,
 }
 _FAILURE_BY_STREAM_ERROR = (
     (re.compile(r"throttlingException|rate[ _]limit|too_many_requests", re.IGNORECASE), Failure.RATE_LIMIT),
-    (re.compile(r"serviceUnavailableException|internalServerException|overloaded_error"), Failure.BUSY),
-    (re.compile(r"server_error|\bapi_error|no_capacity|Response \S{1,200} failed"), Failure.BUSY),
+    (re.compile(r"serviceUnavailableException|overloaded_error|no_capacity"), Failure.OVERLOADED),
+    (re.compile(r"server_error|\bapi_error|internalServerException|Response \S{1,200} failed"), Failure.BUSY),
     (re.compile(r"validationException"), Failure.REJECTED),
 )
 """The error events that Bedrock, Anthropic, OpenAI and Azure send inside a stream that began with HTTP 200."""
@@ -124,6 +142,8 @@ def classify_provider_error(error: BaseException) -> Failure:
         return Failure.OVERFLOW
     if _MALFORMED_CALL_PATTERN.search(text):
         return Failure.MALFORMED
+    if _REFUSED_REASONING_PATTERN.search(text):
+        return Failure.SIGNATURE
     return _classify_by_status_and_text(causes, status, text)
 
 

@@ -1,7 +1,8 @@
 """Turns the earlier turns of a conversation into model messages, and says what it leaves out.
 
-The user's words stay, because they hold instructions. Old answers go in blocks, so that most requests begin
-like the one before and the provider's cache applies.
+A finished turn becomes its question and its answer. Its reasoning is not stored, because it cannot be redacted,
+so no signature binds one question to another. The user's words stay, because they hold instructions.
+Old answers go in blocks, so that most requests begin like the one before and the provider's cache applies.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ class History:
     notices: list[str]
 
 
-def build_history(turns: Sequence[Turn], since_last_answer: str) -> History:
+def build_history(turns: Sequence[Turn]) -> History:
     """Build the messages. Answers lose their citations, because display ids restart with each question."""
     old_count = max(len(turns) - _MIN_ANSWERS, 0) // _ANSWERS_PER_BLOCK * _ANSWERS_PER_BLOCK
     old_questions = [remove_counted_numbers(turn.question) for turn in turns[:old_count]]
@@ -42,8 +43,6 @@ def build_history(turns: Sequence[Turn], since_last_answer: str) -> History:
         messages += [HumanMessage(shorten_with_ellipsis(question, max_length)), AIMessage(OMITTED_ANSWER)]
     for turn in turns[old_count:]:
         answer = strip_citations(str(turn.answer.get("answer") or "(no answer)"))
-        if turn is turns[-1]:
-            answer += since_last_answer
         messages += [
             HumanMessage(remove_counted_numbers(turn.question)),
             AIMessage(remove_counted_numbers(answer)),

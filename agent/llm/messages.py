@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import TypeVar
 
 from langchain.agents.middleware import ModelRequest
-from langchain_core.messages import AIMessage, AnyMessage, BaseMessage, HumanMessage
+from langchain_core.messages import AIMessage, AnyMessage, BaseMessage
 
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.text.wording import shorten_with_ellipsis
@@ -27,6 +27,8 @@ _EVIDENCE_BLOCK_PATTERN = re.compile(
 )
 MIN_EVIDENCE_CHARS = 200
 _THINKING_BLOCK_TYPES = ("thinking", "redacted_thinking", "reasoning_content")
+AUTHOR_KEY = "interlock_model"
+"""The key in a reply's metadata that names the model that wrote it. The answers of earlier turns lack it."""
 GATEWAY_REASONING_KEY = "gateway_reasoning"
 OMITTED_ANSWER = "(This answer is left out to save space.)"
 MessageT = TypeVar("MessageT", bound=BaseMessage)
@@ -35,14 +37,18 @@ MessageT = TypeVar("MessageT", bound=BaseMessage)
 def add_prompt_cache_markers(request: ModelRequest) -> ModelRequest:
     """Return the request with prompt caching turned on for its model.
 
-    For Anthropic, mark the system prompt and the last message. The tools come before the system prompt, so
-    its marker also covers them. Bedrock models that support caching get a call argument instead. Other models
+    For Anthropic, mark the system prompt, the earlier turns and the last message. The tools come before the
+    system prompt, so its marker also covers them.
+    Bedrock models that support caching get a call argument instead. Other models
     get nothing: OpenAI, Azure and Gemini cache without markers.
     """
     model = request.model
     class_name = type(model).__name__
     if class_name == "ChatAnthropic" and request.system_message:
         messages = [*request.messages[:-1], _add_cache_marker(request.messages[-1])]
+        history_end = _find_last_earlier_answer(messages)
+        if history_end is not None:
+            messages[history_end] = _add_cache_marker(messages[history_end])
         return request.override(system_message=_add_cache_marker(request.system_message), messages=messages)
     model_id = getattr(model, "base_model_id", None) or getattr(model, "model_id", "")
     if class_name == "ChatBedrockConverse" and _BEDROCK_CACHING_MODEL_PATTERN.search(str(model_id)):
@@ -50,25 +56,36 @@ def add_prompt_cache_markers(request: ModelRequest) -> ModelRequest:
     return request
 
 
-def remove_reasoning(message: MessageT) -> MessageT:
-    """Return a message without the reasoning that only its author accepts."""
-    fields = {key: value for key, value in message.additional_kwargs.items() if key != GATEWAY_REASONING_KEY}
-    return _remove_thinking_blocks(message).model_copy(update={"additional_kwargs": fields})
+def _find_last_earlier_answer(messages: Sequence[BaseMessage]) -> int | None:
+    positions = (
+        position
+        for position, message in enumerate(messages)
+        if isinstance(message, AIMessage) and AUTHOR_KEY not in message.response_metadata
+    )
+    return max(positions, default=None)
 
 
-def _remove_thinking_blocks(message: MessageT) -> MessageT:
-    """Return a message without Claude's signed thinking.
+def remove_reasoning(reply: AIMessage) -> AIMessage:
+    """Return only the text and the tool calls of a reply, which every provider accepts."""
+    metadata = {key: value for key, value in reply.response_metadata.items() if key.startswith("interlock_")}
+    return AIMessage(
+        str(reply.text),
+        tool_calls=reply.tool_calls,
+        invalid_tool_calls=reply.invalid_tool_calls,
+        response_metadata=metadata,
+    )
 
-    A signature is valid only for the provider that made it, and only after the same earlier messages.
+
+def has_bound_thinking(reply: AIMessage) -> bool:
+    """Return whether a reply has Claude's thinking, which is valid only after the same tools and messages.
+
+    Other reasoning survives a change of the history, and DeepSeek and Gemini require it.
     """
-    if isinstance(message.content, str):
-        return message
-    blocks = [
-        block
-        for block in message.content
-        if isinstance(block, str) or block.get("type") not in _THINKING_BLOCK_TYPES
-    ]
-    return message.model_copy(update={"content": blocks})
+    gateway_fields = reply.additional_kwargs.get(GATEWAY_REASONING_KEY, ())
+    if any("thinking_blocks" in fields for fields in gateway_fields):
+        return True
+    blocks = reply.content if isinstance(reply.content, list) else []
+    return any(isinstance(block, dict) and block.get("type") in _THINKING_BLOCK_TYPES for block in blocks)
 
 
 def measure_longest_evidence(messages: Sequence[BaseMessage]) -> int:
@@ -102,12 +119,12 @@ def trim_history_and_evidence(
         )
         return f"{match['head']}{leading_text.rpartition(chr(10))[0] or leading_text}{match['end']}\n{note}"
 
-    question_indexes = [index for index, message in enumerate(messages) if isinstance(message, HumanMessage)]
-    start_index = question_indexes[-2:][0] if question_indexes else 0
+    # The last earlier turn stays. Its place does not move when a message is appended.
+    start_index = (_find_last_earlier_answer(messages) or 0) - 1
     trimmed_messages: list[AnyMessage] = []
     for index, message in enumerate(messages):
         if index >= start_index and isinstance(message, AIMessage):
-            trimmed_messages.append(_remove_thinking_blocks(message))
+            trimmed_messages.append(message)
             continue
         if index >= start_index:
             text = _EVIDENCE_BLOCK_PATTERN.sub(truncate_evidence_block, message.text)

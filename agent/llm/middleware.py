@@ -11,28 +11,17 @@ from langchain_core.messages import AIMessage, AnyMessage
 from langchain_core.tools import BaseTool
 
 from interlock.agent.llm.audited_call import PolicyAndAudit
+from interlock.agent.llm.context_fitting import ContextFitting
 from interlock.agent.llm.corrections import Correction
-from interlock.agent.llm.failures import (
-    Failure,
-    classify_provider_error,
-    parse_retry_delay,
-)
-from interlock.agent.llm.messages import (
-    MIN_EVIDENCE_CHARS,
-    measure_longest_evidence,
-    remove_reasoning,
-    trim_history_and_evidence,
-)
+from interlock.agent.llm.failures import classify_provider_error, parse_retry_delay
 from interlock.agent.llm.model_calls import ModelCalls
 from interlock.agent.llm.provider_options import ProviderOptions
 from interlock.agent.llm.refused_defaults import note_refused_default
 from interlock.agent.llm.streaming import ModelHandler
+from interlock.agent.llm.tool_list import ToolLookup
 from interlock.agent.llm.waiting import RetrySchedule, wait_for_retry
 from interlock.core.cancellation import Stopped
 from interlock.core.errors import InterlockError
-
-_AUTHOR_KEY = "interlock_model"
-"""The key in a reply's metadata that names the model that wrote it."""
 
 
 def build_call_middleware(calls: ModelCalls) -> list[AgentMiddleware]:
@@ -45,7 +34,7 @@ def ask_current_model(
     calls: ModelCalls, system_prompt: str, messages: Sequence[AnyMessage], tools: Sequence[BaseTool] = ()
 ) -> AIMessage:
     """Make one call of the current model. The tools are offered, but never run."""
-    middleware = build_call_middleware(calls)
+    middleware = [ToolLookup(tools), *build_call_middleware(calls)]
     agent = create_agent(
         calls.open_current_model(), tools, system_prompt=system_prompt, middleware=middleware
     )
@@ -92,47 +81,3 @@ class Retry(AgentMiddleware):
                 if wait_seconds is None or wait_seconds >= calls.max_wait_seconds:
                     raise
             wait_for_retry(wait_seconds, name, failure, request.runtime.stream_writer)
-
-
-@dataclass(eq=False)
-class ContextFitting(AgentMiddleware):
-    """Removes the reasoning of other models, and shortens the messages while they overflow the context."""
-
-    calls: ModelCalls
-
-    def wrap_model_call(self, request: ModelRequest, handler: ModelHandler) -> ModelResponse:
-        """Call the model with as much of the messages as fits. The answer's limits say what did not."""
-        name = self.calls.fallbacks.name
-        while True:
-            max_chars = self.calls.max_evidence_chars.get(name)
-            try:
-                response = handler(request.override(messages=self._fit_messages(request.messages, max_chars)))
-            except Exception as error:
-                is_overflow = classify_provider_error(error) is Failure.OVERFLOW
-                if (
-                    not is_overflow
-                    or max_chars == MIN_EVIDENCE_CHARS
-                    or note_refused_default(request.model, error)
-                ):
-                    raise
-                max_chars = max_chars or measure_longest_evidence(request.messages)
-                self.calls.max_evidence_chars[name] = max(max_chars // 3, MIN_EVIDENCE_CHARS)
-            else:
-                response.result[0].response_metadata[_AUTHOR_KEY] = name
-                return response
-
-    def _fit_messages(self, messages: list[AnyMessage], max_chars: int | None) -> list[AnyMessage]:
-        fallbacks = self.calls.fallbacks
-        messages = [
-            message
-            if message.response_metadata.get(_AUTHOR_KEY) == fallbacks.name
-            else remove_reasoning(message)
-            for message in messages
-        ]
-        if max_chars:
-            messages, omissions = trim_history_and_evidence(messages, max_chars)
-            for omission in omissions:
-                limit = f"{fallbacks.name} did not read all of {omission}: its context was full"
-                if limit not in fallbacks.limits:
-                    fallbacks.limits.append(limit)
-        return messages

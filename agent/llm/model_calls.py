@@ -93,6 +93,15 @@ class ModelCallContext:
     middleware: Sequence[AgentMiddleware] = ()
 
 
+@dataclass(frozen=True)
+class ContextFit:
+    """How the requests to one model are reduced, after it has refused one."""
+
+    max_evidence_chars: int | None = None
+    has_short_tool_list: bool = False
+    returns_reasoning: bool = True
+
+
 @dataclass
 class ModelCalls:
     """The state of the model calls of one question."""
@@ -105,7 +114,7 @@ class ModelCalls:
     is_probe: bool = False
     """A probe reports a rate limit, and does not wait for its end."""
     opened_models: dict[str, BaseChatModel] = field(default_factory=dict)
-    max_evidence_chars: dict[str, int] = field(default_factory=dict)
+    fit_by_model: dict[str, ContextFit] = field(default_factory=dict)
 
     @property
     def max_wait_seconds(self) -> float:
@@ -115,7 +124,7 @@ class ModelCalls:
 
     @property
     def outlasts_throttling(self) -> bool:
-        """Whether to wait out a rate limit: no other model is left, and the user has not counted the retries."""
+        """Whether to wait out a rate limit or an overload: no other model is left, and `retries` is not set."""
         is_last_model = self.fallbacks.at + 1 == len(self.fallbacks.models)
         return is_last_model and not self.is_probe and "retries" not in self.context.limits.model_fields_set
 

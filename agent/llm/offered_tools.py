@@ -1,23 +1,17 @@
-"""Decides which tools and arguments a model is offered for one question.
+"""Decides which tools and arguments a model is offered.
 
-The first request has the tools of every question, then the usual tools of the frame, then those of the subjects
-that the question or its first evidence points to. This order gives questions the longest common prefix, which
-providers cache. The model opens the rest by subject. Tools that are not offered can still be called.
+The list depends on the settings and on the person, never on the question. Providers cache it, and Claude's
+thinking is valid only with the list that it was written for. Tools that are not offered can still be called.
 """
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from interlock.agent.llm.schemas import to_portable_schema
-from interlock.agent.question.frames import Frame
-from interlock.agent.question.subjects import SUBJECTS, Subject, find_named_subjects
 from interlock.agent.source_contract.interface import SourceInterface
-from interlock.core.evidence.model import Evidence
-from interlock.core.formats.json_view import view_json
 from interlock.tools.registry import ToolRunner, build_tool_schema
 from interlock.tools.summaries import ToolSummary, load_tool_summaries
 from interlock.tools.tool import Tool
@@ -26,33 +20,6 @@ REDUNDANT_TOOLS = frozenset({"kubernetes_facts", "kubernetes_kinds", "kubernetes
 """Tools that are not offered, because `kubernetes_fields`, `kubernetes_list` and `kubernetes_query` answer
 the same questions.
 """
-COMMON_TOOLS = ("kubernetes_get", "kubernetes_list", "runbook_search")
-_FIX_TOOLS = ("request_change", "offer_fix")
-_CODE_TOOLS = ("iac_grep", "iac_read", "iac_values", "iac_history")
-_FAULT_TOOLS = (
-    "pod_logs", "log_search", "recent_changes", "rollout_history", "kubernetes_fields", "kubernetes_events",
-    "kubernetes_search", "iac_owner", "object_history", "diagnose", "compare", "dependencies", "kubernetes_related",
-)  # fmt: skip
-_EVERYDAY_TOOLS = (
-    "iac_search",
-    "iac_references",
-    "iac_owner",
-    "runbook_read",
-    "diagnose",
-    "kubernetes_fields",
-)
-_USUAL_TOOLS_BY_FRAME: Mapping[Frame, tuple[int, tuple[str, ...]]] = {
-    "incident": (7_200, (*_FIX_TOOLS, *_FAULT_TOOLS)),
-    "open": (10_000, (*_FIX_TOOLS, *_FAULT_TOOLS[:5], *_CODE_TOOLS, *_FAULT_TOOLS[5:])),
-    "lookup": (4_200, (*_CODE_TOOLS, *_EVERYDAY_TOOLS)),
-    "how_to": (4_600, (*_CODE_TOOLS, "runbook_read", *_EVERYDAY_TOOLS)),
-    "change": (8_000, (*_CODE_TOOLS, "iac_draft", "request_change", *_EVERYDAY_TOOLS)),
-    "inventory": (
-        4_200,
-        ("kubernetes_query", "kubernetes_fields", "kubernetes_search", "diagnose", *_CODE_TOOLS),
-    ),
-}
-"""For each frame, a number of bytes and its tools, the most useful first. Those that fit are offered."""
 _LIVE_TOOLS = frozenset({
     "cloud_resources", "database_status", "kubernetes_list", "log_search", "metrics_query", "monitors_list",
     "platform_runs", "queue_status", "trace_digest",
@@ -79,7 +46,6 @@ _SHORT_DESCRIPTIONS = {
     "pod_logs": "The newest lines of one container.",
     "recent_changes": "Rollouts, scalings, creations, edits and node conditions, newest first. With a workload's name also commits and pull requests.",
     "rollout_history": "A workload's revisions, and the fields that each changed.",
-    "runbook_search": "The best sections of the runbooks.",
 }
 """Descriptions for the model that are shorter than those in the manual, because these tools are part of every
 request.
@@ -135,24 +101,18 @@ class ToolDefinition:
     description: str
     schema: dict[str, Any]
 
-    def count_bytes(self) -> int:
-        return len(json.dumps([self.name, self.description, self.schema], separators=(",", ":")))
-
 
 @dataclass(frozen=True)
 class ToolOffering:
-    """Describes the tools that a model is offered for one question.
+    """Describes the tools that a model is offered.
 
-    `omitted_tools` are not offered and cannot be opened, and `clusters` are the clusters that the model may name.
+    `omitted_tools` are not offered, and `clusters` are the clusters that the model may name.
     `unused_arguments` lists, by tool, the arguments for which there is nothing to choose from.
-    `subjects` are open from the first request.
     """
 
     omitted_tools: frozenset[str]
     clusters: tuple[str, ...]
     unused_arguments: Mapping[str, Iterable[str]]
-    frame: Frame = "open"
-    subjects: Sequence[Subject] = ()
 
     def define_tools(self, extra_tools: Mapping[str, Tool[Any]]) -> dict[str, ToolDefinition]:
         """Define every built-in and extra tool, also those that are not offered."""
@@ -167,30 +127,6 @@ class ToolOffering:
                 name, tool.description, to_portable_schema(build_tool_schema(tool))
             )
         return definitions
-
-    def group_tools_by_subject(self, definitions: Mapping[str, ToolDefinition]) -> dict[str, list[str]]:
-        """Return the tools that the model may open, by subject."""
-        groups = {subject.name: self._select_usable_tools(subject.tools, definitions) for subject in SUBJECTS}
-        return {subject: names for subject, names in groups.items() if names}
-
-    def list_first_tools(self, definitions: Mapping[str, ToolDefinition]) -> list[str]:
-        """Return the tools of the first request. A tool without a subject, such as a connector's, is always one."""
-        grouped_names = {name for subject in SUBJECTS for name in subject.tools}
-        names = [*COMMON_TOOLS, *(name for name in definitions if name not in grouped_names)]
-        remaining_bytes, usual_names = _USUAL_TOOLS_BY_FRAME[self.frame]
-        for name in self._select_usable_tools(usual_names, definitions):
-            remaining_bytes -= definitions[name].count_bytes()
-            if remaining_bytes >= 0 or name in _FIX_TOOLS:
-                names.append(name)
-        names += [name for subject in self.subjects for name in subject.tools]
-        return self._select_usable_tools(names, definitions)
-
-    def _select_usable_tools(
-        self, names: Iterable[str], definitions: Mapping[str, ToolDefinition]
-    ) -> list[str]:
-        return [
-            name for name in dict.fromkeys(names) if name in definitions and name not in self.omitted_tools
-        ]
 
     def _shorten_schema(self, tool: ToolSummary) -> dict[str, Any]:
         """Omit the arguments that are rarely needed or have nothing to choose from, the bounds, and the
@@ -223,13 +159,8 @@ class ToolOffering:
         return tool_schema
 
 
-def build_tool_offering(
-    sources: Sequence[SourceInterface],
-    tool_runner: ToolRunner,
-    frame: Frame = "open",
-    subjects: Sequence[Subject] = (),
-) -> ToolOffering:
-    """Determine which tools and arguments the model is offered for this principal and this frame."""
+def build_tool_offering(sources: Sequence[SourceInterface], tool_runner: ToolRunner) -> ToolOffering:
+    """Determine which tools and arguments the model is offered for this principal."""
     omitted_tools = REDUNDANT_TOOLS | list_unavailable_tools(sources, tool_runner)
     if not has_live_sources(omitted_tools):
         omitted_tools |= {"diagnose"}
@@ -238,26 +169,7 @@ def build_tool_offering(
         for source in sources
         for tool, argument_names in source.list_unused_arguments().items()
     }
-    return ToolOffering(omitted_tools, tool_runner.cluster_names, unused_arguments, frame, subjects)
-
-
-def find_first_subjects(text: str, first_evidence: Iterable[Evidence]) -> list[Subject]:
-    """Return the subjects that the text names, or of which something was read before the first request."""
-    named_subjects = find_named_subjects(text)
-    read_tools = {evidence.tool for evidence in first_evidence if _has_read_source(evidence)}
-    return [
-        subject
-        for subject in SUBJECTS
-        if subject in named_subjects
-        or (subject.follows_evidence and not read_tools.isdisjoint(subject.tools))
-    ]
-
-
-def _has_read_source(evidence: Evidence) -> bool:
-    digests = view_json(evidence.data).get_children("digests")
-    if not digests:
-        return not evidence.gaps
-    return any(digest.get_value("facts") or digest.get_value("anomalies") for digest in digests)
+    return ToolOffering(omitted_tools, tool_runner.cluster_names, unused_arguments)
 
 
 def has_live_sources(unavailable_tools: frozenset[str]) -> bool:

@@ -60,7 +60,7 @@ def resolve_bedrock_base_model(access: ModelAccess) -> str:
     if access.model.startswith("arn:") and "." not in model:
         raise BadInput(
             "this Bedrock ARN does not say which model is behind it",
-            hint="set `base_model` in the model's entry, such as anthropic.claude-sonnet-4-6",
+            hint="set `base_model` in the model's entry, such as anthropic.claude-sonnet-5-6",
         )
     return model
 

@@ -26,7 +26,7 @@ _FIRST_STATUS_INTERVAL_SECONDS = 4.0
 class RetrySchedule:
     """The waits between the attempts of one call.
 
-    With `outlasts_throttling`, a rate limit is retried beyond `max_retries`, until a whole minute has passed.
+    With `outlasts_throttling`, a rate limit or an overload is retried beyond `max_retries`, for a whole minute.
     """
 
     max_retries: int
@@ -37,7 +37,7 @@ class RetrySchedule:
     def plan_next_wait(self, failure: Failure, retry_after: float | None) -> float | None:
         """Return the seconds before the next attempt, or None if there is no further attempt."""
         backoff_seconds = FIRST_RETRY_DELAY_SECONDS * 2.0**self._retries
-        is_throttled = failure is Failure.RATE_LIMIT and self.outlasts_throttling
+        is_throttled = failure in (Failure.RATE_LIMIT, Failure.OVERLOADED) and self.outlasts_throttling
         if failure.is_transient and self._retries < self.max_retries:
             wait_seconds = backoff_seconds if retry_after is None else retry_after
         elif is_throttled and self._waited_seconds <= QUOTA_PERIOD_SECONDS:

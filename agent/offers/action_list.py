@@ -11,6 +11,7 @@ from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.pull_requests import PullRequestAction
 from interlock.approvals.registry import load_all_actions
 from interlock.approvals.settings import ApprovalsSettings
+from interlock.approvals.tasks.catalogue import Task
 
 _EDIT_VERB_BY_ACTION = {"patch-object": "patch", "create-object": "create", "delete-object": "delete"}
 _SILENCE_ACTIONS = ("silence", "silence-expire")
@@ -19,11 +20,11 @@ _ARGUMENTS_SET_BY_CODE = ("cluster", "bound_to", "seen_at", "requested_at", "res
 _OBVIOUS_ARGUMENTS = ("cluster", "namespace", "kind", "name")
 
 
-def describe_enabled_actions(settings: ApprovalsSettings, cluster: str) -> str:
-    """List each action with its arguments, the kinds that may be edited, and the tasks."""
+def describe_enabled_actions(settings: ApprovalsSettings) -> str:
+    """List each action with its arguments, the kinds that may be edited, and the tasks of all clusters."""
     header = "one name alone from this list; * marks what `args` must have:"
     lines: list[str] = []
-    tasks = settings.task_catalogue.list_usable_tasks(cluster)
+    tasks = settings.task_catalogue.list_usable_tasks()
     # In split mode, it is enough that the approvals service knows the Alertmanager.
     enabled_actions = list_enabled_actions(settings, assumes_alertmanager=settings.split)
     plain_actions = [action for action in enabled_actions if action.name not in _EDIT_VERB_BY_ACTION]
@@ -33,7 +34,7 @@ def describe_enabled_actions(settings: ApprovalsSettings, cluster: str) -> str:
         elif name == "run-task" and tasks:
             lines += [
                 f"{_format_signature(action)}, with these tasks:",
-                *(task.render_text() for task in tasks),
+                *map(_describe_task, tasks),
             ]
     return "\n".join([header, *_describe_plain_actions(plain_actions), *lines])
 
@@ -63,6 +64,12 @@ def _describe_plain_actions(actions: Iterable[Action[Any]]) -> list[str]:
     for action in actions:
         names_by_arguments.setdefault(_format_arguments(action), []).append(action.name)
     return [f"- {'|'.join(names)}({arguments})" for arguments, names in names_by_arguments.items()]
+
+
+def _describe_task(task: Task) -> str:
+    if not task.settings.clusters:
+        return task.render_text()
+    return f"{task.render_text()}\n  Only in these clusters: {', '.join(task.settings.clusters)}"
 
 
 def _describe_edit(action: Action[Any], settings: ApprovalsSettings) -> Iterator[str]:

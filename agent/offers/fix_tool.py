@@ -13,6 +13,7 @@ from pydantic import Field, JsonValue
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.offers import PULL_REQUEST, Offer, describe_change_request
 from interlock.agent.follow_up.measurement import describe_value, measure_baseline
+from interlock.agent.offers.followed_runbook import resolve_followed_page
 from interlock.agent.offers.owners import GitOwnershipChecker, require_editable_in_git
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.errors import ManagedByGitOps
@@ -60,6 +61,7 @@ class FixArgs(Args):
         description="what users suffer, as a number; leave it out only if pods that do not run are all of it",
     )
     cluster: str = Field("", description="empty: the default one")
+    runbook: str = Field("", max_length=400, description="the shown path of the page that the fix follows")
 
 
 @cache
@@ -107,6 +109,7 @@ class FixReport(ToolData):
     differences: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
     measured: MeasuredSymptom | None = None
+    runbook: str = ""
 
     def describe_symptom(self) -> str:
         if self.measured is None:
@@ -138,7 +141,8 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
         self._require_allowed_step_count(len(args.steps))
         report = self._check_steps(args.steps, cluster, context) if args.steps else FixReport()
         measured = measure_baseline(args.symptom, cluster, context.call_tool) if args.symptom else None
-        report = report.model_copy(update={"reason": args.reason, "measured": measured})
+        runbook = resolve_followed_page(args.runbook, context) if args.runbook else ""
+        report = report.model_copy(update={"reason": args.reason, "measured": measured, "runbook": runbook})
         for repeated_part in (report.args, args.symptom.model_dump(mode="json") if args.symptom else None):
             if context.redact_value(repeated_part) != repeated_part:
                 is_in_task = report.action == "run-task" and repeated_part is report.args
@@ -246,6 +250,8 @@ def build_checked_offers(evidence_list: EvidenceList, draft_offers: list[Offer])
         offers.insert(0, Offer(label=label, action=report.action, args=report.args, reason=""))
     if offers:
         reason = f"{report.describe_symptom()} {report.reason} [written by a language model]".lstrip()
+        if report.runbook:
+            reason = f"Runbook {report.runbook}. {reason}"
         purpose = {
             "reason": reason,
             "measured": report.measured,

@@ -1,4 +1,4 @@
-"""Chooses the frame of a question, which decides a language model's instructions, first evidence and tools.
+"""Chooses the frame of a question, which decides a language model's first evidence.
 
 A doubtful question gets the frame `open`, which has everything. A wrong frame costs one round of tool calls.
 """
@@ -11,7 +11,6 @@ from typing import Literal
 from interlock.agent.question.classify import classify_question
 from interlock.agent.question.clauses import Clause, split_into_clauses, strip_courtesy_phrases
 from interlock.agent.question.language import translate_words_to_english
-from interlock.agent.question.subjects import SUBJECTS
 from interlock.agent.question.words import KIND_WORDS, parse_word_set, tokenize_text
 from interlock.tools.kubernetes.relevance import stem_word
 
@@ -34,6 +33,9 @@ _CHANGE_VERBS = parse_word_set("""
 _NON_DRAFT_WORDS = parse_word_set("history log logs revert scale status")
 _READING_VERBS = parse_word_set("compare describe explain open plan read review summarise summarize validate")
 _FILE_QUALIFIERS = parse_word_set("a for in last latest me my newest of our request requests the this to")
+_FILE_WORDS = parse_word_set("""
+    branch chart code commit diff file helm manifest module mr plan pr pull repo repository runbook terraform
+""")
 _POLITE_WORDS = parse_word_set("can could would you please pls")
 _COMPARISON_WORDS = parse_word_set("between compare differ differs difference differences same versus vs")
 _REMEDY_OUTCOME_PATTERN = re.compile(
@@ -82,7 +84,7 @@ def is_about_files_only(text: str) -> bool:
     if not words or words[0] not in _READING_VERBS:
         return False
     topic_words = [word for word in words[1:] if word not in _FILE_QUALIFIERS and not word.isdecimal()]
-    file_stems = {stem for subject in SUBJECTS if not subject.is_live for stem in subject.words}
+    file_stems = set(map(stem_word, _FILE_WORDS))
     return bool(topic_words) and all(stem_word(word) in file_stems for word in topic_words)
 
 

@@ -40,11 +40,11 @@ class TeamBriefing:
     report_limit: Callable[[str], None]
 
     def build_past_incident_tools(self) -> dict[str, Tool[Any]]:
-        """Return the `past_incidents` tool by its name, or {} if the user may see no past incident."""
+        """Return the `past_incidents` tool by its name, or {} for automatic triage."""
         tool = PastIncidents(
             self.runtime, self.question.principal, self.cluster, self.origins.add_turn_origins
         )
-        return {tool.name: tool} if tool.has_visible_incidents() else {}
+        return {tool.name: tool} if tool.is_offered() else {}
 
     def load_team_instructions(
         self, provider: str, reader: Reader, question_text: str, initial_context: str

@@ -17,7 +17,6 @@ from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.question.words import extract_content_words
 from interlock.agent.team.access import INCIDENTS_SYSTEM
-from interlock.core.errors import StoreFailed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.store.conversations import Turn
 from interlock.tools.tool import Args, Context, Result, Tool
@@ -62,21 +61,12 @@ class PastIncidents(Tool[PastIncidentsArgs]):
         )
         self._client = IncidentClient(runtime)
 
-    def has_visible_incidents(self) -> bool:
-        """Return whether the user may see at least one resolved incident of this cluster.
+    def is_offered(self) -> bool:
+        """Return False for the principal that triages alerts.
 
-        Return False if the database cannot be read, and always for the principal that triages alerts. Triage
-        recalls past incidents by itself, and access to its answer must not depend on other incidents.
+        Triage recalls past incidents by itself, and access to its answer must not depend on other incidents.
         """
-        if self._principal.id == self._client.settings.principal:
-            return False
-        try:
-            return any(
-                self._client.restrict_incident_to_principal(self._principal, incident)
-                for incident in self._list_resolved_incidents()
-            )
-        except StoreFailed:
-            return False
+        return self._principal.id != self._client.settings.principal
 
     def run(self, args: PastIncidentsArgs, context: Context) -> Result:
         """Return up to `MAX_INCIDENTS_SHOWN` matching incidents that the user may see.

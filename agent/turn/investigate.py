@@ -29,6 +29,7 @@ from interlock.agent.llm.model_calls import FallbackModel, ModelCallContext, Mod
 from interlock.agent.llm.models import open_chat_model, validate_model_configuration
 from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.llm.prompts import build_system_prompt
+from interlock.agent.offers.followed_runbook import reports_runbook_stop
 from interlock.agent.spend import Spend
 from interlock.agent.turn.gather import gather_initial_context
 from interlock.agent.turn.progress_feed import stream_events_from_thread
@@ -75,11 +76,11 @@ def ask_language_models(
     initial_context = yield from stream_events_from_thread(partial(_gather_within_deadlines, turn))
     turn.limit_cluster_reads(runtime.limits.max_seconds)
     if previous_evidence := load_earlier_evidence(
-        turn.previous_turns, runtime.evidence, turn.question.principal, turn.evidence
+        turn.previous_turns, runtime, turn.question.principal, turn.evidence
     ):
         initial_context += f"\n\n{previous_evidence}"
     initial_context += turn.drafts.describe_earlier_draft()
-    offering = build_tool_offering(runtime.sources, turn.tool_runner, turn.frame)
+    offering = build_tool_offering(runtime.sources, turn.tool_runner)
     fallbacks = ModelFallbacks(turn.models, limits=turn.limit_messages, notices=turn.notices)
     call_context = ModelCallContext(
         runtime.audit,
@@ -100,7 +101,6 @@ def ask_language_models(
         {**runtime.remote, **turn.extra_tools},
         offering,
         system_prompt=build_system_prompt(
-            turn.frame,
             can_request_changes=bool(turn.change_requester),
             allows_steps=runtime.settings.get_section(ApprovalsSettings).steps,
             can_draft=DRAFT_TOOL not in offering.omitted_tools,
@@ -169,6 +169,7 @@ def _check_and_repair_reply(
     )
     reply = add_command_cautions(reply, reviewer.contexts)
     turn.notices += reply.notices
+    turn.has_stopped_runbook = reports_runbook_stop(text) or reports_runbook_stop(reply.text)
     if agrees_with_diagnosis(reply, diagnosis_id):
         return replace(reply, diagnosis_id=diagnosis_id)
     return replace(reply, diagnosis_id="", rejects_diagnosis=True)
@@ -205,4 +206,4 @@ def _format_change_updates(change_events: Sequence[ProposalEvent]) -> str:
         f"- {event.change} is {event.state}: {event.text[:MAX_CHANGE_EVENT_CHARACTERS]}"
         for event in change_events
     ]
-    return "\n\n".join(["", "What became of the changes since then:", *lines]) if lines else ""
+    return "\n\n".join(["What became of the changes since the last answer:", *lines]) if lines else ""

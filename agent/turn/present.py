@@ -86,6 +86,8 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     if turn.mode != BUILT_IN_MODEL:
         offers = build_checked_offers(turn.evidence, offers)
     offers = offers or _build_change_offers(turn, reply)
+    if turn.has_stopped_runbook:
+        offers = []
     drafts = [draft] if draft else []
     reply = _report_cluster_coverage(turn, reply)
     reply = _add_command_footnote(turn, reply)

@@ -94,6 +94,7 @@ class ActiveTurn:
         self.notices: list[str] = []
         self.frame: Frame = "incident"
         self.initial_evidence_count = 0
+        self.has_stopped_runbook = False
         self.uncited_calls: list[CallRecord] = []
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL
         self.spend = spend
@@ -102,7 +103,7 @@ class ActiveTurn:
         self.target = self.route.target
         self.change_requester = create_change_requester(runtime, question, conversation, self.mode)
         clusters = runtime.clusters
-        self.extra_tools = self._build_change_tools(self.target.cluster or clusters.default)
+        self.extra_tools = self._build_change_tools()
         if question.subscriber:
             self.extra_tools[WatchTool.name] = WatchTool(runtime, question, question.subscriber)
         self.origin_tracker = OriginTracker(runtime, self.target.cluster or clusters.default)
@@ -148,12 +149,12 @@ class ActiveTurn:
         if self.route.lookup:
             self._record_evidence(self.route.lookup)
 
-    def _build_change_tools(self, cluster: str) -> dict[str, Tool[Any]]:
+    def _build_change_tools(self) -> dict[str, Tool[Any]]:
         requester = self.change_requester
         if requester is None:
             return {}
         settings = self.runtime.settings.get_section(ApprovalsSettings)
-        catalogue = describe_enabled_actions(settings, cluster)
+        catalogue = describe_enabled_actions(settings)
         ownership = GitOwnershipChecker(self.runtime, requester.change_client)
         return {
             CHANGE_TOOL_NAME: build_change_request_tool(requester, catalogue, settings),

@@ -82,10 +82,9 @@ def test_every_tool_that_something_is_behind_and_nothing_else_is_offered(ask: As
     offered = [tool["function"]["name"] for tool in fake.requests[0]["tools"]]
     absent = ("metrics_", "alerts_", "monitors_", "terra", "platform_", "object_history", *REDUNDANT_TOOLS)
     absent += ("trace_", "database_", "queue_", "image_", "fleet_", "cloud_", "grafana_")
-    listing = fake.requests[0]["tools"][0]["function"]["parameters"]["properties"]["names"]["description"]
-    listed = [name for line in listing.split("\n")[1:] for name in line.split()[1:]]
-    assert {*offered, *listed} == {
-        "open_tools",
+    assert set(offered) == {
+        "past_incidents",
+        "team_notes",
         "propose_note",
         "evidence_read",
         *(name for name in load_all_tools() if not name.startswith(absent)),

@@ -19,7 +19,7 @@ MIN_CACHED_TOKENS = 1_024
 CACHE_SECONDS = 300
 _TOKENS_PER_PICTURE = 1_600
 _PICTURE_KEYS = frozenset({"image_url", "image", "source", "inlineData"})
-_MARKER_KEYS = ("cache_control", "cachePoint")
+MARKER_KEYS = ("cache_control", "cachePoint")
 
 
 @dataclass(frozen=True)
@@ -51,9 +51,9 @@ class Meter:
         now = time.monotonic()
         prefix = hashlib.sha256(str(body.get("model")).encode())
         tokens = longest_hit = cached = stored = 0
-        for part in _list_prompt_parts(body):
-            has_marker = any(key in part for key in _MARKER_KEYS)
-            content = {key: value for key, value in part.items() if key not in _MARKER_KEYS}
+        for part in list_prompt_parts(body):
+            has_marker = any(key in part for key in MARKER_KEYS)
+            content = {key: value for key, value in part.items() if key not in MARKER_KEYS}
             if content:
                 text = json.dumps(content, sort_keys=True, ensure_ascii=False)
                 prefix.update(text.encode(errors="replace"))
@@ -71,7 +71,7 @@ def count_tokens(text: str) -> int:
     return math.ceil(len(text.encode(errors="replace")) / BYTES_PER_TOKEN)
 
 
-def _list_prompt_parts(body: Json) -> list[Json]:
+def list_prompt_parts(body: Json) -> list[Json]:
     """Return the tools, the system prompt and the blocks of the messages, in the order of the prompt."""
     parts = [*(body.get("tools") or body.get("toolConfig", {}).get("tools", ()))]
     parts += _list_blocks(body.get("system") or body.get("systemInstruction", {}).get("parts"))

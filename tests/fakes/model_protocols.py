@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from tests.fakes import openai_server
-from tests.fakes.model_billing import BYTES_PER_TOKEN, Usage, count_tokens
+from tests.fakes.model_billing import BYTES_PER_TOKEN, Usage, count_tokens, list_prompt_parts
 
 Json = dict[str, Any]
 MODEL_OUTPUT_TOKENS = 32_768
@@ -41,6 +41,8 @@ class Answer:
     retry_after: str | None = None
     """The header of a refusal or a stream. None gives a refusal 0, so that no test waits."""
     thinking: str = ""
+    signature: str = ""
+    """The stand-in signs the reasoning of every reply, also where it shows no `thinking`."""
     stream_error: str = ""
     pause_seconds: float = 0
     exhausts_quota: bool = False
@@ -174,6 +176,17 @@ class DatabricksChat(ChatCompletions):
         yield from (usage_chunk, done)
 
 
+class ClaudeGateway(ChatCompletions):
+    """Claude behind LiteLLM, which passes its thinking on in a field of its own."""
+
+    def frames(self, answer: Answer, number: int, tokens: Usage) -> Iterator[bytes]:
+        first_frame, *later_frames = super().frames(answer, number, tokens)
+        chunk = json.loads(first_frame.removeprefix(b"data: "))
+        block = {"type": "thinking", "thinking": answer.thinking, "signature": answer.signature}
+        chunk["choices"][0]["delta"]["thinking_blocks"] = [block]
+        yield from (_sse(chunk), *later_frames)
+
+
 class Responses(ChatCompletions):
     """OpenAI's Responses API."""
 
@@ -206,7 +219,11 @@ class Responses(ChatCompletions):
             yield _sse({"type": "error", "error": error}, named=True)
         elif answer.stream_error:
             yield _sse({"type": "error", "code": answer.stream_error, "message": "Try later"}, named=True)
-        place = {"item_id": f"item_{number}", "output_index": 0}
+        reasoning: Json = {"id": f"rs_{number}", "type": "reasoning", "summary": []}
+        yield event("output_item.added", output_index=0, item=reasoning)
+        reasoning["encrypted_content"] = answer.signature
+        yield event("output_item.done", output_index=0, item=reasoning)
+        place = {"item_id": f"item_{number}", "output_index": 1}
         item: Json = {"id": place["item_id"], "status": "completed"}
         if answer.call:
             item |= {
@@ -215,12 +232,12 @@ class Responses(ChatCompletions):
                 "name": answer.call[0],
                 "arguments": "",
             }
-            yield event("output_item.added", output_index=0, item=item)
+            yield event("output_item.added", output_index=1, item=item)
             item["arguments"] = answer.arguments
             yield event("function_call_arguments.delta", **place, delta=item["arguments"])
         else:
             item |= {"type": "message", "role": "assistant", "content": []}
-            yield event("output_item.added", output_index=0, item=item)
+            yield event("output_item.added", output_index=1, item=item)
             for piece in answer.pieces:
                 yield event("output_text.delta", **place, content_index=0, delta=piece, logprobs=[])
             item["content"] = [{"type": "output_text", "text": answer.text, "annotations": []}]
@@ -235,7 +252,7 @@ class Responses(ChatCompletions):
         }
         reason = {"cut": "max_output_tokens", "filter": "content_filter"}.get(answer.ending)
         status = "incomplete" if reason else "completed"
-        response |= {"output": [item], "usage": usage | details, "status": status}
+        response |= {"output": [reasoning, item], "usage": usage | details, "status": status}
         yield event(
             status, response={**response, "incomplete_details": {"reason": reason} if reason else None}
         )
@@ -264,6 +281,9 @@ class Messages(ChatCompletions):
             return "A maximum of 4 blocks with cache_control may be provided"
         if any(block.get("type") == "text" and not block["text"] for block in blocks):
             return "text content blocks must be non-empty"
+        block_types = {part.get("type") for part in list_prompt_parts({"messages": body["messages"]})}
+        if unknown_types := block_types - {None, "text", "image", "thinking", "tool_use", "tool_result"}:
+            return f"Input tag {unknown_types} does not match any of the expected tags"
         results = [block for block in blocks if block.get("type") == "tool_result"]
         if any("cache_control" in inner for block in results for inner in nodes(block["content"])):
             return "cache_control may not be specified within `tool_result.content`"
@@ -297,18 +317,12 @@ class Messages(ChatCompletions):
         yield event("message_start", message={**message, "usage": usage})
         if answer.stream_error:
             yield event("error", error={"type": answer.stream_error, "message": "Try later"})
-        index = int(bool(answer.thinking))
-        if answer.thinking:
-            yield event(
-                "content_block_start",
-                index=0,
-                content_block={"type": "thinking", "thinking": "", "signature": ""},
-            )
-            yield event(
-                "content_block_delta", index=0, delta={"type": "thinking_delta", "thinking": answer.thinking}
-            )
-            yield event("content_block_delta", index=0, delta={"type": "signature_delta", "signature": "sig"})
-            yield event("content_block_stop", index=0)
+        thinking = {"type": "thinking", "thinking": "", "signature": ""}
+        yield event("content_block_start", index=0, content_block=thinking)
+        for name, text in (("thinking", answer.thinking), ("signature", answer.signature)):
+            if text:
+                yield event("content_block_delta", index=0, delta={"type": f"{name}_delta", name: text})
+        yield event("content_block_stop", index=0)
         if answer.call:
             block = {"type": "tool_use", "id": f"toolu_{number}", "name": answer.call[0], "input": {}}
             deltas = [{"type": "input_json_delta", "partial_json": answer.arguments}]
@@ -317,9 +331,9 @@ class Messages(ChatCompletions):
                 {"type": "text", "text": ""},
                 [{"type": "text_delta", "text": one} for one in answer.pieces],
             )
-        yield event("content_block_start", index=index, content_block=block)
-        yield from (event("content_block_delta", index=index, delta=delta) for delta in deltas)
-        yield event("content_block_stop", index=index)
+        yield event("content_block_start", index=1, content_block=block)
+        yield from (event("content_block_delta", index=1, delta=delta) for delta in deltas)
+        yield event("content_block_stop", index=1)
         reason = {"cut": "max_tokens", "filter": "refusal"}.get(
             answer.ending, "tool_use" if answer.call else "end_turn"
         )
@@ -344,7 +358,8 @@ class Converse(ChatCompletions):
             return "A conversation must alternate between user and assistant roles"
         if self.results(body) and "toolConfig" not in body:
             return "The toolConfig field must be defined when using toolUse and toolResult content blocks"
-        if any(node.get("text") == "" for node in nodes(body["messages"])):
+        content_blocks = [node for node in nodes(body["messages"]) if "signature" not in node]
+        if any(block.get("text") == "" for block in content_blocks):
             return "The text field in the ContentBlock object is blank"
         return "too many cache points" if sum("cachePoint" in node for node in nodes(body)) > 4 else ""
 
@@ -366,19 +381,17 @@ class Converse(ChatCompletions):
         yield event("messageStart", role="assistant")
         if answer.stream_error:
             yield event(answer.stream_error, message="Try later")
-        index = int(bool(answer.thinking))
-        if answer.thinking:
-            for reasoning in ({"text": answer.thinking}, {"signature": "sig"}):
-                yield event("contentBlockDelta", contentBlockIndex=0, delta={"reasoningContent": reasoning})
-            yield event("contentBlockStop", contentBlockIndex=0)
+        for reasoning in ({"text": answer.thinking}, {"signature": answer.signature}):
+            yield event("contentBlockDelta", contentBlockIndex=0, delta={"reasoningContent": reasoning})
+        yield event("contentBlockStop", contentBlockIndex=0)
         for piece in answer.pieces:
-            yield event("contentBlockDelta", contentBlockIndex=index, delta={"text": piece})
+            yield event("contentBlockDelta", contentBlockIndex=1, delta={"text": piece})
         if answer.call:
             start = {"toolUse": {"toolUseId": f"tooluse_{number}", "name": answer.call[0]}}
-            yield event("contentBlockStart", contentBlockIndex=index, start=start)
+            yield event("contentBlockStart", contentBlockIndex=1, start=start)
             delta = {"toolUse": {"input": answer.arguments}}
-            yield event("contentBlockDelta", contentBlockIndex=index, delta=delta)
-        yield event("contentBlockStop", contentBlockIndex=index)
+            yield event("contentBlockDelta", contentBlockIndex=1, delta=delta)
+        yield event("contentBlockStop", contentBlockIndex=1)
         endings = {"cut": "max_tokens", "filter": "guardrail_intervened", "malformed": "malformed_tool_use"}
         yield event(
             "messageStop", stopReason=endings.get(answer.ending, "tool_use" if answer.call else "end_turn")
@@ -430,7 +443,7 @@ class Gemini(ChatCompletions):
         yield from (_sse(chunk({"text": piece})) for piece in answer.pieces)
         if answer.call and answer.ending == "stop":  # Gemini sends a call whole or not at all.
             call = {"name": answer.call[0], "args": answer.call[1]}
-            yield _sse(chunk({"functionCall": call, "thoughtSignature": "c2lnbmVk"}))
+            yield _sse(chunk({"functionCall": call, "thoughtSignature": answer.signature}))
         usage = {
             "promptTokenCount": tokens.input,
             "cachedContentTokenCount": tokens.cached,

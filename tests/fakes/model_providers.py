@@ -1,6 +1,7 @@
 """A stand-in for every model provider on one loopback port. The path chooses the protocol and the header of the login.
 
 It bills by size, caches prefixes, and cuts an answer at the output limit. A script can make it pause or throttle.
+It signs all reasoning. A refused signature fails the test, even if the product recovers.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, unquote
 
@@ -22,6 +23,7 @@ from tests.fakes.model_protocols import (
     Answer,
     AzureResponses,
     ChatCompletions,
+    ClaudeGateway,
     Converse,
     DatabricksChat,
     Gemini,
@@ -30,6 +32,7 @@ from tests.fakes.model_protocols import (
     OllamaChat,
     Responses,
 )
+from tests.fakes.model_signatures import Signer
 from tests.fakes.server_thread import serve_in_thread
 
 KEY, ENTRA_TOKEN, AWS_KEY_ID = "stand-in-key-0123456789", "stand-in-entra-token", "AKIASTANDIN000000000"
@@ -40,6 +43,7 @@ _AZURE = rf"api-key: {KEY}$|authorization: Bearer {ENTRA_TOKEN}$"
 _SIGNED = rf"authorization: AWS4-HMAC-SHA256 Credential={AWS_KEY_ID}/\d+/eu-west-1/bedrock/aws4_request"
 ROUTES = (
     (r"/v1/chat/completions", ChatCompletions(), _BEARER),
+    (r"/claude/v1/chat/completions", ClaudeGateway(), _BEARER),
     (r"/v1/responses", Responses(), _BEARER),
     (r"/openai/v1/chat/completions", ChatCompletions(), _AZURE),
     (r"/openai/v1/responses", AzureResponses(), _AZURE),
@@ -81,6 +85,8 @@ class StandIn:
     meter: Meter = field(default_factory=Meter)
     usages: list[Usage] = field(default_factory=list)
     throttled_until: float = 0.0
+    signer: Signer = field(default_factory=Signer)
+    signature_errors: list[str] = field(default_factory=list)
 
     def choose_answer(self, protocol: ChatCompletions, request: Request) -> Answer:
         """Return the script's answer, or the provider's refusal while the quota is used up."""
@@ -120,6 +126,9 @@ class _Handler(BaseHTTPRequestHandler):
             return self._refuse(protocol, 401, "the login is wrong")
         if problem := protocol.problem(body):
             return self._refuse(protocol, 400, problem)
+        if problem := fake.signer.find_problem(body):
+            fake.signature_errors.append(problem)
+            return self._refuse(protocol, 400, problem)
         request = Request(unquote(self.path), headers, body, protocol.results(body))
         fake.requests.append(request)
         return self._answer(protocol, body, fake.choose_answer(protocol, request))
@@ -142,6 +151,7 @@ class _Handler(BaseHTTPRequestHandler):
         output = answer.thinking + answer.text + answer.arguments
         usage = fake.meter.bill_call(body, output, needs_markers=protocol.needs_cache_markers)
         fake.usages.append(usage)
+        answer = replace(answer, signature=fake.signer.sign_reply(body))
         frames = list(protocol.frames(answer, len(fake.requests), usage))
         self.protocol_version = "HTTP/1.1"  # for chunks, which a client reads one by one
         self.send_response(200)
@@ -200,3 +210,4 @@ def standing_in(script: Callable[[Request], Answer], tls: ssl.SSLContext | None 
                 yield fake
             finally:
                 fake.closing.set()
+    assert not fake.signature_errors, fake.signature_errors

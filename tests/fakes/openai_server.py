@@ -2,7 +2,7 @@
 
 It speaks streaming (SSE with tool call deltas and a usage chunk) and plain JSON, checks every request the way the API
 does, and keeps what it was asked. A malformed request gets 400 with the API's error shape. It bills by size
-and caches prefixes.
+and caches prefixes. A request that changes what preceded a tool call fails the test, because Claude would refuse it.
 """
 
 from __future__ import annotations
@@ -85,6 +85,19 @@ def serving(script: Script) -> Iterator[FakeOpenAI]:
     with http_service.served(answer_request, methods=("POST",)) as url:
         fake.url = f"{url}/v1"
         yield fake
+    _assert_requests_append(fake.requests)
+
+
+def _assert_requests_append(requests: list[Json]) -> None:
+    """Compare each request with those whose tool calls it carries. A call's id has its request's number."""
+    request_by_call_id = {f"call_{number}_0": request for number, request in enumerate(requests, 1)}
+    for request in requests:
+        for position, message in enumerate(request["messages"]):
+            calls = message.get("tool_calls")
+            earlier_request = request_by_call_id.get(calls[0]["id"]) if calls else None
+            if earlier_request and earlier_request["model"] == request["model"]:
+                assert request.get("tools") == earlier_request.get("tools"), "the tools changed"
+                assert request["messages"][:position] == earlier_request["messages"], "the history changed"
 
 
 def error(message: str) -> Json:

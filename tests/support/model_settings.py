@@ -11,6 +11,7 @@ KEYED = {"key_variable": "MODEL_KEY"}
 MODELS: dict[str, tuple[str, str, Json]] = {
     "anthropic": ("anthropic:claude-sonnet-5-6", "", KEYED),
     "openai": ("openai:gpt-5", "/v1", KEYED),
+    "gateway": ("openai:claude-sonnet-5-6", "/claude/v1", KEYED),
     "responses": ("openai:gpt-5", "/v1", {**KEYED, "api": "responses", "effort": "low"}),
     "azure": ("azure_openai:chat", "", KEYED),
     "azure-classic": (

@@ -55,7 +55,7 @@ class NoteSession:
 
     def build_tools(self) -> dict[str, Tool[Any]]:
         tools: dict[str, Tool[Any]] = {}
-        if self.can_recall:
+        if self.can_recall or (self._providers and self.reader.can_use_tool(SEARCH_TOOL)):
             tools[SEARCH_TOOL] = TeamNotes(
                 self._runtime,
                 self._origins,

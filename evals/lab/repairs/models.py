@@ -79,7 +79,7 @@ def ask_player(seat: Seat, request: Json) -> Reply:
     try:
         message = seat.ask(request)
     except ConnectionAbortedError:
-        return Reply(status=503)
+        return Reply(status=500)
     calls = tuple(ToolCall(**call["function"]) for call in message.get("tool_calls", ()))
     return Reply(message["content"], calls)
 

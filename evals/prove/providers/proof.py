@@ -9,9 +9,9 @@ import os
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import contextmanager
 from functools import partial
 from multiprocessing import get_context
 from pathlib import Path
@@ -20,26 +20,33 @@ import click
 
 from evals.bench.report import Figure, report
 from evals.prove.providers.cases import CASES, FINAL_TEXT, Case, Outcome
+from interlock.agent.runtime import Runtime
 from interlock.core.messaging.events import AnswerEvent, Event, StatusEvent, ToolFinished
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.surfaces.demo.runtime import open_demo_runtime
 from tests.fakes.model_providers import AWS_KEY_ID, KEY, standing_in
 from tests.support.demo import QUESTION
-from tests.support.model_settings import build_agent_section
+from tests.support.model_conversation import ScriptedConversation
+from tests.support.model_settings import MODELS, build_agent_section
 
 PROVIDERS = ("openai", "azure", "anthropic", "bedrock", "gemini")
+"""These get every case. The other ways to reach a model get only the conversation."""
+_GOOGLE_PROVIDERS = ("gemini", "vertex")
+_CONVERSATION = "a conversation of three turns"
 _MODEL_NAME_AT_PROVIDER = {"azure": {"name": "gpt-6"}}
 """This deployment gets the Responses API, in whose streams Azure throttles."""
 
 
 @click.command()
 @click.option("--google", type=click.Path(path_type=Path), help="A folder with Google's library.")
-@click.option("--provider", "providers", multiple=True, default=PROVIDERS, type=click.Choice(PROVIDERS))
+@click.option(
+    "--provider", "providers", multiple=True, default=tuple(MODELS), type=click.Choice(tuple(MODELS))
+)
 @click.option("--case", "case_text", default="", help="Run only the cases whose name has this text.")
 def main(google: Path | None, providers: Sequence[str], case_text: str) -> None:
     """Check that each case ends in the model's answer. It takes at least three minutes."""
-    locked_providers = [provider for provider in providers if provider != "gemini"]
-    google_providers = [provider for provider in providers if provider == "gemini"]
+    locked_providers = [provider for provider in providers if provider not in _GOOGLE_PROVIDERS]
+    google_providers = [provider for provider in providers if provider in _GOOGLE_PROVIDERS]
     with ProcessPoolExecutor(1, mp_context=get_context("spawn")) as pool:
         google_figures = pool.submit(run_cases, google_providers, case_text, google)
         figures = run_cases(locked_providers, case_text) + google_figures.result()
@@ -52,7 +59,9 @@ def run_cases(providers: Sequence[str], case_text: str, library_folder: Path | N
     if library_folder:
         sys.path.insert(0, str(library_folder))
     os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
-    runs = [(provider, case) for case in CASES for provider in providers if case_text in case.name]
+    figures = [_run_conversation(provider) for provider in providers if case_text in _CONVERSATION]
+    main_providers = [provider for provider in providers if provider in PROVIDERS]
+    runs = [(provider, case) for case in CASES for provider in main_providers if case_text in case.name]
     futures = []
     with ThreadPoolExecutor(len(runs) + 1) as pool:
         for provider, case in runs:
@@ -60,30 +69,49 @@ def run_cases(providers: Sequence[str], case_text: str, library_folder: Path | N
             futures.append(pool.submit(_run_case, provider, case, idle.set))
             futures[-1].add_done_callback(partial(_set_event, idle))
             idle.wait()
-    return [future.result() for future in futures]
+    return figures + [future.result() for future in futures]
 
 
 def _set_event(event: threading.Event, _: object) -> None:
     event.set()
 
 
-def _run_case(provider: str, case: Case, on_wait: Callable[[], None]) -> Figure:
-    with ExitStack() as stack:
-        server = stack.enter_context(standing_in(case.build_script(on_wait)))
-        section = build_agent_section(provider, server.url, **_MODEL_NAME_AT_PROVIDER.get(provider, {}))
+@contextmanager
+def _open_demo(provider: str, url: str) -> Iterator[Runtime]:
+    section = build_agent_section(provider, url, **_MODEL_NAME_AT_PROVIDER.get(provider, {}))
+    if provider == "anthropic":
+        del section["models"]  # as in the README: only the model's name, and its key in the environment
+    with tempfile.TemporaryDirectory(prefix="providers-") as state_dir:
         environment = {
             "PATH": os.environ["PATH"],
-            "INTERLOCK_STATE_DIR": stack.enter_context(tempfile.TemporaryDirectory(prefix="providers-")),
+            "INTERLOCK_STATE_DIR": state_dir,
             "INTERLOCK_CACHE_DIR": str(resolve_cache_dir(os.environ)),
             "MODEL_KEY": KEY,
+            "ANTHROPIC_API_KEY": KEY,
+            "ANTHROPIC_API_URL": url,
             "AWS_ACCESS_KEY_ID": AWS_KEY_ID,
             "AWS_SECRET_ACCESS_KEY": "stand-in-aws-secret",
         }
-        runtime = stack.enter_context(open_demo_runtime({"agent": section}, environment=environment))
+        with open_demo_runtime({"agent": section}, environment=environment) as runtime:
+            yield runtime
+
+
+def _run_conversation(provider: str) -> Figure:
+    conversation = ScriptedConversation()
+    with standing_in(conversation.choose_reply) as server, _open_demo(provider, server.url) as runtime:
+        problems = conversation.ask_questions(runtime) + server.refused
+        server.signature_errors.clear()  # They are among the refusals.
+    name = f"{provider}, {_CONVERSATION}"
+    click.echo(f"{name}: {'; '.join(problems) or 'answered'}", err=True)
+    return Figure(name, len(problems), "problems", "0", peer="", holds=not problems)
+
+
+def _run_case(provider: str, case: Case, on_wait: Callable[[], None]) -> Figure:
+    with standing_in(case.build_script(on_wait)) as server, _open_demo(provider, server.url) as runtime:
         outcome = _collect_outcome(list(runtime.ask(QUESTION)))
     answer = outcome.answer
     problems = [*server.refused, *outcome.tool_errors, *answer["notices"]]
-    if answer["mode"] != section["model"] or FINAL_TEXT not in answer["answer"]:
+    if answer["mode"] != runtime.limits.model or FINAL_TEXT not in answer["answer"]:
         problems.append("the answer is not the model's")
     if not case.holds(outcome):
         problems.append("the condition of the case does not hold")

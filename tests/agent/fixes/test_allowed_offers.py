@@ -28,7 +28,7 @@ RESTART = {
 
 @pytest.mark.parametrize("allows_steps", [False, True])
 def test_several_steps_are_named_only_where_they_are_allowed(allows_steps):
-    prompt = build_system_prompt("incident", can_request_changes=True, allows_steps=allows_steps)
+    prompt = build_system_prompt(can_request_changes=True, allows_steps=allows_steps)
     schema = build_fix_args_model(allows_steps=allows_steps, has_forge=False).model_json_schema()
     assert ("every step" in prompt) is allows_steps
     assert (schema["properties"]["steps"]["maxItems"] > 1) is allows_steps
@@ -36,7 +36,7 @@ def test_several_steps_are_named_only_where_they_are_allowed(allows_steps):
 
 
 def test_pull_requests_are_not_listed_without_a_forge():
-    assert "pull-request" not in describe_enabled_actions(ApprovalsSettings(), "prod")
+    assert "pull-request" not in describe_enabled_actions(ApprovalsSettings())
 
 
 @pytest.mark.system
@@ -56,7 +56,7 @@ def test_a_later_answer_does_not_repeat_the_button_of_an_earlier_one(tmp_path, c
 
 
 def test_the_model_is_told_the_values_that_an_argument_allows():
-    assert "kind*=Deployment|StatefulSet," in describe_enabled_actions(ApprovalsSettings(), "prod")
+    assert "kind*=Deployment|StatefulSet," in describe_enabled_actions(ApprovalsSettings())
 
 
 @pytest.mark.system
@@ -81,4 +81,4 @@ def test_a_pull_request_is_offered_only_if_it_replaces_values(tmp_path, cache, i
 
 
 def test_actions_with_the_same_arguments_share_a_line():
-    assert "- cordon|uncordon(name*)" in describe_enabled_actions(ApprovalsSettings(), "prod").split("\n")
+    assert "- cordon|uncordon(name*)" in describe_enabled_actions(ApprovalsSettings()).split("\n")

@@ -157,8 +157,8 @@ def test_only_silence_or_the_deadline_ends_a_stream(opened, seconds_per_line, li
 
 def test_most_histories_begin_like_the_one_before_and_all_are_bounded():
     turns = [Turn("c", f"question {number}", {"answer": f"answer {number}"}) for number in range(40)]
-    histories = [build_history(turns[:count], "").messages for count in range(41)]
+    histories = [build_history(turns[:count]).messages for count in range(41)]
     assert sum(histories[count][:-2] != histories[count - 1] for count in range(1, 41)) == 6
-    history = build_history([replace(turn, question="word " * 4_000) for turn in turns], "")
+    history = build_history([replace(turn, question="word " * 4_000) for turn in turns])
     assert sum(len(message.text) for message in history.messages[:60:2]) <= 32_000
     assert "cut at 1,000" in history.notices[0]

@@ -95,8 +95,8 @@ def test_a_gateway_gets_the_streamed_reasoning_back(field, fragments, whole):
         for fragment in fragments:
             raw_chunk = {"choices": [{"delta": {field: fragment}}]}
             reply += model._convert_chunk_to_generation_chunk(raw_chunk, AIMessageChunk, {}).message
-        list(model.stream([HumanMessage("Pods?"), message_chunk_to_message(reply), HumanMessage("Go on.")]))
-    assert server.requests[0].body["messages"][1][field] == whole
+        payload = model._get_request_payload([HumanMessage("Pods?"), message_chunk_to_message(reply)])
+    assert payload["messages"][1][field] == whole
 
 
 def test_the_longest_investigation_is_still_checked(opened):

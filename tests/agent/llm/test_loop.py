@@ -62,14 +62,13 @@ def in_free_words(request: Json) -> Reply:
     return Reply(f"The shop runs {'just' if mends else '77 of'} cart-api {results(request)[0].split()[0]}.")
 
 
-def test_few_tools_are_offered_and_the_others_can_be_called(opened: Open) -> None:
+def test_a_tool_that_others_cover_is_hidden_and_can_be_called(opened: Open) -> None:
     def script(request: Json) -> Reply:
         return Reply("Note: done.") if results(request) else Reply(calls=(ToolCall.of("kubernetes_summary"),))
 
     with serving(script) as fake:
         answer_of(opened(model="openai:t", base_url=fake.url).ask(QUESTION))
     tools = fake.requests[0]["tools"]
-    assert len(tools) <= 16 and len(json.dumps(tools)) < 12_000
     assert "kubernetes_summary" not in str(tools) and '"cluster"' not in json.dumps(tools)
     assert re.match(r"\[E\d+\] kubernetes_summary", results(fake.requests[1])[0])
 
@@ -122,10 +121,7 @@ def test_a_follow_up_cites_earlier_evidence_of_the_same_person_only(opened: Open
     assert (second["usage"]["tool_calls"], second["claims"][0]["verified"]) == (0, True)
     assert second["evidence"][0]["ref"] == first["evidence"][0]["ref"]
     assert (
-        load_earlier_evidence(
-            runtime.continue_last(), runtime.evidence, Principal("local:bo"), EvidenceList()
-        )
-        == ""
+        load_earlier_evidence(runtime.continue_last(), runtime, Principal("local:bo"), EvidenceList()) == ""
     )
 
 

@@ -54,6 +54,13 @@ def test_a_rate_limit_is_retried_until_a_minute_has_passed(retry_after):
     assert min(waits) >= (retry_after or 0)
 
 
+@pytest.mark.parametrize(("provider", "status"), [("anthropic", 529), ("openai", 503)])
+def test_an_overload_is_retried_as_long_as_a_rate_limit(opened, provider, status):
+    assert list_waits(Failure.OVERLOADED) == list_waits(Failure.RATE_LIMIT)
+    answer, _, _ = ask_after_replies(opened, provider, [Answer(fault=status)] * 3)
+    assert answer["mode"].startswith(provider)
+
+
 def test_other_failures_and_counted_retries_end_early():
     assert list_waits(Failure.BUSY) == [0.5, 1]
     assert list_waits(Failure.RATE_LIMIT, outlasts_throttling=False) == [0.5, 1]

@@ -69,8 +69,8 @@ def test_a_release_of_flux_and_an_unknown_release_are_refused(helm_gate):
 
 
 def test_the_model_learns_of_the_task_only_where_it_is_installed():
-    assert "helm rollback" in describe_enabled_actions(HELM_SETTINGS, "prod")
-    assert "helm" not in describe_enabled_actions(ApprovalsSettings.model_validate(SETTINGS), "prod")
+    assert "helm rollback" in describe_enabled_actions(HELM_SETTINGS)
+    assert "helm" not in describe_enabled_actions(ApprovalsSettings.model_validate(SETTINGS))
 
 
 def test_the_account_gets_no_right_beyond_its_namespace():

@@ -6,7 +6,6 @@ from datetime import UTC, datetime
 
 import pytest
 
-from interlock.agent.question.subjects import find_named_subjects
 from interlock.core.errors import BadInput, NotFound
 from interlock.tools.cloud.quotas import CAPACITY_NOTE
 from tests.agent.sources.conftest import SECRET
@@ -195,10 +194,3 @@ def test_a_missing_aws_permission_is_named(open_reader, aws_entry, aws, permissi
     assert remaining_fact in evidence.text
     assert " 0 used" not in evidence.text
     assert "no size named" not in evidence.text
-
-
-@pytest.mark.parametrize(
-    "question", ["can we get eight more GPUs?", "how much quota is left?", "are 96 vCPUs free for two VMs?"]
-)
-def test_a_question_about_quota_is_offered_the_tool(question):
-    assert any("cloud_resources" in subject.tools for subject in find_named_subjects(question))
