@@ -5,7 +5,7 @@ The model sees only the demo's data. Its calls count toward the user's daily bud
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE
@@ -14,6 +14,7 @@ from interlock.agent.offers.fix_tool import FIX_TOOL_NAME
 from interlock.agent.spend import Usage
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, Event, ToolFinished
+from interlock.surfaces.demo.model_access import dump_agent_section
 
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
@@ -21,29 +22,48 @@ if TYPE_CHECKING:
 
 CHECK_NAME = "investigation"
 QUESTION = "Why are all payments in wisteria declined? Offer a fix."
+FOLLOW_UP = "Read releases/wisteria/acquirer.yaml with iac_read. Which image tag does it set?"
 MAX_MODEL_CALLS = 10
+"""For each of the two questions."""
 
 
 def build_trial_agent_section(limits: AgentSettings) -> dict[str, Any]:
     """Return the user's `agent` section for a short run. It has no fallbacks, which would hide a failure."""
-    section = limits.model_dump(exclude_unset=True)
-    for name, entry in section.get("models", {}).items():
-        headers = limits.models[name].headers
-        entry["headers"] = {header: value.get_secret_value() for header, value in headers.items()}
+    section = dump_agent_section(limits)
     return section | {"fallbacks": [], "max_model_calls": min(limits.max_model_calls, MAX_MODEL_CALLS)}
 
 
 def investigate_demo(runtime: Runtime, demo_runtime: Runtime) -> list[Health]:
-    """Ask the demo's question, and report the outcome, each failure, the time and the tokens.
+    """Ask the demo's question and a follow-up, and report each outcome, each failure, the time and the tokens.
 
     Raises PolicyDenied if the daily budget of `runtime` is used up.
     """
     with runtime.budgets.reserve_model_tokens(runtime.principal, 1) as report_usage:
         try:
-            events = list(demo_runtime.ask(QUESTION))
+            return list(_ask_both_questions(demo_runtime))
         finally:
             report_usage(_copy_model_call_records(runtime, demo_runtime))
-    return list(_iter_findings(runtime.limits.model, events))
+
+
+def _ask_both_questions(demo_runtime: Runtime) -> Iterator[Health]:
+    model_name = demo_runtime.limits.model
+    events = list(demo_runtime.ask(QUESTION))
+    if not (yield from _iter_findings(model_name, events)):
+        return
+    if not _has_called(events, FIX_TOOL_NAME):
+        hint = "its answers may have no button; try a higher `effort` or a larger model"
+        yield Health(CHECK_NAME, "warn", f"{model_name} offered no fix", hint)
+    events = list(demo_runtime.ask(FOLLOW_UP, continued=True))
+    has_answered = yield from _iter_findings(model_name, events, prefix="follow-up: ")
+    if has_answered and not _has_called(events, "iac_read"):
+        hint = "it may answer about code without reading it; try a higher `effort` or a larger model"
+        yield Health(
+            CHECK_NAME, "warn", f"{model_name} did not read the file that it was asked to read", hint
+        )
+
+
+def _has_called(events: Sequence[Event], tool: str) -> bool:
+    return any(isinstance(event, ToolFinished) and event.tool == tool and not event.error for event in events)
 
 
 def _copy_model_call_records(runtime: Runtime, demo_runtime: Runtime) -> int:
@@ -57,24 +77,27 @@ def _copy_model_call_records(runtime: Runtime, demo_runtime: Runtime) -> int:
     return tokens
 
 
-def _iter_findings(model_name: str, events: Sequence[Event]) -> Iterator[Health]:
+def _iter_findings(
+    model_name: str, events: Sequence[Event], prefix: str = ""
+) -> Generator[Health, None, bool]:
+    """Yield the findings of one question, and return whether the model answered it."""
     answer = next(event.answer for event in events if isinstance(event, AnswerEvent))
     usage_text = _describe_usage(Usage.model_validate(answer["usage"]))
     notices = JsonView(answer).get_string_list("notices")
     has_answered = answer["mode"] == model_name and NO_MODEL_TEXT_NOTICE not in notices
     if has_answered:
-        yield Health(CHECK_NAME, "ok", f"{model_name} answered in {usage_text}")
+        yield Health(CHECK_NAME, "ok", f"{prefix}{model_name} answered in {usage_text}")
     else:
-        yield Health(CHECK_NAME, "fail", f"{model_name} gave no answer; the question took {usage_text}")
+        yield Health(
+            CHECK_NAME, "fail", f"{prefix}{model_name} gave no answer; the question took {usage_text}"
+        )
     for notice in notices:
         yield Health(CHECK_NAME, "warn", notice)
     tool_calls = [event for event in events if isinstance(event, ToolFinished)]
     for call in tool_calls:
         if call.error:
             yield Health(CHECK_NAME, "warn", f"a call of {call.tool} failed: {call.error}")
-    if has_answered and not any(call.tool == FIX_TOOL_NAME and not call.error for call in tool_calls):
-        hint = "its answers may have no button; try a higher `effort` or a larger model"
-        yield Health(CHECK_NAME, "warn", f"{model_name} offered no fix", hint)
+    return has_answered
 
 
 def _describe_usage(usage: Usage) -> str:

@@ -103,7 +103,8 @@ class RuntimeOptions:
     def open_runtime(self, flags: Mapping[str, JsonValue] | None = None) -> AbstractContextManager[Runtime]:
         """Open the runtime for these options. `flags` are settings that override all others."""
         if self.model:
-            flags = {**(flags or {}), "agent": {"model": self.model}}
+            section = _load_model_access(self.model) if self.demo_role else {"model": self.model}
+            flags = {**(flags or {}), "agent": {**section}}
         if self.demo_role and self.replay:
             return _open_replay_as_demo(self.replay, flags or {})
         if self.demo_role:
@@ -121,6 +122,17 @@ class RuntimeOptions:
     def open_runtime_without_policy(self) -> AbstractContextManager[Runtime]:
         """Open the runtime without the configured policy bundle, for checks that no policy governs."""
         return open_cli_runtime(config=self.config, replay=self.replay, flags={"policy": {"bundle": None}})
+
+
+def _load_model_access(model: str) -> Mapping[str, JsonValue]:
+    from interlock.agent.settings import AgentSettings
+    from interlock.core.settings import load_settings
+    from interlock.surfaces.demo.model_access import select_model_access
+
+    settings = load_settings(flags={"agent": {"model": model}}, only_section="agent")
+    for note in settings.notes:
+        click.echo(f"note: {note}", err=True)
+    return select_model_access(settings.get_section(AgentSettings))
 
 
 def add_data_source_options(command: Callable[..., R]) -> Callable[..., R]:
@@ -176,7 +188,7 @@ def add_demo_flags(command: Callable[..., R]) -> Callable[..., R]:
     decorated = click.option("--reset-demo", is_flag=True, help="Like --demo, but start the demo anew.")(
         call_after_reset
     )
-    help_text = "Use the demo: a recorded incident with its own state. Your settings and data are not used."
+    help_text = "Use the demo: a recorded incident with its own state. Of your settings, it uses only the address and login of --model."
     return click.option("--demo", is_flag=True, help=help_text)(decorated)
 
 

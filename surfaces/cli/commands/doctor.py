@@ -25,7 +25,7 @@ _STATE_COLOURS = {"ok": "green", "warn": "yellow", "fail": "red"}
 @click.option(
     "--investigate",
     is_flag=True,
-    help="Also let your model investigate the demo with the real tools. This costs up to ten model calls.",
+    help="Also let your model investigate the demo and answer a follow-up about its code. This costs up to 20 model calls.",
 )
 @add_json_option
 def doctor(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
@@ -23,16 +24,23 @@ def test_the_report_names_the_tokens_and_what_failed(interlock, tmp_path, monkey
     def choose_reply(request):
         if "read_test_word" in json.dumps(request.body):
             return repeat_test_word(request)
-        return Answer("Note: done.") if request.results else Answer(call=("offer_fix", {}))
+        if request.results:
+            return Answer("Note: done.")
+        if "Which image tag" in json.dumps(request.body):
+            return Answer(call=("iac_read", {"paths": ["releases/wisteria/acquirer.yaml"]}))
+        return Answer(call=("offer_fix", {}))
 
     monkeypatch.setenv("MODEL_KEY", KEY)
     with standing_in(choose_reply) as server:
         section = build_agent_section("openai", server.url, headers={"x-team": "payments"})
         (tmp_path / "settings.yaml").write_text(json.dumps({"agent": section}))
         monkeypatch.setenv("INTERLOCK_CONFIG", str(tmp_path / "settings.yaml"))
-        summary, failed_call, missing_fix = run_investigation(interlock)
+        summary, failed_call, missing_fix, follow_up = run_investigation(interlock)
     assert summary.startswith("ok openai:gpt-5 answered in")
-    assert f"input tokens {sum(usage.input for usage in server.usages[2:]):,}" in summary
+    assert follow_up.startswith("ok follow-up: openai:gpt-5 answered in")
+    token_counts = re.findall(r"input tokens (\d+)", (summary + follow_up).replace(",", ""))
+    assert sum(map(int, token_counts)) == sum(usage.input for usage in server.usages[2:])
+    assert any("tag: 3.6.0" in result for request in server.requests for result in request.results)
     assert failed_call.startswith("warn a call of offer_fix failed")
     assert missing_fix == "warn openai:gpt-5 offered no fix"
     assert "declined_issuer" in json.dumps(server.requests[2].body)
