@@ -262,7 +262,7 @@ def _build_values(installation: Installation) -> dict[str, Any]:
         name: {"url": f"{GIT_ORIGIN}/lab/{name}.git", "secret": "services"} for name in ("cloud", "infra")
     }
     return {
-        "model": {"name": "openai:gpt-5", "url": "https://models.example.com/v1", "secret": "services"},
+        "model": {"name": "openai:ops-gpt", "url": "https://models.example.com/v1", "secret": "services"},
         "slack": {"secret": "services"},
         "access": {"connect": ["sre"]},
         "knowledge": {"git": clones},

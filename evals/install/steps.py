@@ -38,7 +38,7 @@ _SECTION = "For a team"
 _DATABASE_ADMIN = "dbadmin"
 _LAB_OPTIONS = (
     f"--ca ca.crt --forge gitea --tenant {TENANT} "
-    "--model openai:gpt-5 --model-url https://models.example.com/v1"
+    "--model openai:ops-gpt --model-url https://models.example.com/v1"
 )
 
 

@@ -32,7 +32,7 @@ _INIT_OPTIONS = (
     f"--team ops.example.com --image {IMAGES[1]} --build --ca ca.crt --forge gitea --slack "
     "--postgres postgresql://interlock@db.example.com/interlock?sslmode=require "
     "--issuer https://id.example.com --approvers sre --askers engineering "
-    "--model openai:gpt-5 --model-url https://models.example.com/v1"
+    "--model openai:ops-gpt --model-url https://models.example.com/v1"
 )
 _LAB_SETTINGS = {
     "alerts": {"channel": CHANNEL},

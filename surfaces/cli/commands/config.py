@@ -23,7 +23,7 @@ def config() -> None:
 
 
 @config.command(
-    epilog="\b\nExamples:\n  interlock config show\n  INTERLOCK_MODEL=openai:gpt-5 interlock config show --json"
+    epilog="\b\nExamples:\n  interlock config show\n  INTERLOCK_MODEL=anthropic:claude-sonnet-5-6 interlock config show --json"
 )
 @add_config_option
 @add_json_option
