@@ -16,7 +16,7 @@ from evals.cloudopsbench.checkout import Part
 from evals.commits import commit_of_checkout
 from evals.lab.live import LiveAccess
 from evals.places import RESULTS, ROOT
-from evals.relay import draft_grading, drafts, grading, notes
+from evals.relay import draft_grading, drafts, grading, notes, runbooks
 from evals.relay.forwarding import forward_ports
 from evals.relay.jobs import Job, JobFolder, benchmark_jobs, lab_jobs, list_organisation_jobs, platform_jobs
 from evals.relay.peers import is_network_isolated
@@ -159,6 +159,23 @@ def show_notes(folder: Path) -> None:
     click.echo("\n".join(notes.iter_note_reports(JobFolder(folder))))
 
 
+@main.command("prepare-runbooks")
+@click.argument("folder", type=click.Path(path_type=Path))
+@click.argument("organisations", type=_PREPARED, nargs=-1)
+@click.option("--fresh", is_flag=True, help="Nobody used these cases in development.")
+def prepare_runbook_questions(folder: Path, organisations: tuple[Path, ...], *, fresh: bool) -> None:
+    """Add the questions about each of ORGANISATIONS for Interlock and the shell, and the runbooks to follow."""
+    questions = [job for path in organisations for job in runbooks.iter_question_jobs(path, unseen=fresh)]
+    jobs_by_title = {
+        "interlock": questions,
+        "shell": [job.model_copy(update={"kind": "shell"}) for job in questions],
+        "runbooks to follow": list(runbooks.iter_follow_jobs(folder, unseen=fresh)),
+    }
+    for title, jobs in jobs_by_title.items():
+        if numbers := JobFolder(folder).add(jobs):
+            click.echo(f"jobs {numbers[0]} to {numbers[-1]}: {title}")
+
+
 @main.command("prepare-code")
 @click.argument("folder", type=click.Path(path_type=Path))
 @click.argument("organisations", type=_PREPARED, nargs=-1, required=True)
@@ -237,7 +254,7 @@ def grade(folder: Path, *, readings: bool, rankings: bool, write: bool) -> None:
     figures = list(grading.figures(answers, sentences))
     for row in grading.rows(answers, figures):
         if row.counts:
-            click.echo(f"{row.suite}, {row.model}: {row.counts}")
+            click.echo(f"{row.suite}, {row.cases}, {row.model}: {row.counts}")
         if write:
             append_row(row, RESULTS)
     for figure in figures:

@@ -15,6 +15,7 @@ from evals.entries import ENTRIES
 from evals.lab import judge
 from evals.lab.scenarios import load_app
 from evals.platforms.questions import PlatformCase
+from evals.relay import runbooks
 from evals.relay.jobs import Job, JobFolder, Played
 from evals.relay.planting import KINDS, Planted, planted_in
 from evals.relay.ranking import build_prompt, parse_ranking, render_answer, render_own_answer
@@ -288,10 +289,11 @@ def rows(answers: Sequence[Graded], measurements: Sequence[Measurement]) -> Iter
         machine=machine(),
         model=MODEL,
     )
-    groups: dict[tuple[str, str], list[Graded]] = {}
-    for one in answers:
-        groups.setdefault((one.job.suite, one.job.kind), []).append(one)
-    for (suite, kind), group in groups.items():
+    groups: dict[tuple[str, str, str], list[Graded]] = {}
+    for answer in answers:
+        suite = "repositories" if answer.job.suite == runbooks.SUITE else answer.job.suite
+        groups.setdefault((suite, answer.job.kind, answer.job.part), []).append(answer)
+    for (suite, kind, _), group in groups.items():
         counts, job = Counts(**Counter(one.outcome for one in group)), group[0].job
         yield run.model_copy(
             update={
@@ -309,11 +311,12 @@ def rows(answers: Sequence[Graded], measurements: Sequence[Measurement]) -> Iter
                 else ENTRIES[suite].judged_by,
             }
         )
-    if groups.keys() == {("platforms", "interlock")}:  # the figures of the relay are those of real cases
+    if groups.keys() == {("platforms", "interlock", "")}:  # the figures of the relay are those of real cases
         return
+    is_about_runbooks = measured[0].job.suite == runbooks.SUITE
     yield run.model_copy(
         update={
-            "cases": _describe_cases(measured[0].job),
+            "cases": "runbooks" if is_about_runbooks else _describe_cases(measured[0].job),
             "unseen": measured[0].job.unseen,
             "figures": tuple(measurements),
             "passed": all(one.holds for one in measurements),
@@ -322,6 +325,8 @@ def rows(answers: Sequence[Graded], measurements: Sequence[Measurement]) -> Iter
 
 
 def _describe_cases(job: Job) -> str:
+    if job.suite == runbooks.SUITE:
+        return job.part
     if job.repositories:
         return "everyday questions of organisations"
     if job.suite == "lab":

@@ -183,11 +183,11 @@ def lab_jobs(name: str, size: int, seed: int, folder: Path, part: str = "") -> I
             case=scenario.name,
             part=part,
             question=scenario.questions[0],
-            replay="" if is_live else str(_unpack_recording(app.recording(scenario), folder)),
+            replay="" if is_live else str(unpack_recording(app.recording(scenario), folder)),
         )
 
 
-def _unpack_recording(archive: Path, folder: Path) -> Path:
+def unpack_recording(archive: Path, folder: Path) -> Path:
     replay = folder.resolve() / archive.name.removesuffix(".tar.xz")
     if not replay.exists():
         folder.mkdir(parents=True, exist_ok=True)

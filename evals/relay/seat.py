@@ -31,7 +31,6 @@ class Seat:
         self._folder, self._stopping = folder, stopping
         self._number = 0
         self._systems: list[str] = []
-        self._shown_tools: set[tuple[str, str]] = set()
 
     def ask(self, request: Json) -> Json:
         """Show a chat request, and return the assistant's message once the player has replied."""
@@ -81,25 +80,19 @@ class Seat:
         if system not in self._systems:
             self._systems.append(system)
             yield f"=== NEW CONVERSATION, SYSTEM PROMPT {len(self._systems)} ===\n{system or '(none)'}"
-            yield from self._describe_new_tools(request, system, "TOOLS")
+            yield from _describe_tools(request)
         else:
             own = [place for place, message in enumerate(messages) if message["role"] == "assistant"]
             messages = messages[own[-1] + 1 :] if own else messages
             which = self._systems.index(system) + 1
             yield f"=== {'THE CONVERSATION GOES ON' if own else 'NEW CONVERSATION'}, SYSTEM PROMPT {which} AS BEFORE ==="
-            yield from self._describe_new_tools(request, system, "MORE TOOLS")
         yield from (f"=== {message['role'].upper()} ===\n{_read_content(message)}" for message in messages)
 
-    def _describe_new_tools(self, request: Json, system: str, title: str) -> Iterator[str]:
-        """Yield the tools that the player has not seen with this system prompt."""
-        functions = [tool["function"] for tool in request.get("tools") or ()]
-        new_functions = [
-            function for function in functions if (system, function["name"]) not in self._shown_tools
-        ]
-        self._shown_tools.update((system, function["name"]) for function in new_functions)
-        if new_functions:
-            lines = [json.dumps(function, separators=(",", ":")) for function in new_functions]
-            yield "\n".join([f"=== {title} ===", *lines])
+
+def _describe_tools(request: Json) -> Iterator[str]:
+    if tools := request.get("tools"):
+        lines = [json.dumps(tool["function"], separators=(",", ":")) for tool in tools]
+        yield "\n".join(["=== TOOLS ===", *lines])
 
 
 def _read_content(message: Json) -> str:

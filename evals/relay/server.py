@@ -20,7 +20,7 @@ from pathlib import Path
 from pydantic import JsonValue
 
 from evals.lab.live import LiveAccess
-from evals.relay import draft_grading, drafts, notes, ranking
+from evals.relay import draft_grading, drafts, notes, ranking, runbooks
 from evals.relay.checkouts import borrow_checkout
 from evals.relay.jobs import Job, JobFolder, Played
 from evals.relay.peers import ask_holmes, ask_with_shell, write_kubeconfig
@@ -118,6 +118,8 @@ class Relay(ThreadingHTTPServer):
             instructions = ranking.CODE_SYSTEM if job.suite == "repositories" else _SYSTEM_PROMPTS[job.kind]
             if job.suite == drafts.SUITE:
                 instructions = draft_grading.READER_PROMPT
+            if job.suite == runbooks.SUITE:
+                instructions = runbooks.READER_PROMPT
             system = {"role": "system", "content": instructions}
             requests = ({"messages": [system, {"role": "user", "content": prompt}]} for prompt in job.prompts)
             return Played(replies=tuple(seat.ask(request)["content"] for request in requests))
@@ -145,6 +147,8 @@ class Relay(ThreadingHTTPServer):
         sections: dict[str, JsonValue] = {
             "agent": {"model": MODEL, "models": {MODEL: entry}, "max_seconds": LONGEST_SECONDS}
         }
+        if job.suite == runbooks.SUITE and job.replay:
+            sections["approvals"] = {"enabled": True, "solo": True}
         environment = {"PATH": os.environ["PATH"]}
         if isinstance(cluster, LiveAccess):
             sections |= cluster.interlock_settings

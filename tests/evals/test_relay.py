@@ -56,19 +56,6 @@ def test_a_reply_that_cannot_be_taken_is_asked_for_again(tmp_path: Path) -> None
         assert message.result()["content"] == "because"
 
 
-def test_the_player_sees_each_tool_once_also_if_it_is_opened_later(tmp_path: Path) -> None:
-    player = Player(tmp_path / "1")
-    seat = Seat(player.folder, threading.Event())
-    request_texts = []
-    for names in (["first_tool"], ["first_tool", "opened_tool"]):
-        tools = [{"function": {"name": name}} for name in names]
-        (player.folder / f"reply-{player.number + 1}.txt").write_text("done")
-        seat.ask({"messages": [{"role": "user", "content": "why?"}], "tools": tools})
-        request_texts.append(player.read_request())
-    assert '=== TOOLS ===\n{"name":"first_tool"}' in request_texts[0]
-    assert '=== MORE TOOLS ===\n{"name":"opened_tool"}\n\n' in request_texts[1]
-
-
 def test_a_reader_sees_no_program_and_no_markup_and_the_letters_lead_back_to_the_arms() -> None:
     answers = {"interlock": "**one**", "shell": "`two`", "holmes": "# three"}
     prompt = build_prompt("why?", "because", {arm: render_answer(text) for arm, text in answers.items()})
