@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from importlib.util import find_spec
 
 from interlock.core.errors import BadInput
 
@@ -21,9 +22,12 @@ EXTRA_BY_MODULE = {
     "langchain_ollama": "ollama",
     "langchain_openai": "openai",
     "llama_index.readers.confluence": "confluence",
+    "llama_index.readers.microsoft_sharepoint": "sharepoint",
     "llama_index.readers.notion": "notion",
+    "openpyxl": "office",
     "opentelemetry": "otel",
     "pika": "rabbitmq",
+    "pptx": "office",
     "psycopg": "postgres",
     "pymysql": "mysql",
     "redis": "redis",
@@ -31,6 +35,11 @@ EXTRA_BY_MODULE = {
     "slack_bolt": "slack",
     "slack_sdk": "slack",
 }
+
+
+def is_extra_installed(extra: str) -> bool:
+    """Return whether an extra of top-level modules is installed, without importing them."""
+    return all(find_spec(module) for module, name in EXTRA_BY_MODULE.items() if name == extra)
 
 
 def format_install_command(module: str) -> str:
