@@ -110,6 +110,7 @@ class Index:
     _first_sections: Ints
     _live_mask: Mask
     _code_mask: Mask
+    _runbook_mask: Mask
     _dense: VectorSearch | None
     _embedder: Embedder | None
 
@@ -361,7 +362,7 @@ class Index:
         """Return the mask of the pages that match the query and may be shown."""
         allowed_mask = self._live_mask & (fused_scores.page_scores > 0)
         if kind is not None:
-            allowed_mask &= self._code_mask if kind == "iac" else ~self._code_mask
+            allowed_mask &= self._code_mask if kind == "iac" else self._runbook_mask
         if folders is not None:
             allowed_mask &= self._build_folder_mask(folders)
         return allowed_mask
@@ -484,6 +485,7 @@ def _build_index_from_segments(segments: Sequence[Segment], embedder: Embedder |
         first_sections,
         np.concatenate(live_masks),
         np.concatenate([index_segment.code for index_segment in segments]),
+        np.concatenate([index_segment.runbooks for index_segment in segments]),
         _build_dense_index(segments),
         embedder,
     )

@@ -8,15 +8,21 @@ interpreted.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import TypeVar
 
 from interlock.index import folder as folders
 from interlock.index import formats
 from interlock.index.chunks import Chunk, ContentKind, FileWarning, Outline, RedactText
 from interlock.index.folder import SourceFile
-from interlock.index.splitting import bulk
+from interlock.index.readers import office
+from interlock.index.readers.struck_secrets import redact_around_marks
+from interlock.index.splitting import bulk, delimited
+
+_Key = TypeVar("_Key")
+_MAX_OFFICE_BATCH_FILES = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +63,56 @@ def read_supported_file(root: Path, file: SourceFile) -> bytes | FileWarning:
     return folders.read_file_bytes(root, file, formats.select_file_reader(file.path)[1])
 
 
+def iter_with_office_batches(files: Iterable[tuple[_Key, str, bytes]]) -> Iterator[tuple[_Key, str, bytes]]:
+    """Pass on files, each with a key, its name and its content.
+
+    Office files come later, in batches that were converted together, so reading them starts no process.
+    """
+    batch: list[tuple[_Key, str, bytes]] = []
+
+    def convert_batch() -> Iterator[tuple[_Key, str, bytes]]:
+        office.convert_office_files([content for _, _, content in batch])
+        yield from batch
+        batch.clear()
+
+    for key, name, content in files:
+        if not name.lower().endswith(formats.OFFICE_SUFFIXES):
+            yield key, name, content
+            continue
+        batch.append((key, name, content))
+        batch_bytes = sum(len(content) for _, _, content in batch)
+        if len(batch) == _MAX_OFFICE_BATCH_FILES or batch_bytes > office.MAX_BYTES:
+            yield from convert_batch()
+    if batch:
+        yield from convert_batch()
+
+
+def iter_prepared_files(
+    root: Path,
+    files: Iterable[SourceFile],
+    needs_reading: Callable[[SourceFile, bytes], bool] = lambda *_: True,
+) -> Iterator[SourceFile]:
+    """Yield every file, and convert in batches the Office files whose content `needs_reading` accepts."""
+
+    def read_office_file(file: SourceFile) -> tuple[SourceFile, str, bytes]:
+        if file.path.lower().endswith(formats.OFFICE_SUFFIXES):
+            content = read_supported_file(root, file)
+            if isinstance(content, bytes) and needs_reading(file, content):
+                return file, file.path, content
+        return file, "", b""
+
+    return (file for file, _, _ in iter_with_office_batches(map(read_office_file, files)))
+
+
+def is_page(path: str, lines: Sequence[str], kind: ContentKind | None) -> bool:
+    """Return whether a search of the runbooks covers a file. `kind` is the kind of its source, if it has one."""
+    if kind:
+        return kind == "runbook"
+    if formats.select_kind_and_splitter(path)[0] == "runbook":
+        return True
+    return delimited.is_written_table(path, lines) and not bulk.is_vendored(path)
+
+
 def extract_redacted_lines(path: str, content: bytes, redact: RedactText) -> RedactedLines | FileWarning:
     """Extract a file's text and return its redacted lines, or a warning that says why there are none."""
     extract_text, _ = formats.select_file_reader(path)
@@ -64,7 +120,9 @@ def extract_redacted_lines(path: str, content: bytes, redact: RedactText) -> Red
     if extracted.text is None:
         return FileWarning(path, extracted.note)
     warnings = (FileWarning(path, extracted.note),) if extracted.note else ()
-    lines = redact(extracted.text).split("\n")
+    is_prose = formats.select_kind_and_splitter(path)[0] == "runbook"
+    redacted_text = redact_around_marks(extracted.text, redact) if is_prose else redact(extracted.text)
+    lines = redacted_text.split("\n")
     if len(lines) != extracted.text.count("\n") + 1:
         return FileWarning(path, "not read: redaction did not keep its lines")
     return RedactedLines(lines, warnings)
@@ -86,8 +144,9 @@ def split_lines_into_chunks(
 ) -> tuple[list[Chunk], tuple[FileWarning, ...]]:
     """Split the redacted lines of a file into chunks. Return the chunks and the splitter's warnings."""
     kind_from_name, splitter = formats.select_kind_and_splitter(path)
-    outline = splitter(lines)
-    is_generated = kind_from_name == "iac" and bulk.is_machine_written(path, lines)
+    is_table = kind != "iac" and delimited.is_written_table(path, lines)
+    outline = delimited.split_table_rows(lines) if is_table else splitter(lines)
+    is_generated = kind_from_name == "iac" and not is_table and bulk.is_machine_written(path, lines)
     if is_generated or (kind != "runbook" and bulk.is_vendored(path)):
         outline = replace(outline, blocks=tuple(replace(block, role="bulk") for block in outline.blocks))
     return _build_chunks_from_outline(path, lines, outline, kind or kind_from_name), tuple(

@@ -70,7 +70,9 @@ class RedactedFileCache:
         unread = {self._redact(warning.path): warning.message for warning in (*warnings, *name_warnings)}
         texts_by_digest = {cached.digest: cached for cached in previous_texts.values()}
         current_texts: dict[str, _CachedText] = {}
-        for file in readable_files:
+        for file in sources.iter_prepared_files(
+            root, readable_files, lambda file, _: file.path not in previous_texts
+        ):
             outcome = self._redact_file(root, file, texts_by_digest)
             if isinstance(outcome, FileWarning):
                 unread[file.path] = outcome.message

@@ -13,11 +13,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
+from urllib.parse import quote
 
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.services.settings import ServiceAccess
 from interlock.index.documents.connection_settings import build_tls_and_proxy_arguments
 from interlock.index.documents.model import Audience, RemotePage
+from interlock.index.readers.html import convert_html_to_markdown
 
 _PAGE_SIZE = 100  # the maximum for one response when restrictions are expanded
 _HTTP_GONE = 410
@@ -71,15 +73,11 @@ class ConfluencePages:
             )
 
     def fetch_page_texts(self, pages: Sequence[RemotePage]) -> Iterator[tuple[RemotePage, str]]:
-        """Yield the pages with their text, which the llama-index reader converts to Markdown.
-
-        A page that the reader does not return is skipped.
-        """
-        texts_by_id = {
-            document.metadata["page_id"]: document.text
-            for document in self._reader.load_data(page_ids=[page.id for page in pages])
-        }
-        yield from ((page, texts_by_id[page.id]) for page in pages if page.id in texts_by_id)
+        """Yield each page with its exported text as Markdown. The reader's own converter loses marks."""
+        for page in pages:
+            path = f"rest/api/content/{quote(page.id, safe='')}"
+            row = self._reader.confluence.get(path, params={"expand": "body.export_view.value"})
+            yield page, convert_html_to_markdown(row["body"]["export_view"]["value"])
 
     def _fetch_page_listing(self) -> Iterator[dict[str, Any]]:
         start = 0

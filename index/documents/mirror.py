@@ -2,8 +2,8 @@
 
 Pages are stored in one folder per audience, which is the set of groups that may read them.
 
-Guarantees: a page is not read again if its revision, title and audience are unchanged. A page that was
-deleted remotely is deleted here. If a page's audience changes, the page is removed from its old folder before
+Guarantees: a page is not read again if its revision, title, audience and converter are unchanged. A page that
+was deleted remotely is deleted here. If a page's audience changes, the page is removed from its old folder before
 it is written to the new one. Nothing is removed if the listing fails, or if it is empty although pages are
 stored. Written files stay valid if the process dies: the next run continues from there and removes folders
 that the state file does not list.
@@ -38,6 +38,7 @@ from interlock.index.documents.model import (
     build_page_folder_name,
 )
 from interlock.index.store.lock import wait_for_file_lock
+from interlock.index.store.schema import hash_indexing_code
 
 _PAGES_PER_BATCH = 20
 _STATE_SAVE_DIVISOR = 10
@@ -289,7 +290,10 @@ def _create_page_source(source: RemoteSourceConfig) -> PageSource:
 
             return NotionPages(arguments)
         from interlock.index.documents.generic_reader import ReaderPages
+        from interlock.index.documents.sharepoint import SharePointPages, is_sharepoint_library
 
+        if is_sharepoint_library(source.reader, arguments):
+            return SharePointPages(arguments)
         return ReaderPages(source.reader, arguments)
     except ImportError as error:
         package = "llama-index-readers-" + source.reader.removeprefix("llama_index.readers.").split(".")[0]
@@ -320,7 +324,10 @@ def _build_audience_folder_name(audience: Audience) -> str:
 
 
 def _build_stored_page_record(page: RemotePage) -> _StoredPage:
-    return _StoredPage(page.revision, f"{_build_page_folder_path(page)}/{build_page_file_name(page)}")
+    converter_digest = hash_indexing_code(folders=("index/readers", "index/documents"))
+    return _StoredPage(
+        f"{page.revision} {converter_digest}", f"{_build_page_folder_path(page)}/{build_page_file_name(page)}"
+    )
 
 
 def _build_page_folder_path(page: RemotePage) -> str:

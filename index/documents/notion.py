@@ -17,7 +17,8 @@ from interlock.index.documents.connection_settings import (
     pop_connection_settings,
 )
 from interlock.index.documents.model import RemotePage
-from interlock.index.readers import wrap_in_code_fence
+from interlock.index.readers import normalize_typography
+from interlock.index.readers.markup import Run, format_table_row, render_code_lines, render_runs
 
 _PAGE_SIZE = 100  # the maximum for one response
 _TIMEOUT_SECONDS = 60.0
@@ -33,8 +34,6 @@ _MARKDOWN_PREFIXES = {
     "heading_2": "## ",
     "heading_3": "### ",
     "bulleted_list_item": "* ",
-    "numbered_list_item": "1. ",
-    "to_do": "* ",
     "quote": "> ",
 }
 
@@ -87,8 +86,13 @@ class NotionPages:
 
     def _fetch_blocks_as_markdown(self, parent_id: str, indent: str) -> Iterator[str]:
         url = self._reader_module.BLOCK_CHILD_URL_TMPL.format(block_id=parent_id)
+        position = 0
+        previous_kind = ""
         for block in self._iter_paginated_results("GET", url, {"page_size": _PAGE_SIZE}):
-            yield from _render_block_as_markdown(block, indent)
+            position = position + 1 if block["type"] == previous_kind else 1
+            position = block.get("numbered_list_item", {}).get("list_start_index") or position
+            previous_kind = block["type"]
+            yield from map(normalize_typography, _render_block_as_markdown(block, indent, position))
             if block["has_children"] and block["type"] not in ("child_page", "child_database"):
                 yield from self._fetch_child_blocks_or_placeholder(block, indent)
 
@@ -98,18 +102,16 @@ class NotionPages:
         Notion refuses the children of AI blocks, and of blocks that are synced from a page that is not
         shared.
         """
+        child_indent = indent + ("    " if block["type"] == "numbered_list_item" else "  ")
         try:
-            return list(
-                self._fetch_blocks_as_markdown(
-                    block["id"], indent if block["type"] == "table" else indent + "  "
-                )
-            )
+            lines = list(self._fetch_blocks_as_markdown(block["id"], child_indent))
         except OSError as error:  # the errors of `requests` are OSErrors
             if getattr(getattr(error, "response", None), "status_code", 0) not in _UNREADABLE_STATUSES:
                 raise
             return [
                 f"{indent}[not read: Notion does not give the content of a block of type {block['type']}]"
             ]
+        return ["", *lines, ""] if block["type"] == "table" else lines
 
     def _iter_paginated_results(
         self, method: str, url: str, params: Mapping[str, Any]
@@ -154,31 +156,49 @@ def _build_revision_from_edit_time(edit_timestamp: str) -> str:
     )
 
 
-def _render_block_as_markdown(block: Mapping[str, Any], indent: str) -> Iterator[str]:
+def _render_block_as_markdown(block: Mapping[str, Any], indent: str, position: int) -> Iterator[str]:
+    """Yield a block's lines. `position` counts from 1 among adjacent blocks of its kind."""
     kind = block["type"]
     content = block.get(kind) or {}
     rich_text = content.get("rich_text", [])
     if kind == "code":
+        yield from ("", *render_code_lines(list(map(_build_run, rich_text)), content.get("language", "")), "")
+    elif kind.startswith("heading_"):
         yield from (
             "",
-            *wrap_in_code_fence(_render_rich_text_as_plain(rich_text), content.get("language", "")),
+            _MARKDOWN_PREFIXES.get(kind, "### ") + render_runs(list(map(_build_run, rich_text))),
             "",
         )
-    elif kind.startswith("heading_"):
-        yield from ("", _MARKDOWN_PREFIXES.get(kind, "### ") + _render_rich_text_as_plain(rich_text), "")
     elif kind == "table_row":
-        yield f"| {' | '.join(' '.join(_render_rich_text_with_links(cell).split()) for cell in content.get('cells', []))} |"
+        cells = [" ".join(_render_rich_text_with_links(cell).split()) for cell in content.get("cells", [])]
+        yield format_table_row(cells)
+        if position == 1:
+            yield format_table_row(["---"] * len(cells))
     elif link_url := content.get("url") or (content.get("external") or {}).get("url"):
         yield f"{indent}{_render_rich_text_as_plain(content.get('caption', []))} {link_url}".rstrip()
     elif text := _render_rich_text_with_links(rich_text) or content.get("title", ""):
-        yield indent + _MARKDOWN_PREFIXES.get(kind, "") + text
+        prefix = _MARKDOWN_PREFIXES.get(kind, "")
+        if kind == "numbered_list_item":
+            prefix = f"{position}. "
+        elif kind == "to_do":
+            prefix = "* [x] " if content.get("checked") else "* [ ] "
+        yield indent + prefix + text
+
+
+def _build_run(part: Mapping[str, Any]) -> Run:
+    return Run(
+        part.get("plain_text", ""), is_withdrawn=bool(part.get("annotations", {}).get("strikethrough"))
+    )
 
 
 def _render_rich_text_with_links(rich_text: Sequence[Mapping[str, Any]]) -> str:
-    parts = ((part.get("plain_text", ""), part.get("href")) for part in rich_text)
-    return "".join(
-        f"[{text}]({link_url})" if link_url and link_url != text else text for text, link_url in parts
-    )
+    runs = []
+    for part in rich_text:
+        run = _build_run(part)
+        if part.get("href") and part["href"] != run.text:
+            run = run._replace(text=f"[{run.text}]({part['href']})")
+        runs.append(run)
+    return render_runs(runs)
 
 
 def _extract_page_title(row: Mapping[str, Any]) -> str:

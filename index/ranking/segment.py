@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, TypeVar, cast
 
 from interlock.index.ranking import analysis, bm25
 from interlock.index.ranking.analysis import CountedChunk, IndexedPage
+from interlock.index.splitting.delimited import is_table_page
 
 if TYPE_CHECKING:
     import numpy as np
@@ -48,6 +49,8 @@ class Segment:
     pages_by_exact_name: Mapping[str, Sequence[int]]
     code: Mask
     """A mask of the pages that are blocks of code."""
+    runbooks: Mask
+    """A mask of the pages that a search of the runbooks covers. A written table is in both masks."""
     folders: Sequence[str]
     """The distinct folders. `folder_by_page` holds each page's index into this list."""
     folder_by_page: Ints
@@ -170,6 +173,7 @@ def build_segment(counted_chunks: Sequence[CountedChunk], vectors: Vectors | Non
     first_sections = np.concatenate([[0], np.cumsum(sizes)])[:-1].astype(np.int64)
     names = [analysis.collect_exact_page_names(page) for page in pages]
     code_mask = np.fromiter((page.chunks[0].kind == "iac" for page in pages), bool, len(pages))
+    table_mask = np.fromiter((is_table_page(page.chunks[0]) for page in pages), bool, len(pages))
     folders = {
         folder: folder_index
         for folder_index, folder in enumerate(
@@ -189,6 +193,7 @@ def build_segment(counted_chunks: Sequence[CountedChunk], vectors: Vectors | Non
         names,
         _index_pages_by_exact_name(names),
         code_mask,
+        ~code_mask | table_mask,
         list(folders),
         folder_by_page,
         page_order_vectors,

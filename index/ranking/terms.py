@@ -11,6 +11,7 @@ Splitting is deterministic and takes linear time. A run of letters and digits is
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
 
@@ -35,7 +36,7 @@ _CASE_BOUNDARY_PATTERN = re.compile(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z](
 
 def extract_search_terms(text: str) -> list[str]:
     """Return every search term of a text, repeated as often as it occurs."""
-    return [term for word in _WORD_PATTERN.findall(text) for term in _extract_word_terms(word)]
+    return [term for word in split_raw_words(text) for term in _extract_word_terms(word)]
 
 
 def extract_query_terms(text: str) -> list[str]:
@@ -45,15 +46,15 @@ def extract_query_terms(text: str) -> list[str]:
 
 
 def split_raw_words(text: str) -> list[str]:
-    """Return the words of a text as they are written. Identifiers are not split."""
-    return _WORD_PATTERN.findall(text)
+    """Return the words of a text in their letter case. Identifiers are not split."""
+    return _WORD_PATTERN.findall(_normalize_letters(text))
 
 
 def split_lowercase_word_parts(text: str) -> list[str]:
     """Return the word parts of a text in order, in lower case and not stemmed."""
     return [
         part.lower()
-        for fragment in _SEPARATOR_PATTERN.split(text)
+        for fragment in _SEPARATOR_PATTERN.split(_normalize_letters(text))
         if fragment
         for part in _CASE_BOUNDARY_PATTERN.split(fragment)
     ]
@@ -61,7 +62,7 @@ def split_lowercase_word_parts(text: str) -> list[str]:
 
 def extract_word_stems(text: str) -> list[str]:
     """Return the stems of a text's word parts in order. An identifier gives only its parts, not the whole."""
-    return [part for word in _WORD_PATTERN.findall(text) for part in _split_word_into_stems(word)]
+    return [part for word in split_raw_words(text) for part in _split_word_into_stems(word)]
 
 
 def squash_to_lowercase_alphanumeric(text: str) -> str:
@@ -69,15 +70,13 @@ def squash_to_lowercase_alphanumeric(text: str) -> str:
 
     `Kube Pod Crash Looping` and `KubePodCrashLooping` have the same joined form.
     """
-    return _SEPARATOR_PATTERN.sub("", text).lower()
+    return _SEPARATOR_PATTERN.sub("", _normalize_letters(text)).lower()
 
 
 def extract_joined_identifiers(text: str) -> list[str]:
     """Return the words of a text that have several parts, in lower case and without separators."""
     return [
-        squash_to_lowercase_alphanumeric(word)
-        for word in _WORD_PATTERN.findall(text)
-        if _is_compound_word(word)
+        squash_to_lowercase_alphanumeric(word) for word in split_raw_words(text) if _is_compound_word(word)
     ]
 
 
@@ -87,7 +86,7 @@ def iter_candidate_names(text: str) -> Iterator[tuple[str, int]]:
     A possible name is an identifier with several parts, or a run of 3 to `_MAX_JOINED_WORDS` consecutive word
     parts.
     """
-    for word in _WORD_PATTERN.findall(text):
+    for word in split_raw_words(text):
         if _is_compound_word(word):
             yield squash_to_lowercase_alphanumeric(word), len(_split_word_into_stems(word))
     yield from (
@@ -104,6 +103,11 @@ def iter_joined_word_runs(words: Sequence[str]) -> Iterator[tuple[str, int]]:
     for start in range(len(words)):
         for stop in range(start + 2, min(len(words), start + _MAX_JOINED_WORDS) + 1):
             yield "".join(words[start:stop]), stop - start
+
+
+def _normalize_letters(text: str) -> str:
+    """Give ligatures, wide letters and accents one spelling, and remove soft hyphens."""
+    return text if text.isascii() else unicodedata.normalize("NFKC", text.replace("\xad", ""))
 
 
 def _is_compound_word(word: str) -> bool:

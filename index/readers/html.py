@@ -1,39 +1,47 @@
-"""Converts HTML to lines of text, with headings marked `#` to `######`.
+"""Converts HTML, including Confluence's storage format, to the Markdown of `markup`.
 
-Scripts, styles and comments are omitted.
+The Office readers write HTML too, so that all formats give one structure. Scripts, styles and comments are
+omitted. Nothing is fetched or executed.
 
-Text stays on the line that it has in the file, so that a citation points into the file itself. A page that
-has very long lines, or text on the same line as a heading, is reflowed instead: code goes into fences, each
-table row gets one line, and a note reports this.
-
-Confluence's storage format is also supported. Nothing is fetched or executed. The module has its own scanner,
-because the standard library's parser takes quadratic time on unclosed comments and tags.
+Text stays on the line that it has in the file, so that a citation points into the file itself. If the Markdown
+does not fit those lines, as with a table, the page is reflowed and a note reports this.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from html import unescape
-from string import ascii_lowercase, ascii_uppercase
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, field
 
-from interlock.index.readers import ExtractedText, decode_plain_text, wrap_in_code_fence
+from interlock.index.readers import REFLOW_NOTE, ExtractedText, decode_plain_text, markup
+from interlock.index.readers.html_tokens import Tag, find_strike_selectors, iter_html_tokens
+from interlock.index.readers.list_numbers import format_list_number, parse_count
+from interlock.index.readers.markup import Cell, Run, TextBlock
 
 MAX_LINE_LENGTH = 2000
-_ASCII_LOWERCASE_TABLE = str.maketrans(ascii_uppercase, ascii_lowercase)
-_TAG_PATTERN = re.compile(r"</?([A-Za-z][A-Za-z0-9:-]{0,40})")
-_HIDDEN_TAGS = frozenset({"script", "style", "template", "noscript", "svg", "head", "ac:parameter"})
-_CODE_TAGS = frozenset({"pre", "ac:plain-text-body"})
-_CDATA_START = "<![CDATA["
-_HREF_PATTERN = re.compile(r"""\shref=["'](https?://[^"'\s]{1,2000})""", re.IGNORECASE)
-_BLOCK_TAG_PATTERN = re.compile(
-    "h[1-6]|address|article|aside|blockquote|br|dd|div|dl|dt|fieldset|figure|footer|form|header|hr|li|main|nav|ol|p|pre|"
-    "section|table|td|th|tr|ul"
+_MAX_COLUMN_SPAN = 1000  # as in browsers
+_MAX_LIST_DEPTH = 9
+_INDENT = "    "
+_HEADING_TAGS = ("h1", "h2", "h3", "h4", "h5", "h6")
+_CODE_BLOCK_TAGS = ("pre", "ac:plain-text-body")
+_LIST_TAGS = ("ol", "ul", "ac:task-list")
+_CELL_TAGS = ("td", "th")
+_STRIKE_TAGS = ("s", "strike")
+_VOID_TAGS = frozenset({"br", "hr", "img", "input", "meta", "link", "col", "wbr", "ac:emoticon"})
+_BLOCK_TAGS = frozenset(
+    {*_HEADING_TAGS, *_CODE_BLOCK_TAGS, *_LIST_TAGS, *_CELL_TAGS, "li", "ac:task", "table", "tr", "caption"}
+    | {"address", "article", "aside", "blockquote", "dd", "details", "div", "dl", "dt", "fieldset", "figure"}
+    | {"figcaption", "footer", "form", "header", "hr", "main", "nav", "p", "section", "summary"}
 )
-_HEADING_TAG_PATTERN = re.compile(r"h([1-6])")
-_TEXT_AFTER_HEADING_PATTERN = re.compile(r"</h[1-6]>(?:[ \t]*<[^<>\n]{0,300}>)*[ \t]*[^\s<]", re.IGNORECASE)
-_SPACES_PATTERN = re.compile(r"[ \t\r\f\v]+")
-_MARKDOWN_SYNTAX_PATTERN = re.compile(r"#|```|~~~|[-=]+\s*$")
+_IMPLIED_ENDS: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {
+    "li": (("li",), (*_LIST_TAGS, "table")),
+    "tr": (("tr",), ("table",)),
+    **dict.fromkeys(_CELL_TAGS, (_CELL_TAGS, ("table",))),
+}
+"""For a start tag: the elements that it ends, and the containers beyond which it ends none."""
+_STEP_NUMBER_PATTERN = re.compile(r"\d{1,9}[.)]")
+_LANGUAGE_PATTERN = re.compile(r"\blanguage-([\w+-]{1,20})")
 
 
 def extract_html_text(raw: bytes) -> ExtractedText:
@@ -41,205 +49,273 @@ def extract_html_text(raw: bytes) -> ExtractedText:
     decoded = decode_plain_text(raw)
     if decoded.text is None:
         return decoded
-    tokens = list(_tokenize_html(decoded.text))
-    visible_html = "".join(token for token in tokens if not _is_hidden_markup(token))
-    can_keep_line_numbers = all(
-        len(line) <= MAX_LINE_LENGTH for line in decoded.text.split("\n")
-    ) and not _TEXT_AFTER_HEADING_PATTERN.search(visible_html)
-    if not can_keep_line_numbers:
-        note = "; ".join(filter(None, [decoded.note, "lines are those of its text, not of the file"]))
+    source_lines = decoded.text.split("\n")
+    try:
+        if max(map(len, source_lines)) <= MAX_LINE_LENGTH and "<table" not in decoded.text:
+            blocks = _Converter(decoded.text, keeps_line_breaks=True).convert_page()
+            if lines := _place_on_source_lines(blocks, len(source_lines)):
+                return ExtractedText("\n".join(lines), decoded.note)
+        note = "; ".join(filter(None, [decoded.note, REFLOW_NOTE]))
         return ExtractedText(convert_html_to_markdown(decoded.text), note)
-    collector = _LinePreservingCollector(decoded.text.count("\n") + 1)
-    for token in tokens:
-        collector.consume_token(token)
-    return ExtractedText(collector.render_text(), decoded.note)
+    except OverflowError as error:
+        return ExtractedText(None, f"not read: {error}")
 
 
 def convert_html_to_markdown(html: str) -> str:
-    """Convert HTML to Markdown with one line for each block or table row. Code keeps its lines, in fences."""
-    collector = _BlockTextCollector()
-    for token in _tokenize_html(html.replace("\r\n", "\n")):
-        collector.consume_token(token)
-    return collector.render_text()
+    """Convert HTML to reflowed Markdown. Raises OverflowError if the text grows too long."""
+    html = html.replace("\r\n", "\n").replace("\0", "\ufffd")
+    return markup.join_blocks(_Converter(html, keeps_line_breaks=False).convert_page())
 
 
-def _decode_text_token(token: str) -> str | None:
-    """Return the visible text of an HTML token, or None if it is a tag, a comment or a hidden element."""
-    if token.startswith(_CDATA_START):
-        return token.removeprefix(_CDATA_START).removesuffix("]]>").replace("\0", "\ufffd")
-    return unescape(token).replace("\0", "\ufffd") if token == "<" or not token.startswith("<") else None  # noqa: S105 - not a credential
+def _place_on_source_lines(blocks: Sequence[TextBlock], line_count: int) -> list[str] | None:
+    lines: list[str] = []
+    for block in blocks:
+        if block.source_line is None or block.source_line < len(lines):
+            return None
+        lines += [""] * (block.source_line - len(lines))
+        lines += block.lines
+    if len(lines) > line_count:
+        return None
+    return lines + [""] * (line_count - len(lines))
 
 
-def _format_non_heading_line(line: str) -> str:
-    """Collapse the spaces in a line of body text.
+@dataclass(slots=True)
+class _Element:
+    """An open element. Its text goes into `blocks`, which belong to the page or to a table cell."""
 
-    Indent the line if it looks like Markdown syntax, as a shell comment does.
-    """
-    line = _SPACES_PATTERN.sub(" ", line).strip()
-    return f"    {line}" if _MARKDOWN_SYNTAX_PATTERN.match(line) else line
+    tag: Tag
+    blocks: list[TextBlock]
+    is_withdrawn: bool = False
+    list_depth: int = 0
+    next_number: int = 1
+    outer_strike_count: int = 0
+    rows: list[list[Cell]] = field(default_factory=list)
 
 
-def _is_hidden_markup(token: str) -> bool:
-    tag = _TAG_PATTERN.match(token)
-    return token.startswith("<!") or bool(tag and tag[1].lower() in _HIDDEN_TAGS)
+class _Converter:
+    """Converts one page. Unclosed and stray tags are tolerated, and each takes constant time."""
 
+    def __init__(self, html: str, *, keeps_line_breaks: bool) -> None:
+        self._html = html
+        self._keeps_line_breaks = keeps_line_breaks
+        self._strike_selectors = find_strike_selectors(html)
+        self._budget = markup.TextBudget()
+        self._stack = [_Element(Tag("", {}), [])]
+        self._depths_by_name: defaultdict[str, list[int]] = defaultdict(list)
+        self._runs: list[Run] = []
+        self._line = 0
+        self._first_text_line: int | None = None
+        self._marker = ""
+        self._language = ""
+        # In a browser, `<s>` goes on beyond the end of its paragraph, up to the end of a cell.
+        self._strike_count = 0
 
-def _tokenize_html(text: str) -> Iterator[str]:
-    """Yield the text runs, tags and hidden elements of a page in order, in linear time.
+    def convert_page(self) -> list[TextBlock]:
+        for line, token in iter_html_tokens(self._html):
+            self._line = line
+            if isinstance(token, str):
+                self._add_source_text(token)
+            elif token.is_closing:
+                self._handle_end_tag(token.name)
+            else:
+                self._handle_start_tag(token)
+        self._close_elements(1)
+        self._end_block()
+        return self._stack[0].blocks
 
-    Hidden elements are included so that their lines can be counted.
-    """
-    # `str.lower` makes some letters longer, which would shift positions.
-    lowercase_html = text.translate(_ASCII_LOWERCASE_TABLE)
-    position = 0
-    while position < len(text):
-        start = text.find("<", position)
-        if start < 0:
-            yield text[position:]
+    def _find_depth(self, *names: str) -> int:
+        """Return the depth of the innermost open element with one of these names, or 0."""
+        innermost_depth = 0
+        for name in names:
+            if depths := self._depths_by_name.get(name):
+                innermost_depth = max(innermost_depth, depths[-1])
+        return innermost_depth
+
+    def _add_source_text(self, text: str) -> None:
+        if self._stack[-1].tag.name == "ac:task-status":
+            self._add_text(_format_checkbox(is_checked=text.strip() == "complete"))
             return
-        if start > position:
-            yield text[position:start]
-        position = _find_markup_end(lowercase_html, start)
-        yield text[start:position]
+        first_line, *further_lines = text.split("\n")
+        self._add_text(first_line)
+        for line in further_lines:
+            if self._find_depth(*_CODE_BLOCK_TAGS):
+                self._add_text("\n")
+            elif self._keeps_line_breaks and not self._find_depth(*_HEADING_TAGS, "code"):
+                self._end_block()
+            else:
+                self._add_text(" ")
+            self._line += 1
+            self._add_text(line)
 
-
-def _find_markup_end(lowercase_html: str, start: int) -> int:
-    """Return the position after the markup that begins at `start`, or the end of the text if the markup is
-    not closed.
-    """
-    if lowercase_html.startswith("<!--", start):
-        return _find_position_after(lowercase_html, "-->", start + 4)
-    if lowercase_html.startswith(_CDATA_START.lower(), start):
-        return _find_position_after(lowercase_html, "]]>", start)
-    tag = _TAG_PATTERN.match(lowercase_html, start)
-    if tag is None and lowercase_html[start + 1 : start + 2] not in ("!", "?"):
-        return start + 1  # a bare `<`
-    if (
-        tag
-        and tag[1] in _HIDDEN_TAGS
-        and lowercase_html[start + 1] != "/"
-        and lowercase_html[_find_position_after(lowercase_html, ">", start) - 2] != "/"
-    ):
-        end = lowercase_html.find(f"</{tag[1]}", start)
-        return len(lowercase_html) if end < 0 else _find_position_after(lowercase_html, ">", end)
-    return _find_position_after(lowercase_html, ">", start)
-
-
-def _find_position_after(lowercase_html: str, delimiter: str, start: int) -> int:
-    end = lowercase_html.find(delimiter, start)
-    return len(lowercase_html) if end < 0 else end + len(delimiter)
-
-
-class _LinePreservingCollector:
-    """Collects text and leaves it on the same lines as in the HTML file."""
-
-    def __init__(self, line_count: int) -> None:
-        self._lines: list[list[str]] = [[] for _ in range(line_count)]
-        self._heading_lines: set[int] = set()
-        self._code_lines: set[int] = set()
-        self._current_line = 0
-        self._heading_prefix = ""
-        self._in_code = False
-
-    def consume_token(self, token: str) -> None:
-        if (text := _decode_text_token(token)) is not None:
-            self._append_text(text)
+    def _add_text(self, text: str) -> None:
+        if not text:
             return
-        if tag := _TAG_PATTERN.match(token):
-            tag_name, is_closing = tag[1].lower(), token[1] == "/"
-            self._in_code = not is_closing if tag_name in _CODE_TAGS else self._in_code
-            if _BLOCK_TAG_PATTERN.fullmatch(tag_name):
-                self._lines[self._current_line].append(" ")
-            if heading := _HEADING_TAG_PATTERN.fullmatch(tag_name):
-                self._heading_prefix = "" if is_closing else "#" * int(heading[1]) + " "
-        self._current_line += token.count("\n")
+        if self._first_text_line is None and text.strip():
+            self._first_text_line = self._line
+        is_withdrawn = self._stack[-1].is_withdrawn or self._strike_count > 0
+        is_code = self._find_depth("code") > 0 and not self._find_depth(*_CODE_BLOCK_TAGS, *_HEADING_TAGS)
+        self._runs.append(Run(text, is_withdrawn, is_code))
 
-    def render_text(self) -> str:
-        return "\n".join(
-            self._format_line(line_index, "".join(parts)) for line_index, parts in enumerate(self._lines)
+    def _handle_start_tag(self, tag: Tag) -> None:
+        if tag.name in _STRIKE_TAGS:
+            self._strike_count += 1
+            return
+        if tag.name in _BLOCK_TAGS:
+            self._break_text()
+            ended_names, container_names = _IMPLIED_ENDS.get(tag.name, (("p",), ("table", "del")))
+            self._close_named_element(ended_names, container_names)
+        if tag.name in _VOID_TAGS:
+            self._add_text(_describe_void_element(tag))
+            return
+        parent = self._stack[-1]
+        element = _Element(tag, parent.blocks, list_depth=parent.list_depth)
+        element.is_withdrawn = parent.is_withdrawn or self._is_struck_out(tag)
+        self._depths_by_name[tag.name].append(len(self._stack))
+        self._stack.append(element)
+        if tag.name in _LIST_TAGS:
+            self._write_pending_marker(parent)
+            element.list_depth = min(parent.list_depth + 1, _MAX_LIST_DEPTH)
+            element.next_number = parse_count(tag.attributes.get("start", ""), 1)
+        elif tag.name in ("li", "ac:task"):
+            self._start_list_item(tag)
+        elif tag.name in ("table", "tr", *_CELL_TAGS):
+            self._start_table_part(element)
+        elif language := _LANGUAGE_PATTERN.search(tag.attributes.get("class", "")):
+            self._language = language[1]
+
+    def _is_struck_out(self, tag: Tag) -> bool:
+        if tag.name == "del" or "line-through" in tag.attributes.get("style", "").lower():
+            return True
+        return any(
+            not self._strike_selectors.isdisjoint((f".{name}", f"{tag.name}.{name}"))
+            for name in tag.attributes.get("class", "").split()
         )
 
-    def _append_text(self, text: str) -> None:
-        for line_offset, line in enumerate(text.split("\n")):
-            self._current_line += line_offset > 0 and self._current_line + 1 < len(self._lines)
-            if self._in_code and line_offset and line[:1].isspace():
-                self._code_lines.add(self._current_line)
-            elif not line.strip():
-                self._lines[self._current_line].append(line[:1])
-                continue
-            elif self._heading_prefix and not "".join(self._lines[self._current_line][-1:]).strip():
-                self._lines[self._current_line].append(self._heading_prefix)
-                self._heading_lines.add(self._current_line)
-            self._heading_prefix = ""
-            self._lines[self._current_line].append(line)
+    def _start_list_item(self, tag: Tag) -> None:
+        """Choose the item's marker. The Office readers pass a finished label as `data-list-label`."""
+        list_element = self._stack[self._find_depth(*_LIST_TAGS)]
+        label = tag.attributes.get("data-list-label", "")
+        if list_element.tag.name == "ol":
+            number = parse_count(tag.attributes.get("value", ""), list_element.next_number)
+            list_element.next_number = number + 1
+            label = format_list_number(number, list_element.tag.attributes.get("type", "")) + "."
+        if not _STEP_NUMBER_PATTERN.fullmatch(label):
+            label = " ".join(["-", *label.split()])
+        self._marker = label + " "
+        if "data-inline-task-id" in tag.attributes:
+            self._marker += _format_checkbox(is_checked="checked" in tag.attributes.get("class", "").split())
 
-    def _format_line(self, line_index: int, line: str) -> str:
-        if line_index in self._code_lines and not _MARKDOWN_SYNTAX_PATTERN.match(line.lstrip()):
-            return line.rstrip()  # YAML needs its indentation
-        return (
-            _SPACES_PATTERN.sub(" ", line).strip()
-            if line_index in self._heading_lines
-            else _format_non_heading_line(line)
-        )
-
-
-class _BlockTextCollector:
-    """Collects text with one line for each block and for each table row. Code keeps its lines, in fences."""
-
-    def __init__(self) -> None:
-        self._lines: list[str] = []
-        self._parts: list[str] = []
-        self._heading_prefix = self._link_url = ""
-        self._in_code = self._in_row = False
-
-    def consume_token(self, token: str) -> None:
-        if (text := _decode_text_token(token)) is not None:
-            self._parts.append(text if self._in_code else text.replace("\n", " "))
-        elif tag := _TAG_PATTERN.match(token):
-            self._handle_tag(tag[1].lower(), token, is_closing=token[1] == "/")
-
-    def render_text(self) -> str:
-        """Finish the current block and return all collected text."""
-        self._flush_block()
-        return "\n".join(self._lines)
-
-    def _handle_tag(self, tag_name: str, token: str, *, is_closing: bool) -> None:
-        if tag_name in _CODE_TAGS:
-            self._flush_block()
-            self._in_code = not is_closing
-        elif self._in_code:
-            self._parts.append("\n" if tag_name == "br" else "")
-        elif tag_name == "a":
-            self._handle_link_tag(token, is_closing=is_closing)
-        elif tag_name in ("td", "th"):
-            self._parts.append("" if is_closing else " | ")
-        elif self._in_row and tag_name not in ("tr", "table"):
-            self._parts.append(" " if _BLOCK_TAG_PATTERN.fullmatch(tag_name) else "")
-        elif _BLOCK_TAG_PATTERN.fullmatch(tag_name):
-            self._flush_block()
-            self._in_row = tag_name == "tr" and not is_closing
-            if heading := _HEADING_TAG_PATTERN.fullmatch(tag_name):
-                self._heading_prefix = "" if is_closing else "#" * int(heading[1]) + " "
-
-    def _handle_link_tag(self, token: str, *, is_closing: bool) -> None:
-        if (
-            is_closing
-            and self._link_url
-            and self._parts[-1:] != [self._link_url]
-            and not self._heading_prefix
-        ):
-            self._parts.append(f" ({self._link_url})")
-        href_match = None if is_closing else _HREF_PATTERN.search(token)
-        self._link_url = unescape(href_match[1]) if href_match else ""
-
-    def _flush_block(self) -> None:
-        text, self._parts = "".join(self._parts), []
-        if not text.strip():
+    def _start_table_part(self, element: _Element) -> None:
+        self._write_pending_marker(element)
+        table_depth = self._find_depth("table")
+        if not table_depth or element.tag.name == "table":
             return
-        if self._in_code:
-            self._lines += wrap_in_code_fence(text.strip("\n"))
-        elif self._heading_prefix:
-            self._lines.append(self._heading_prefix + " ".join(text.split()))
-            self._heading_prefix = ""
+        rows = self._stack[table_depth].rows
+        if element.tag.name == "tr" or not rows:
+            rows.append([])
+        if element.tag.name in _CELL_TAGS:
+            column_span = parse_count(element.tag.attributes.get("colspan", ""), 1) or 1
+            row_span = parse_count(element.tag.attributes.get("rowspan", ""), 1) or 1
+            cell = Cell(min(column_span, _MAX_COLUMN_SPAN), row_span)
+            rows[-1].append(cell)
+            element.blocks = cell.blocks
+            element.list_depth = 0
+            element.outer_strike_count = self._strike_count
+
+    def _handle_end_tag(self, name: str) -> None:
+        if name in _STRIKE_TAGS:
+            self._strike_count = max(0, self._strike_count - 1)
+        elif name in _HEADING_TAGS:
+            self._close_named_element(_HEADING_TAGS, ("table",))
         else:
-            self._lines.append(_format_non_heading_line(f"{text} |" if self._in_row else text))
+            self._close_named_element((name,), ("table",))
+
+    def _close_named_element(self, names: Sequence[str], container_names: Sequence[str]) -> None:
+        depth = self._find_depth(*names)
+        if depth and depth >= self._find_depth(*container_names):
+            self._close_elements(depth)
+
+    def _close_elements(self, depth: int) -> None:
+        while len(self._stack) > depth:
+            element = self._stack[-1]
+            name = element.tag.name
+            if name in (*_CODE_BLOCK_TAGS, *_CELL_TAGS):
+                self._end_block()
+            elif name in _BLOCK_TAGS:
+                self._break_text()
+            if name == "a":
+                self._add_link_address(element.tag.attributes.get("href", ""))
+            elif name == "table":
+                element.blocks += markup.render_table(element.rows, self._budget)
+            elif name in _CELL_TAGS:
+                self._strike_count = element.outer_strike_count
+            elif name == "li":
+                self._marker = ""
+            self._depths_by_name[name].pop()
+            self._stack.pop()
+
+    def _add_link_address(self, url: str) -> None:
+        if not url.startswith(("http://", "https://")) or len(url) > MAX_LINE_LENGTH:
+            return
+        is_shown = bool(self._runs) and self._runs[-1].text == url
+        if self._runs and not is_shown and not self._find_depth(*_HEADING_TAGS, *_CODE_BLOCK_TAGS, "code"):
+            self._runs.append(Run(f" ({url})", self._runs[-1].is_withdrawn))
+
+    def _break_text(self) -> None:
+        """End the block. Within code, where highlighters give each line an element, end only the line."""
+        if not self._find_depth(*_CODE_BLOCK_TAGS):
+            self._end_block()
+        elif self._runs and self._runs[-1].text != "\n":
+            self._add_text("\n")
+
+    def _write_pending_marker(self, element: _Element) -> None:
+        """Write the number of a step that does not start with text."""
+        if self._marker:
+            line = _INDENT * (element.list_depth - 1) + self._marker.rstrip()
+            element.blocks.append(TextBlock("step", [line]))
+            self._marker = ""
+
+    def _end_block(self) -> None:
+        if self._first_text_line is not None:
+            block = self._render_block(self._first_text_line)
+            self._budget.spend(sum(map(len, block.lines)))
+            self._stack[-1].blocks.append(block)
+            self._marker = self._language = ""
+        self._runs = []
+        self._first_text_line = None
+
+    def _render_block(self, first_line: int) -> TextBlock:
+        element = self._stack[-1]
+        indent = _INDENT * element.list_depth
+        if self._find_depth(*_CODE_BLOCK_TAGS):
+            self._write_pending_marker(element)
+            lines = markup.render_code_lines(self._runs, self._language)
+            if lines[0].startswith("```"):
+                first_line -= 1
+            return TextBlock("code", [indent + line for line in lines], first_line)
+        lines = markup.render_paragraph_lines(self._runs)
+        if heading_depth := self._find_depth(*_HEADING_TAGS):
+            level = int(self._stack[heading_depth].tag.name[1])
+            words = " ".join([self._marker.removeprefix("-"), *lines]).split()
+            return TextBlock("heading", [" ".join(["#" * level, *words])], first_line)
+        lines = [markup.protect_body_line(indent + line) for line in lines]
+        if not self._marker:
+            return TextBlock("text", lines, first_line)
+        lines[0] = indent.removesuffix(_INDENT) + self._marker + lines[0].lstrip()
+        return TextBlock("step", lines, first_line)
+
+
+def _describe_void_element(tag: Tag) -> str:
+    if tag.name == "br":
+        return "\n"
+    if tag.name == "input" and tag.attributes.get("type", "").lower() in ("checkbox", "radio"):
+        return _format_checkbox(is_checked="checked" in tag.attributes)
+    if tag.name == "ac:emoticon":
+        return tag.attributes.get("ac:emoji-fallback") or f"({tag.attributes.get('ac:name', '')})"
+    if tag.name == "img" and (description := tag.attributes.get("alt") or tag.attributes.get("title")):
+        return f" [image: {' '.join(description.split())}] "
+    return ""
+
+
+def _format_checkbox(*, is_checked: bool) -> str:
+    return "[x] " if is_checked else "[ ] "

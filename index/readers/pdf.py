@@ -4,7 +4,8 @@ Threat: a file that is built to crash or hang the reader, or to exhaust its memo
 parsed in a separate process with limits on time, memory, pages and output. That process gets the bytes on
 standard input. Guarantee: any failure there becomes only a note in the result.
 
-Scanned pages (there is no text recognition), the layout of tables, and encrypted files are not supported.
+A PDF holds positions, not structure: rows and indentation are kept with spaces, and a line through text is not
+seen. Scanned pages (there is no text recognition) and encrypted files are not supported.
 """
 
 from __future__ import annotations
@@ -12,18 +13,24 @@ from __future__ import annotations
 import re
 import sys
 from collections.abc import Sequence
+from textwrap import dedent
+from typing import TYPE_CHECKING
 
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.process import run
 from interlock.index.chunks import Block, Outline
-from interlock.index.readers import ExtractedText
+from interlock.index.readers import ExtractedText, normalize_typography
 from interlock.index.splitting.spans import split_and_trim_blocks
+
+if TYPE_CHECKING:
+    from pypdf import PageObject
 
 MAX_BYTES = 32 * 1024 * 1024
 MAX_PAGES = 400
 MAX_TEXT_BYTES = 4 * 1024 * 1024
 TIMEOUT_SECONDS = 30.0
 _MAX_MEMORY_BYTES = 1_500_000_000
+_MAX_LAYOUT_PAGES = 50  # the layout takes a second pass, and a long file must still end in time
 _REFUSED_EXIT_CODE = 3
 _MAX_BLOCK_LINES = 40
 _PAGE_HEADING_PATTERN = re.compile(r"# (Page \d+)")
@@ -95,7 +102,8 @@ def _convert_stdin_pdf_to_text() -> int:
         return _REFUSED_EXIT_CODE
     page_count = len(document.pages)
     page_texts = [
-        document.pages[page_index].extract_text() for page_index in range(min(page_count, MAX_PAGES))
+        _extract_page_text(document.pages[page_index], tries_layout=page_index < _MAX_LAYOUT_PAGES)
+        for page_index in range(min(page_count, MAX_PAGES))
     ]
     if not any(text.strip() for text in page_texts):
         sys.stderr.write("holds no text (scanned pages?)")
@@ -104,6 +112,20 @@ def _convert_stdin_pdf_to_text() -> int:
         sys.stderr.write(f"only the first {MAX_PAGES} of {page_count} pages were read")
     sys.stdout.buffer.write(_join_pages_with_headings(page_texts).encode("utf-8", "replace"))
     return 0
+
+
+def _extract_page_text(page: PageObject, *, tries_layout: bool) -> str:
+    """Return a page with its layout, unless that changes the words or their order, as with columns of prose."""
+    plain_text = normalize_typography(page.extract_text())
+    if not tries_layout:
+        return plain_text
+    try:
+        layout_text = normalize_typography(page.extract_text(extraction_mode="layout"))
+    except Exception:  # pypdf calls this mode experimental
+        return plain_text
+    if layout_text.split() != plain_text.split():
+        return plain_text
+    return re.sub(r"\n{3,}", "\n\n", dedent(layout_text)).strip("\n")
 
 
 def _join_pages_with_headings(page_texts: Sequence[str]) -> str:

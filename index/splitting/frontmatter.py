@@ -75,6 +75,7 @@ def _build_front_matter(last_line: int, document: object) -> FrontMatter:
         return FrontMatter(last_line)
     if not isinstance(document, dict):
         return FrontMatter(last_line, notes=("front matter that is not a mapping was not read",))
+    document.setdefault("last_reviewed", document.get("last_reviewed_on"))
     list_values = {name: _parse_string_list_field(document.get(name)) for name in _LIST_FIELDS}
     text_values = {name: _parse_text_field(document.get(name)) for name in _TEXT_FIELDS}
     invalid_fields = [field_name for field_name in _LIST_FIELDS if list_values[field_name] is None] + [

@@ -92,25 +92,29 @@ def sync_index_with_source(index_db: IndexDb, job: SyncJob) -> SyncCounts:
 
 def _sync_changed_files(index_db: IndexDb, job: SyncJob) -> SyncCounts:
     notes: list[FileWarning] = []
-    remaining_stamps = index_db.read_file_stamps()
+    stored_stamps = index_db.read_file_stamps()
     source_files, refusal_warnings = sources.exclude_files_with_secret_names(
         list(folder.walk_source_files(job.root, notes, job.should_index)), job.redact
     )
     notes += refusal_warnings
     counts, batch = SyncCounts(), _FileBatch()
-    for file_number, file in enumerate(source_files, start=1):
-        stored_stamp, stored_digest = remaining_stamps.pop(file.path, (None, ""))
-        if stored_stamp == file.change_stamp:
-            counts.unchanged += 1
-            continue
-        _add_file_to_batch(batch, file, stored_digest, job, counts)
+    stamps = {path: stamp for path, (stamp, _) in stored_stamps.items()}
+    digests = {path: digest for path, (_, digest) in stored_stamps.items()}
+    changed_files = [file for file in source_files if stamps.get(file.path) != file.change_stamp]
+    counts.unchanged = len(source_files) - len(changed_files)
+    prepared_files = sources.iter_prepared_files(
+        job.root, changed_files, lambda file, raw: hashlib.sha256(raw).hexdigest() != digests.get(file.path)
+    )
+    for file_number, file in enumerate(prepared_files, start=counts.unchanged + 1):
+        _add_file_to_batch(batch, file, digests.get(file.path, ""), job, counts)
         if batch.is_full:
             _commit_file_batch(index_db, batch, job)
             batch = _FileBatch()
         job.on_progress("reading", file_number, len(source_files))
     _commit_file_batch(index_db, batch, job)
-    _finalize_sync(index_db, sorted(remaining_stamps), notes, job)
-    counts.removed = len(remaining_stamps)
+    deleted_paths = sorted(stored_stamps.keys() - {file.path for file in source_files})
+    _finalize_sync(index_db, deleted_paths, notes, job)
+    counts.removed = len(deleted_paths)
     return counts
 
 

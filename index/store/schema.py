@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
+from interlock.core.extensions.extras import is_extra_installed
+
 SCHEMA_VERSION = 2
 """The version of the tables below.
 
@@ -54,14 +56,14 @@ class Identity:
 
 
 @cache
-def hash_indexing_code(product_dir: Path = _PRODUCT_DIR) -> str:
+def hash_indexing_code(product_dir: Path = _PRODUCT_DIR, folders: tuple[str, ...] = _HASHED_FOLDERS) -> str:
     """Return a digest of the source code that reads, parses, splits and counts text.
 
     A digest is used because people forget to increase a version number. An unnecessary rebuild takes only
-    seconds, since vectors are copied by content id.
+    seconds, since vectors are copied by content id. Installing the extra `office` changes the digest too.
     """
-    digest = hashlib.sha256()
-    for folder in _HASHED_FOLDERS:
+    digest = hashlib.sha256(b"office" if is_extra_installed("office") else b"")
+    for folder in folders:
         for file in sorted((product_dir / folder).rglob("*.py")):
             path = file.relative_to(product_dir).as_posix()
             if not path.startswith(_UNHASHED_FOLDERS):

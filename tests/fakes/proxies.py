@@ -1,4 +1,4 @@
-"""Proxies on loopback that know one host, `api.internal`, and lead to a port of this machine: HTTP and SOCKS 5."""
+"""Proxies on loopback that know few hosts, by default `api.internal`, and lead to a port of this machine: HTTP and SOCKS 5."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ class _Server(ThreadingTCPServer):
     daemon_threads = True
     allow_reuse_address = True
     ports: dict[int, int]
+    hosts: tuple[str, ...]
 
 
 class _Http(StreamRequestHandler):
@@ -31,7 +32,7 @@ class _Http(StreamRequestHandler):
         lines = list(iter(self.rfile.readline, b"\r\n"))
         host, _, path = target.removeprefix("http://").partition("/")
         name, _, port = host.partition(":")
-        if name != HOST:
+        if name not in self.server.hosts:
             self.wfile.write(b"HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n")
             return
         with socket.create_connection(("127.0.0.1", self.server.ports[int(port or 80)])) as onward:
@@ -53,9 +54,9 @@ class _Socks(StreamRequestHandler):
         self.wfile.write(b"\x05\x00")
         *_, length = self.rfile.read(5)
         name, port = self.rfile.read(length).decode(), int.from_bytes(self.rfile.read(2), "big")
-        answer = b"\x05" + (b"\x00" if name == HOST else b"\x02") + b"\x00\x01" + bytes(6)
+        answer = b"\x05" + (b"\x00" if name in self.server.hosts else b"\x02") + b"\x00\x01" + bytes(6)
         self.wfile.write(answer)
-        if name == HOST:
+        if name in self.server.hosts:
             with socket.create_connection(("127.0.0.1", self.server.ports[port])) as onward:
                 _both_ways(self.connection, onward)
 
@@ -75,9 +76,10 @@ def _copy(source: socket.socket, target: socket.socket) -> None:
 
 
 @contextmanager
-def proxy(kind: str, ports: dict[int, int]) -> Iterator[str]:
+def proxy(kind: str, ports: dict[int, int], hosts: tuple[str, ...] = (HOST,)) -> Iterator[str]:
     """A running proxy of kind `http` or `socks5`: its URL. `ports` says where a port of `api.internal` leads to."""
     with _Server(("127.0.0.1", 0), _Socks if kind == "socks5" else _Http) as server:
         server.ports = ports
+        server.hosts = hosts
         with serve_in_thread(server):
             yield f"{kind}://127.0.0.1:{server.server_address[1]}"

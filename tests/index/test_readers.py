@@ -35,9 +35,9 @@ def trails(corpus: Corpus) -> list[tuple[tuple[str, ...], int, int]]:
 
 def test_html_is_cited_by_the_lines_of_its_file(load: Load) -> None:
     corpus = load({"a.html": HTML})
-    assert trails(corpus) == [(("Queue stalled",), 5, 6), (("Queue stalled", "Fix"), 9, 11)]
+    assert trails(corpus) == [(("Queue stalled",), 5, 6), (("Queue stalled", "Fix"), 9, 12)]
     assert "The limpet consumer <stopped>." in corpus.chunks[0].text
-    assert "    # kubectl get pods" in corpus.chunks[1].text
+    assert "```\n# kubectl get pods\n```" in corpus.chunks[1].text
     text = "".join(chunk.text for chunk in corpus.chunks)
     assert not any(word in text for word in ("var a", "red", "comment", "<b>"))
     assert corpus.warnings == ()
@@ -129,6 +129,14 @@ def test_a_pdf_is_cited_by_page_and_line(load: Load) -> None:
     ]
     assert "Turn it off" in corpus.chunks[1].text
     assert corpus.warnings == ()
+
+
+@pytest.mark.system
+def test_a_pdf_keeps_its_indentation_and_spells_out_ligatures() -> None:
+    raw = a_pdf([r"back\256ll:) Tj ET BT /F1 12 Tf 80 686 Td (days: 2"])
+    first_line, second_line = pdf.extract_pdf_text(raw).text.splitlines()[2:]
+    assert first_line == "backfill:"
+    assert second_line.endswith("  days: 2")
 
 
 @pytest.mark.system

@@ -29,12 +29,12 @@ def word(body: str, head: str = "") -> bytes:
     return raw.getvalue()
 
 
-def test_code_in_a_page_of_many_lines_keeps_its_indentation_and_its_line() -> None:
+def test_code_in_a_page_of_many_lines_keeps_its_indentation() -> None:
     page = b"<h1>Limits</h1>\n<ac:plain-text-body><![CDATA[limits:\n  memory: <2Gi>\n]]></ac:plain-text-body>\n<p>Done</p>"
-    assert html.extract_html_text(page).text == "# Limits\nlimits:\n  memory: <2Gi>\n\nDone"
+    assert html.extract_html_text(page).text == "# Limits\n\n```\nlimits:\n  memory: <2Gi>\n```\n\nDone"
 
 
-def test_word_keeps_translated_headings_tables_and_links_and_drops_what_is_deleted() -> None:
+def test_word_keeps_translated_headings_tables_and_links_and_marks_what_is_deleted() -> None:
     def paragraph(runs: str, style: str = "") -> str:
         return f'<w:p><w:pPr><w:pStyle w:val="{style}"/></w:pPr>{runs}</w:p>'
 
@@ -55,7 +55,7 @@ def test_word_keeps_translated_headings_tables_and_links_and_drops_what_is_delet
     )
     assert (
         docx.convert_docx_to_markdown(word(body)).text
-        == "## Renew\n\n    # as root\ncertbot\n\n| edge-1 | Platform |\n\n[dashboard](https://dash.test/1)\n"
+        == "## Renew\n\n    # as root\ncertbot~~old~~\n\n| edge-1 | Platform |\n| --- | --- |\n\n[dashboard](https://dash.test/1)\n"
     )
 
 

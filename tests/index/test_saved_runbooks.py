@@ -34,8 +34,8 @@ def command(
 
 
 LINES = {
-    "export.html": "```\ncertbot renew --cert-name shop\nsystemctl reload nginx\n```\n| Host | Owner |\n| edge-1 | Platform |",
-    "storage.html": "shards:\n```\nsearchctl reroute --retry-failed\n```",
+    "export.html": "```\ncertbot renew --cert-name shop\nsystemctl reload nginx\n```\n\n| Host | Owner |\n| --- | --- |\n| edge-1 | Platform |",
+    "storage.html": "shards:\n\n```\nsearchctl reroute --retry-failed\n```",
     "failover.docx": "# Datacenter failover\n\nSwitch the traffic manager",
     "replica.ipynb": "slot.\n\n```\n!psql -c \"select pg_drop_replication_slot('standby_2')\"\n```",
 }

@@ -60,7 +60,9 @@ def test_cloud_gives_pages_with_restrictions_and_the_address_of_the_site(
     cloud.busy = 1
     library = space(cloud, tmp_path, api="v2")
     assert link(library, "drain") == f"{SITE}/spaces/OPS/pages/11/Queue"
-    assert "## Drain\n```\nscale up\nwait\n```\ngraph (https://dash.test/q)" in find_texts(library, "drain")
+    assert "## Drain\n\n```\nscale up\nwait\n```\n\ngraph (https://dash.test/q)" in find_texts(
+        library, "drain"
+    )
     for group, keys in {"web": [], "sre": ["whelk"], "dba": ["whelk", "cockle"]}.items():
         reader = Principal("local:ana", groups=(group,))
         assert [
@@ -101,6 +103,18 @@ def pages(cache: Path) -> KnowledgeBase:
     return build_wiki_opener(cache, "notion", {}, "integration_token")()
 
 
+def test_notion_keeps_numbers_ticks_and_struck_steps(workspace: notion.Notion, tmp_path: Path) -> None:
+    blocks = [
+        block("numbered_list_item", rich_text=[{"plain_text": "Drain"}]),
+        block(
+            "numbered_list_item", rich_text=[{"plain_text": "Wipe", "annotations": {"strikethrough": True}}]
+        ),
+        block("to_do", rich_text=[{"plain_text": "Tested"}], checked=True),
+    ]
+    workspace.pages = {"p": notion.Page("Queue", blocks)}
+    assert "1. Drain\n2. ~~Wipe~~\n* [x] Tested" in find_texts(pages(tmp_path), "drain")
+
+
 def test_notion_keeps_tables_links_and_bookmarks(workspace: notion.Notion, tmp_path: Path) -> None:
     graph = {"plain_text": "graph", "href": "https://dash.test/q"}
     workspace.children["t"] = [block("table_row", cells=[[{"plain_text": "edge-1"}], [graph]])]
@@ -110,9 +124,12 @@ def test_notion_keeps_tables_links_and_bookmarks(workspace: notion.Notion, tmp_p
         block("bookmark", url="https://status.test", caption=[]),
     ]
     workspace.pages["p"] = notion.Page("Edge", [*blocks])
-    assert find_texts(pages(tmp_path), "edge hosts").split("\n")[-3:] == [
+    assert find_texts(pages(tmp_path), "edge hosts").split("\n")[-6:] == [
         "Hosts: [graph](https://dash.test/q)",
+        "",
         "| edge-1 | [graph](https://dash.test/q) |",
+        "| --- | --- |",
+        "",
         " https://status.test",
     ]
 

@@ -60,8 +60,8 @@ class SourceSettings(LazyModel):
     )
     reader: str = Field(
         default="",
-        description="Loads pages from another system: `confluence`, `notion`, or the full name of a "
-        "llama-index reader class.",
+        description="Loads pages from another system: `confluence`, `notion`, `sharepoint`, or the full "
+        "name of a llama-index reader class.",
     )
     settings: dict[str, JsonValue] = Field(
         default_factory=dict,

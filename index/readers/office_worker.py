@@ -1,0 +1,214 @@
+"""Writes workbooks and presentations as HTML. `office` runs this text in a sandbox, without Interlock.
+
+The arguments are the seconds and output bytes for each file, and the package folders. Standard input has each
+file behind its length. Standard output gets one JSON line for each: its HTML, and the problem if there is one.
+The libraries are imported once. Each file is parsed in a fork, so a crash or a timeout loses only that file.
+"""
+
+# ruff: noqa: ANN401 - the objects of the libraries have no complete types
+from __future__ import annotations
+
+import io
+import json
+import mimetypes
+import os
+import re
+import signal
+import sys
+import zipfile
+from collections.abc import Iterator
+from html import escape
+from importlib import import_module
+from itertools import groupby
+from typing import Any
+
+_MAX_UNPACKED_BYTES = 128 * 1024 * 1024
+_MAX_CELLS = 200_000
+_LIST_TYPE_BY_SCHEME = {"alphaLc": "a", "alphaUc": "A", "romanLc": "i", "romanUc": "I"}
+
+
+def _render_text(text: str, *, is_struck: bool = False, url: str | None = None) -> str:
+    html = re.sub(r"(?m)^ +", lambda match: "&nbsp;" * len(match[0]), escape(text)).replace("\n", "<br>")
+    if url:
+        html = f'<a href="{escape(url)}">{html}</a>'
+    return f"<s>{html}</s>" if is_struck else html
+
+
+def _iter_workbook_html(content: bytes) -> Iterator[str]:
+    from openpyxl import load_workbook
+
+    workbook = load_workbook(io.BytesIO(content), data_only=True, rich_text=True, keep_links=False)
+    for sheet in workbook.worksheets:
+        is_hidden = sheet.sheet_state != "visible"
+        yield f"<h1>{escape(sheet.title)}{' (hidden sheet, not read)' if is_hidden else ''}</h1>"
+        if not is_hidden:
+            yield from _iter_sheet_html(sheet)
+
+
+def _iter_sheet_html(sheet: Any) -> Iterator[str]:
+    # `iter_rows` would create every empty cell up to the last formatted one.
+    texts = {place: _render_cell(cell) for place, cell in sheet._cells.items() if cell.value is not None}
+    rows = sorted({row for row, _ in texts})
+    columns = sorted({column for _, column in texts})
+    if len(rows) * len(columns) > _MAX_CELLS:
+        raise OverflowError(f"a sheet has more than {_MAX_CELLS:,} cells; split the file")
+    for area in sheet.merged_cells.ranges:
+        texts.update(dict.fromkeys(area.cells, texts.get((area.min_row, area.min_col), "")))
+    is_in_table = False
+    previous_row = 0
+    for row in rows:
+        cells = [texts.get((row, column), "") for column in columns]
+        distinct_texts = set(cells) - {""}
+        follows_gap = row > previous_row + 1
+        previous_row = row
+        if len(distinct_texts) == 1 and (follows_gap or not is_in_table):  # a title above a table
+            yield f"</table><p>{distinct_texts.pop()}</p>"
+            is_in_table = False
+            continue
+        is_bold = all(sheet.cell(row, column).font.bold for column in columns if texts.get((row, column)))
+        if not is_in_table or (follows_gap and is_bold):  # the header of a further table
+            yield "</table><table>"
+            is_in_table = True
+        yield "<tr>" + "".join(f"<td>{cell}" for cell in cells)
+    yield "</table>"
+
+
+def _render_cell(cell: Any) -> str:
+    if isinstance(cell.value, list):  # rich text: a part without a font has the cell's
+        return "".join(
+            _render_text(str(part), is_struck=getattr(part, "font", cell.font).strike) for part in cell.value
+        )
+    text = str(cell.value)
+    if cell.is_date:
+        text = text.removesuffix(" 00:00:00")
+    elif cell.data_type == "n" and cell.number_format.endswith("0%"):
+        text = f"{cell.value * 100:.12g}%"
+    elif cell.data_type == "n" and re.fullmatch(r"0+(\.0+)?", cell.number_format):
+        decimal_count = len(cell.number_format.partition(".")[2])
+        text = f"{cell.value:0{len(cell.number_format)}.{decimal_count}f}"
+    return _render_text(text, is_struck=cell.font.strike, url=cell.hyperlink and cell.hyperlink.target)
+
+
+def _iter_presentation_html(content: bytes) -> Iterator[str]:
+    from pptx import Presentation
+
+    for number, slide in enumerate(Presentation(io.BytesIO(content)).slides, start=1):
+        title = slide.shapes.title
+        heading = f"Slide {number}"
+        if title is not None and title.has_text_frame:
+            heading += ": " + " ".join(map(_render_paragraph, title.text_frame.paragraphs))
+        html = "".join(_iter_shapes_html([shape for shape in slide.shapes if shape != title]))
+        notes = slide.notes_slide.notes_text_frame if slide.has_notes_slide else None
+        if notes is not None and notes.text.strip():
+            html += "<p>Notes:</p>" + "".join(_iter_text_frame_html(notes))
+        is_hidden = slide.element.get("show") in ("0", "false")
+        yield f"<h1>{heading} (hidden)</h1><s>{html}</s>" if is_hidden else f"<h1>{heading}</h1>{html}"
+
+
+def _iter_shapes_html(shapes: list[Any]) -> Iterator[str]:
+    for shape in sorted(shapes, key=lambda shape: (shape.top or 0, shape.left or 0)):
+        if hasattr(shape, "shapes"):
+            yield from _iter_shapes_html(list(shape.shapes))
+        elif shape.has_text_frame:
+            yield from _iter_text_frame_html(shape.text_frame)
+        elif getattr(shape, "has_table", False):
+            yield "<table>"
+            for row in shape.table.rows:
+                yield "<tr>"
+                for cell in (cell for cell in row.cells if not cell.is_spanned):
+                    yield f"<td colspan={cell.span_width} rowspan={cell.span_height}>"
+                    yield from _iter_text_frame_html(cell.text_frame)
+            yield "</table>"
+        elif shape.element.tag.endswith("}graphicFrame"):
+            yield "<p>[not read: a chart, diagram or embedded file]</p>"
+        elif descriptions := shape.element.xpath("./*/p:cNvPr/@descr"):
+            yield f'<p><img alt="{escape(descriptions[0])}"></p>'
+
+
+def _iter_text_frame_html(frame: Any) -> Iterator[str]:
+    counts: dict[tuple[int, str, int], int] = {}
+    for paragraph in (paragraph for paragraph in frame.paragraphs if paragraph.text.strip()):
+        level = paragraph.level
+        numbering = next(iter(paragraph._p.xpath("./a:pPr/a:buAutoNum")), {})
+        scheme = numbering.get("type", "")
+        start = int(numbering.get("startAt", 1))
+        list_key = (level, scheme, start)
+        number = counts.get(list_key, start - 1) + 1
+        counts = {key: count for key, count in counts.items() if key[0] < level} | {list_key: number}
+        html = _render_paragraph(paragraph)
+        if scheme:
+            html = f'<ol type="{_LIST_TYPE_BY_SCHEME.get(scheme[:7], "1")}" start={number}><li>{html}</ol>'
+        elif level or paragraph._p.xpath("./a:pPr/a:buChar"):
+            html = f"<ul><li>{html}</ul>"
+        yield f"<div>{'<ul>' * level}{html}</div>"
+
+
+def _render_paragraph(paragraph: Any) -> str:
+    def read_format(run: Any) -> tuple[bool, str]:
+        is_struck = bool(run.xpath("./a:rPr[@strike != 'noStrike']"))
+        link = paragraph.part.rels.get("".join(run.xpath("./a:rPr/a:hlinkClick/@r:id")))
+        return is_struck, link.target_ref if link else ""
+
+    return "".join(
+        _render_text("".join(run.text for run in runs).replace("\v", "\n"), is_struck=is_struck, url=url)
+        for (is_struck, url), runs in groupby(paragraph._p.content_children, key=read_format)
+    )
+
+
+def _encode_reply(html: str = "", problem: str = "") -> bytes:
+    return json.dumps([html, problem], ensure_ascii=False).encode(errors="replace")
+
+
+def _convert_file(content: bytes) -> bytes:
+    try:
+        with zipfile.ZipFile(io.BytesIO(content)) as archive:
+            if sum(member.file_size for member in archive.infolist()) > _MAX_UNPACKED_BYTES:
+                raise OverflowError(f"more than {_MAX_UNPACKED_BYTES // 2**20} MB unpacked; split the file")
+            is_presentation = "ppt/presentation.xml" in archive.namelist()
+        iter_html = _iter_presentation_html if is_presentation else _iter_workbook_html
+        return _encode_reply("".join(iter_html(content)))
+    except OverflowError as error:
+        return _encode_reply(problem=str(error))
+    except MemoryError:
+        raise
+    except Exception:  # the libraries pass on the errors of all their parsers
+        return _encode_reply(problem="a broken or encrypted Office file")
+
+
+def _convert_in_fork(content: bytes, seconds: int, max_bytes: int) -> bytes:
+    read_end, write_end = os.pipe()
+    child_id = os.fork()
+    if not child_id:
+        try:
+            os.close(read_end)
+            signal.alarm(seconds)
+            with os.fdopen(write_end, "wb") as output:
+                output.write(_convert_file(content))
+        finally:
+            os._exit(0)
+    os.close(write_end)
+    with os.fdopen(read_end, "rb") as pipe:
+        reply = pipe.read(max_bytes + 1)
+    os.waitpid(child_id, 0)
+    if len(reply) > max_bytes:
+        return _encode_reply(problem=f"more than {max_bytes // 2**20} MB of text; split the file")
+    return reply or _encode_reply(
+        problem=f"it needs more than {seconds} s or too much memory; split the file"
+    )
+
+
+def _convert_standard_input() -> None:
+    seconds, max_bytes, *package_folders = sys.argv[1:]
+    sys.path += package_folders
+    # openpyxl imports NumPy if it can, which starts threads and reserves memory.
+    sys.modules["numpy"] = None  # type: ignore[assignment]
+    mimetypes.knownfiles.clear()  # openpyxl would read /etc/mime.types, which Landlock shows but denies
+    import_module("openpyxl")
+    import_module("pptx")
+    while header := sys.stdin.buffer.read(4):
+        content = sys.stdin.buffer.read(int.from_bytes(header))
+        sys.stdout.buffer.write(_convert_in_fork(content, int(seconds), int(max_bytes)) + b"\n")
+
+
+if __name__ == "__main__":
+    _convert_standard_input()
