@@ -32,17 +32,16 @@ def read_index_states(library: KnowledgeBase) -> tuple[list[IndexStatus], str]:
 def read_visible_runbook_folders(runtime: Runtime, reader: Principal) -> tuple[FolderContents, list[str]]:
     """Return the pages that `reader` may see, and messages about the sources that could not be read.
 
-    The shipped runbooks are used if there are no other pages.
+    The shipped runbooks are used if there are no other pages, unless a source could not be read.
     """
     from interlock.tools.knowledge.library import shipped_folder
     from interlock.tools.knowledge.runbook_lint.pages import read_runbook_folders
 
     library = runtime.knowledge.seen_by(runtime.policy, reader)
     page_folders = [folder for folder in library.folders if folder.kind != "iac"]
-    shipped_folders = [] if page_folders else [shipped_folder()]
-    return read_runbook_folders(
-        [*library.folders, *shipped_folders], runtime.redactor.clean_text
-    ), library.unread()
+    problems = library.unread()
+    shipped_folders = [] if page_folders or problems else [shipped_folder()]
+    return read_runbook_folders([*library.folders, *shipped_folders], runtime.redactor.clean_text), problems
 
 
 def find_knowledge_gaps(runtime: Runtime, user: Principal) -> tuple[list[Gap], int]:

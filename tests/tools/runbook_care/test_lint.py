@@ -36,9 +36,30 @@ def checks(read: FolderContents, **more: Any) -> list[tuple[str, str]]:
     return [(f.check, f.message) for f in lint_runbooks(read, {}, **more).findings]
 
 
-def test_a_page_without_owner_or_review_is_named(folder: Callable[..., FolderContents]) -> None:
-    found = checks(folder(page_md="# A page\n", README_md="# About\n"))
-    assert found == [("owner", "no owner"), ("review", "not known to have been reviewed")]
+def test_owner_and_review_are_demanded_once_another_page_has_them(folder) -> None:
+    assert checks(folder(page_md="# A page\n", README_md="# About\n")) == []
+    contents = folder(other_md="---\nowner_slack: ops\nlast_reviewed_on: 2026-01-02\n---\n", old_rst="Text")
+    assert checks(contents) == [("owner", "no owner"), ("review", "not known to have been reviewed")]
+
+
+def test_a_folder_without_pages_fails(folder) -> None:
+    assert checks(folder(main_tf="")) == [("pages", "no page was read")]
+
+
+def test_a_link_may_name_the_published_page(folder) -> None:
+    links = "[a](b.html#x-yaml) [b](b?tab=1) [c](c.html)\n\n<!-- [d](d.html) -->"
+    contents = folder(**{"a_md": links, "b.html.md_erb": "# x.yaml"})
+    assert checks(contents) == [("link", "the link to c.html leads to no file")]
+
+
+def test_live_commands_of_every_format_are_checked(folder) -> None:
+    contents = folder(
+        a_rst=".. code:: sh\n\n   git status\n",
+        b_adoc="----\ngit status\n----\n",
+        c_html="<pre>git status\n<s>sudo git clean</s></pre>",
+        d_md="<!--\n```\ngit clean\n```\n-->",
+    )
+    assert lint_runbooks(contents, {}).checked_counts["commands"] == 3
 
 
 def test_a_date_that_is_none_is_named(folder: Callable[..., FolderContents], front: str) -> None:

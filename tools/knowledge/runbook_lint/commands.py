@@ -32,13 +32,18 @@ PLACEHOLDER = "PLACEHOLDER"
 MAX_JOINED_LINES = 60
 
 
-def extract_shell_commands(lines: Sequence[str]) -> tuple[list[Command], list[int]]:
+def extract_shell_commands(
+    lines: Sequence[str], code_blocks: Sequence[range] | None = None
+) -> tuple[list[Command], list[int]]:
     """Return the page's commands for the programs that can be checked, and the numbers of the lines that
-    could not be parsed.
+    could not be parsed. Without `code_blocks`, the fenced blocks are read.
     """
     commands: list[Command] = []
     unparsed_line_numbers: list[int] = []
-    for first_line_number, block in _iter_shell_code_blocks(lines):
+    blocks = _iter_shell_code_blocks(lines)
+    if code_blocks is not None:
+        blocks = ((numbers.start + 1, list(lines[numbers.start : numbers[-1]])) for numbers in code_blocks)
+    for first_line_number, block in blocks:
         for line_number, text in _iter_complete_commands(first_line_number, block):
             argvs = split_shell_commands(text)
             if argvs is None:

@@ -19,7 +19,20 @@ _INLINE_LINK_PATTERN = compile_linear(
 _REFERENCE_LINK_PATTERN = re.compile(r"^ {0,3}\[[^\]]+\]:\s*<?(\S+?)>?(?:\s|$)")
 _URL_SCHEME_PATTERN = re.compile(r"[a-z][a-z0-9+.-]*:", re.IGNORECASE)
 _EXPLICIT_ANCHOR_PATTERN = compile_linear(r"<[a-z]+[^>]*\b(?:id|name)=[\"']([^\"']+)[\"']|\{#([\w-]+)\}", ignore_case=True)  # fmt: skip
-_SITE_LINK_PREFIXES = ("{{", "/")
+_SITE_LINK_PREFIXES = ("{{", "{%", "/")
+_FOLDER_PAGE_STEMS = ("readme", "index", "_index")
+
+
+def map_pages_by_address(pages: Sequence[RunbookPage]) -> dict[str, RunbookPage]:
+    """Map to each page its full path, and the paths under which a site publishes it."""
+    pages_by_address = {}
+    for page in pages:
+        parent = (page.folder / page.path).parent
+        if page.stem.casefold() in _FOLDER_PAGE_STEMS:
+            pages_by_address[str(parent)] = page
+        for name in (page.stem, f"{page.stem}.html"):
+            pages_by_address[str(parent / name)] = page
+    return pages_by_address | {os.path.normpath(page.folder / page.path): page for page in pages}
 
 
 def find_dead_links(
@@ -27,32 +40,24 @@ def find_dead_links(
 ) -> Iterator[LintFinding]:
     """Yield a finding for each relative link to a missing file or heading.
 
-    `pages` maps the full path of every page to that page. `files` holds the full paths of all files.
+    `pages` comes from `map_pages_by_address`. `files` holds the full paths of all files.
     """
+    if not page.is_markdown:
+        return
     for line, target in iter_markdown_links(page.lines):
         if _is_uncheckable_link(target):
             continue
-        path, _, anchor = unquote(target).partition("#")
-        full_path = os.path.normpath(page.folder / Path(page.path).parent / path) if path else ""
-        target_page = pages.get(full_path) if full_path else page
-        if full_path and full_path not in files and target_page is None:
-            if path.endswith("/") or not Path(path).suffix:
-                target_page = next(
-                    (
-                        pages[candidate_path]
-                        for candidate_path in _list_candidate_page_paths(full_path)
-                        if candidate_path in pages
-                    ),
-                    None,
-                )
-                if target_page is None and any(
-                    file_path.startswith(full_path.rstrip("/") + "/") for file_path in files
-                ):
-                    continue
-            if target_page is None:
+        address, _, anchor = unquote(target).partition("#")
+        path = address.partition("?")[0]
+        full_path = os.path.normpath(page.folder / Path(page.path).parent / path)
+        target_page = pages.get(full_path) if path else page
+        if target_page is None and Path(page.path).name.startswith("index.html."):
+            # A site may serve this page at `/folder`, without a slash. Its links then start one level higher.
+            target_page = pages.get(os.path.normpath(page.folder / Path(page.path).parent.parent / path))
+        if target_page is None:
+            if full_path not in files and not any(file.startswith(f"{full_path}/") for file in files):
                 yield LintFinding(page.path, line, "link", f"the link to {target} leads to no file")
-                continue
-        if anchor and target_page is not None and anchor.casefold() not in list_page_anchors(target_page):
+        elif anchor and target_page.is_markdown and anchor.casefold() not in list_page_anchors(target_page):
             yield LintFinding(page.path, line, "link", f"{target_page.path} has no heading #{anchor}")
 
 
@@ -98,11 +103,7 @@ def list_page_anchors(page: RunbookPage) -> set[str]:
         slug = re.sub(r"[^\w\- ]", "", heading.casefold()).replace(" ", "-")
         repeat_count = slug_counts.get(slug, 0)
         slug_counts[slug] = repeat_count + 1
+        slugs.add(re.sub(r"\W+", "-", heading.casefold().replace("'", "-39-")).strip("-"))  # Redcarpet
         slugs |= {f"{slug}-{repeat_count}" if repeat_count else slug, re.sub(r"-{2,}", "-", slug).strip("-")}
     anchor_matches = _EXPLICIT_ANCHOR_PATTERN.finditer("\n".join(page.lines))
     return slugs | {(anchor_match[1] or anchor_match[2]).casefold() for anchor_match in anchor_matches}
-
-
-def _list_candidate_page_paths(full_path: str) -> list[str]:
-    base_path = full_path.rstrip("/")
-    return [f"{base_path}.md", f"{base_path}/README.md", f"{base_path}/index.md", f"{base_path}/_index.md"]

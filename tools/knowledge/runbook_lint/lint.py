@@ -7,7 +7,6 @@ page.
 
 from __future__ import annotations
 
-import os.path
 import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
@@ -16,8 +15,13 @@ from pathlib import PurePosixPath
 from urllib.parse import unquote, urlsplit
 
 from interlock.core.errors import find_similar_names
+from interlock.core.text.wording import format_count
 from interlock.tools.knowledge.runbook_lint.commands import extract_shell_commands
-from interlock.tools.knowledge.runbook_lint.links import count_uncheckable_links, find_dead_links
+from interlock.tools.knowledge.runbook_lint.links import (
+    count_uncheckable_links,
+    find_dead_links,
+    map_pages_by_address,
+)
 from interlock.tools.knowledge.runbook_lint.manuals import Manual
 from interlock.tools.knowledge.runbook_lint.model import (
     AlertRule,
@@ -44,8 +48,9 @@ def lint_runbooks(
     `actions` holds the names of the actions that can be proposed; if it is None, actions are not checked.
     `monitors` are alerts that come from outside the rule files in the folders.
     """
-    pages_by_path = {os.path.normpath(page.folder / page.path): page for page in contents.pages}
-    findings: list[LintFinding] = []
+    pages_by_path = map_pages_by_address(contents.pages)
+    field_findings, field_notes = _find_missing_fields(contents.pages)
+    findings = [*check_pages_were_read(contents), *field_findings]
     unchecked_notes: list[str] = []
     command_count = 0
     for page in contents.pages:
@@ -62,7 +67,7 @@ def lint_runbooks(
     findings += find_alerts_without_runbook(rules, contents.pages)
     return LintReport(
         tuple(sorted(findings)),
-        tuple(_describe_skipped_checks(contents, unchecked_notes, actions)),
+        (*_describe_skipped_checks(contents, unchecked_notes, actions), *field_notes),
         {
             "pages": len(contents.pages),
             "alerts": len({rule.name for rule in rules}),
@@ -71,17 +76,43 @@ def lint_runbooks(
     )
 
 
+def check_pages_were_read(contents: FolderContents) -> Iterator[LintFinding]:
+    """Yield a finding if there is no page, so that a wrong folder does not pass."""
+    if not contents.pages:
+        hint = "check the folder, and the source's `kind`, `include` and `exclude`"
+        yield LintFinding(".", 0, "pages", "no page was read", hint)
+
+
+def _find_missing_fields(pages: Sequence[RunbookPage]) -> tuple[list[LintFinding], list[str]]:
+    """Demand an owner and a review only in a folder in which some page has one. Count the other pages."""
+    runbooks = [page for page in pages if page.is_runbook and page.is_markdown]
+    folders_with_owners = {page.folder for page in runbooks if page.has_owner}
+    folders_with_reviews = {page.folder for page in runbooks if page.last_reviewed}
+    findings = []
+    skipped_counts: Counter[str] = Counter()
+    for page in runbooks:
+        if page.folder not in folders_with_owners:
+            skipped_counts["owner"] += 1
+        elif not page.has_owner:
+            findings.append(
+                LintFinding(page.path, 1, "owner", "no owner", "add `owner:` to the front matter")
+            )
+        if page.folder not in folders_with_reviews:
+            skipped_counts["last_reviewed"] += 1
+        elif not page.last_reviewed:
+            hint = "add `last_reviewed: YYYY-MM-DD` to the front matter"
+            findings.append(LintFinding(page.path, 1, "review", "not known to have been reviewed", hint))
+    notes = [
+        f"`{field}:` in {format_count(count, 'page')}, because no page of that source has it"
+        for field, count in skipped_counts.items()
+    ]
+    return findings, notes
+
+
 def _check_front_matter(page: RunbookPage) -> Iterator[LintFinding]:
     for note in page.notes:
         yield LintFinding(page.path, 1, "front-matter", note)
-    if not page.is_runbook:
-        return
-    if not page.owner:
-        yield LintFinding(page.path, 1, "owner", "no owner", "add `owner:` to the front matter")
-    if not page.last_reviewed:
-        hint = "add `last_reviewed: YYYY-MM-DD` to the front matter"
-        yield LintFinding(page.path, 1, "review", "not known to have been reviewed", hint)
-    elif parse_last_review_date(page) is None:
+    if page.is_runbook and page.is_markdown and page.last_reviewed and parse_last_review_date(page) is None:
         yield LintFinding(
             page.path, 1, "review", f"last_reviewed {page.last_reviewed} is no date", "YYYY-MM-DD"
         )
@@ -111,7 +142,7 @@ def _find_unknown_actions(page: RunbookPage, known_actions: Collection[str] | No
 def _check_page_commands(
     page: RunbookPage, manuals: Mapping[str, Manual | None]
 ) -> tuple[list[LintFinding], list[str], int]:
-    page_commands, unparsed_line_numbers = extract_shell_commands(page.lines)
+    page_commands, unparsed_line_numbers = extract_shell_commands(page.lines, page.code_blocks)
     findings: list[LintFinding] = []
     unchecked_notes = [
         f"{page.path}:{line}: a command whose quotes do not close" for line in unparsed_line_numbers
@@ -135,6 +166,8 @@ def _describe_skipped_checks(
     yield from contents.notes
     if external_link_count := count_uncheckable_links(contents.pages):
         yield f"{external_link_count} links to the network or to a site's own root were not followed"
+    if other_count := sum(not page.is_markdown for page in contents.pages):
+        yield f"links, owner and review of {format_count(other_count, 'page')} in other formats than Markdown"
     if actions is None and any(page.actions for page in contents.pages):
         yield "the actions that pages name"
     note_counts = Counter(unchecked_notes)
@@ -151,6 +184,7 @@ def find_alerts_without_runbook(
     pages_by_name = {
         normalized_name: page
         for page in pages
+        if page.is_prose
         for normalized_name in map(normalize_alert_name, list_page_lookup_names(page))
     }
     reported_alerts: set[str] = set()

@@ -7,7 +7,8 @@ from pathlib import Path, PurePosixPath
 from typing import Literal
 
 Check = Literal[
-    "front-matter", "owner", "review", "alert", "command", "link", "action", "old-review", "gone", "code-changed"
+    "front-matter", "owner", "review", "alert", "command", "link", "action", "old-review", "gone", "code-changed",
+    "pages",
 ]  # fmt: skip
 
 
@@ -32,7 +33,7 @@ class Command:
 
 @dataclass(frozen=True)
 class RunbookPage:
-    """A Markdown page in a knowledge folder.
+    """A page in a knowledge folder.
 
     `folder` is the folder on disk, and `path` is relative to that folder.
     """
@@ -48,11 +49,16 @@ class RunbookPage:
     owner: str = ""
     last_reviewed: str = ""
     notes: tuple[str, ...] = ()
+    has_owner: bool = False
+    is_markdown: bool = True
+    is_prose: bool = True
+    code_blocks: tuple[range, ...] | None = None
+    """The line numbers of each code block with its opening line, in a format without fences."""
 
     @property
     def stem(self) -> str:
-        """The file name without its extension."""
-        return PurePosixPath(self.path).stem
+        """The file name without its extensions, such as `.md` or `.html.md.erb`."""
+        return PurePosixPath(self.path.removesuffix(".erb")).stem.removesuffix(".html")
 
     @property
     def is_runbook(self) -> bool:

@@ -1,26 +1,27 @@
 """Reads the pages, alert rules and file names of knowledge folders. Judging the pages is left to the checks.
 
-Guarantees: Text passes through the redactor before it is parsed. Nothing outside the folders is read. A file
+Guarantees: The pages are those that a search of the runbooks covers, with the same text.
+Text passes through the redactor before it is parsed. Nothing outside the folders is read. A file
 that cannot be read is reported in a note.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 
-from interlock.core.formats.text_stream import decode_text_with_warning
 from interlock.index import folder as folders
+from interlock.index import formats, sources
 from interlock.index.chunks import FileWarning
-from interlock.index.splitting import markdown
+from interlock.index.readers import REFLOW_NOTE
+from interlock.index.splitting import delimited
+from interlock.index.splitting.markup import parse_page_markup
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.runbook_actions import list_declared_action_names, parse_front_matter
 from interlock.tools.knowledge.runbook_lint.model import AlertRule, FolderContents, RunbookPage
 
-PAGE_SUFFIXES = (".md", ".markdown")
-RULES = (".yaml", ".yml")
-MAX_FILE_BYTES = 2 * 1024 * 1024
+_RULE_SUFFIXES = (".yaml", ".yml")
 _ALERT_NAME_PATTERN = re.compile(r"^\s*-?\s*[\"']?alert[\"']?\s*:\s*[\"']?([\w.:-]+)[\"']?\s*(?:#.*)?$")
 _RUNBOOK_URL_PATTERN = re.compile(r"^\s*[\"']?runbook(?:_url)?[\"']?\s*:\s*[\"']?(\S+?)[\"']?\s*(?:#.*)?$")
 
@@ -42,39 +43,50 @@ def read_runbook_folders(
         for path_or_source in roots
     ):
         root = folders.resolve_knowledge_folder(source.path)
-        for file in folders.walk_source_files(root, notes, source.wanted):
-            files.add(str(root / file.path))
-            if file.path.lower().endswith((*PAGE_SUFFIXES, *RULES)):
-                text = _decode_file_text(
-                    folders.read_file_bytes(root, file, MAX_FILE_BYTES), file.path, notes
-                )
-                lines = tuple(clean(text).split("\n"))
-                if file.path.lower().endswith(PAGE_SUFFIXES):
-                    pages.append(parse_runbook_page(root, file.path, lines))
-                else:
-                    rules += parse_alert_rules(file.path, lines)
+        source_files = list(folders.walk_source_files(root, notes, source.wanted))
+        files.update(str(root / file.path) for file in source_files)
+        candidate_files = [
+            file
+            for file in source_files
+            if sources.is_page(file.path, (), source.kind)
+            or file.path.lower().endswith((*_RULE_SUFFIXES, *delimited.SUFFIXES))
+        ]
+        for path, lines in _iter_redacted_files(root, candidate_files, clean, notes):
+            if sources.is_page(path, lines, source.kind):
+                pages.append(parse_runbook_page(root, path, lines))
+            if path.lower().endswith(_RULE_SUFFIXES):
+                rules += parse_alert_rules(path, lines)
     return FolderContents(
         tuple(pages), tuple(rules), frozenset(files), tuple(f"{note.path}: {note.message}" for note in notes)
     )
 
 
 def parse_runbook_page(folder: Path, path: str, lines: Sequence[str]) -> RunbookPage:
-    """Parse the lines of a Markdown file into a page with its title, headings and front matter fields."""
-    outline = markdown.split_markdown_sections(lines)
-    meta = outline.meta
-    headings = [block.heading_path[-1] for block in outline.blocks if block.heading_path]
+    """Parse a page into its title, headings and front matter fields. Withdrawn text is left out."""
+    kind, split_lines = formats.select_kind_and_splitter(path)
+    if kind != "runbook":
+        return RunbookPage(folder, path, tuple(lines), is_markdown=False, is_prose=False)
+    outline = split_lines(lines)
+    markup = parse_page_markup(path, lines)
+    front_matter = parse_front_matter(lines)
+    # Sites qualify the field, as in `owner_slack`.
+    has_owner_field = any(value for key, value in front_matter.items() if str(key).startswith("owner"))
+    has_fences = not path.lower().endswith((".rst", ".adoc", ".asciidoc"))
     return RunbookPage(
-        folder,
-        path,
-        tuple(lines),
-        outline.title,
-        tuple(headings),
-        meta.alerts,
-        meta.services,
-        list_declared_action_names(parse_front_matter(lines)),
-        (meta.owner or "").strip(),
-        (meta.last_reviewed or "").strip(),
-        outline.warnings,
+        folder=folder,
+        path=path,
+        lines=tuple(markup.live_texts.get(number, line) for number, line in enumerate(lines, start=1)),
+        title=outline.title,
+        headings=tuple(block.heading_path[-1] for block in outline.blocks if block.heading_path),
+        alerts=outline.meta.alerts,
+        services=outline.meta.services,
+        actions=list_declared_action_names(front_matter),
+        owner=(outline.meta.owner or "").strip(),
+        has_owner=bool(outline.meta.owner) or has_owner_field,
+        last_reviewed=(outline.meta.last_reviewed or "").strip(),
+        notes=outline.warnings,
+        is_markdown=formats.is_markdown_file(path),
+        code_blocks=None if has_fences else tuple(markup.code_blocks),
     )
 
 
@@ -92,10 +104,19 @@ def parse_alert_rules(path: str, lines: Sequence[str]) -> list[AlertRule]:
     return rules if any(re.match(r"\s*-?\s*expr\s*:", line) for line in lines) else []
 
 
-def _decode_file_text(file_bytes: bytes | FileWarning, path: str, notes: list[FileWarning]) -> str:
-    if isinstance(file_bytes, FileWarning):
-        notes.append(file_bytes)
-        return ""
-    text, remark = decode_text_with_warning(file_bytes)
-    notes += [FileWarning(path, remark)] if remark else []
-    return text.replace("\r\n", "\n").replace("\0", "\ufffd")
+def _iter_redacted_files(
+    root: Path, files: Sequence[folders.SourceFile], clean: Callable[[str], str], notes: list[FileWarning]
+) -> Iterator[tuple[str, list[str]]]:
+    readable_files, name_warnings = sources.exclude_files_with_secret_names(files, clean)
+    notes += name_warnings
+    for file in sources.iter_prepared_files(root, readable_files):
+        content = sources.read_supported_file(root, file)
+        if isinstance(content, FileWarning):
+            notes.append(content)
+            continue
+        redacted = sources.extract_redacted_lines(file.path, content, clean)
+        if isinstance(redacted, FileWarning):
+            notes.append(redacted)
+            continue
+        notes += [warning for warning in redacted.warnings if warning.message != REFLOW_NOTE]
+        yield file.path, redacted.lines

@@ -17,7 +17,7 @@ from urllib.parse import unquote
 from interlock.core.errors import find_similar_names
 from interlock.tools.knowledge.runbook_lint.commands import PLACEHOLDER, extract_shell_commands
 from interlock.tools.knowledge.runbook_lint.links import iter_markdown_links
-from interlock.tools.knowledge.runbook_lint.lint import parse_last_review_date
+from interlock.tools.knowledge.runbook_lint.lint import check_pages_were_read, parse_last_review_date
 from interlock.tools.knowledge.runbook_lint.model import FolderContents, LintFinding, LintReport, RunbookPage
 
 DEFAULT_MAX_REVIEW_AGE_DAYS = 180
@@ -67,7 +67,7 @@ def find_stale_runbooks(
     means that there is no cluster. `get_last_change` returns when a code file last changed; if it is None,
     code changes are not checked.
     """
-    findings: list[LintFinding] = []
+    findings = list(check_pages_were_read(contents))
     for page in contents.pages:
         findings += [
             *_check_review_age(page, today, max_age_days),
@@ -83,9 +83,7 @@ def find_stale_runbooks(
     )
     unchecked += [] if get_last_change is not None else ["whether code changed since the review"]
     undated_count = sum(page.is_runbook and parse_last_review_date(page) is None for page in contents.pages)
-    unchecked += (
-        [f"{undated_count} pages without a date of review; `lint` names them"] if undated_count else []
-    )
+    unchecked += [f"{undated_count} pages without a date of review"] if undated_count else []
     return LintReport(tuple(sorted(findings)), (*contents.notes, *unchecked), {"pages": len(contents.pages)})
 
 
@@ -94,7 +92,7 @@ def list_mentioned_objects(page: RunbookPage) -> list[ObjectMention]:
 
     Only namespaces and the kinds in `RESOURCE_BY_KIND_ALIAS` count.
     """
-    page_commands, _ = extract_shell_commands(page.lines)
+    page_commands, _ = extract_shell_commands(page.lines, page.code_blocks)
     kubectl_mentions = [
         mention
         for command in page_commands
