@@ -27,7 +27,6 @@ from interlock.agent.health import Health
 from interlock.agent.question.model import Question
 from interlock.agent.source_contract.interface import SourceInterface
 from interlock.agent.source_contract.registry import list_source_modules
-from interlock.agent.visibility.audience import can_see_answer
 from interlock.core.audit.factory import open_audit_log
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
@@ -193,6 +192,8 @@ class Runtime(Services):
 
         From a shared conversation, load only the turns that the requester may see.
         """
+        from interlock.agent.visibility.audience import can_see_answer
+
         requester = question.principal
         try:
             turns = self.conversations.list_context_turns(

@@ -127,7 +127,7 @@ def can_grant_verb(verb: str, kind: str) -> bool:
     return kind not in LIMITED_VERBS or verb in LIMITED_VERBS[kind]
 
 
-NO_EDITS = EditSettings()
+NO_EDITS = EditSettings.model_construct()
 STARTING_KINDS: dict[str, KindGrant] = {
     "configmaps": KindGrant(verbs=["patch", "create", "delete"]),
     "cronjobs.batch": KindGrant(),

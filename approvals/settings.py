@@ -5,19 +5,21 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import Annotated, Literal
+from typing import TYPE_CHECKING, Annotated, Literal
 from urllib.parse import urlsplit
 
 from pydantic import Field, SecretStr, StringConstraints, model_validator
 
 from interlock.approvals.edit_settings import EditSettings
-from interlock.approvals.tasks.catalogue import TaskCatalogue
 from interlock.approvals.tasks.settings import TaskSettings
 from interlock.approvals.tasks.template import TaskName, require_image_digest
 from interlock.core.errors import BadInput
 from interlock.core.http.azure_devops import REPOSITORY_NAME_REGEX, validate_repository_names
 from interlock.core.services.settings import GitHubAppId, validate_github_app
 from interlock.core.strict_model import StrictModel
+
+if TYPE_CHECKING:
+    from interlock.approvals.tasks.catalogue import TaskCatalogue
 
 ForgeKind = Literal["github", "gitlab", "gitea", "azuredevops"]
 RepositoryName = Annotated[str, StringConstraints(pattern=REPOSITORY_NAME_REGEX)]
@@ -352,7 +354,7 @@ class ApprovalsSettings(StrictModel):
         description="Interlock's own image, as `NAME@sha256:...`. The shipped tasks and the HTTP requests "
         "run in it.",
     )
-    edits: EditSettings = Field(default_factory=EditSettings)
+    edits: EditSettings = Field(default_factory=EditSettings.model_construct)
     verify_seconds: int = Field(
         300,
         ge=1,
@@ -402,6 +404,8 @@ class ApprovalsSettings(StrictModel):
     @property
     def task_catalogue(self) -> TaskCatalogue:
         """The tasks that may be requested."""
+        from interlock.approvals.tasks.catalogue import TaskCatalogue
+
         return TaskCatalogue(self.tasks, self.task_image)
 
 

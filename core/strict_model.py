@@ -1,8 +1,12 @@
-"""Provides the base classes of our Pydantic models."""
+"""Provides the base classes of our Pydantic models, and adapters for other types. Both are built on first use."""
 
 from __future__ import annotations
 
-from pydantic import BaseModel, ConfigDict
+from collections.abc import Callable
+from functools import cache
+from typing import Any, cast
+
+from pydantic import BaseModel, ConfigDict, TypeAdapter
 
 
 class LazyModel(BaseModel):
@@ -21,3 +25,16 @@ class StrictModel(LazyModel):
     """An immutable model that rejects unknown fields."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)
+
+
+class _DeferredAdapter:
+    def __init__(self, value_type: object) -> None:
+        self._load_adapter: Callable[[], TypeAdapter[Any]] = cache(lambda: TypeAdapter(value_type))
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self._load_adapter(), name)
+
+
+def defer_type_adapter(value_type: object) -> TypeAdapter[Any]:
+    """Return an adapter that is built on first use. Pydantic refuses `defer_build` for a dataclass's adapter."""
+    return cast("TypeAdapter[Any]", _DeferredAdapter(value_type))

@@ -168,6 +168,8 @@ class ToolDependencies:
     check_settings: Callable[[Tool[Any], Args], tuple[str, ...]] = lambda _tool, _args: ()
     """Raises if a call needs a setting that is not trusted, or else returns the limits of the call."""
     hidden_values: HiddenValues | None = None
+    open_deferred_backends: Callable[[type], Iterable[object]] = lambda _: ()
+    """Returns further backends that may have this type, and the same objects each time."""
 
 
 class ToolRunner:
@@ -233,10 +235,8 @@ class ToolRunner:
 
         All calls of a question share one view.
         """
-        backend = next(
-            (candidate for candidate in self._dependencies.backends if isinstance(candidate, backend_type)),
-            None,
-        )
+        candidates = (*self._dependencies.open_deferred_backends(backend_type), *self._dependencies.backends)
+        backend = next((candidate for candidate in candidates if isinstance(candidate, backend_type)), None)
         if isinstance(backend, RestrictedBackend) and id(backend) not in self._backend_views:
             self._backend_views.setdefault(
                 id(backend), backend.seen_by(self._dependencies.policy, self._principal)

@@ -12,7 +12,6 @@ from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
-from interlock.tools.cloud.model import ALERT_RESOURCE_LABEL
 
 _COMMON_SCHEMA_ID = "azureMonitorCommonAlertSchema"
 _OTHER_SCHEMA_PREFIXES = ("azuremonitor", "microsoft.insights/")
@@ -37,6 +36,8 @@ def is_azure_monitor_alert(document: JsonValue) -> bool:
 
 def convert_azure_monitor_alert(document: JsonView) -> JsonValue:
     """Return the alert in Alertmanager's format. Raises BadInput unless it has the common schema."""
+    from interlock.tools.cloud.model import ALERT_RESOURCE_LABEL
+
     essentials, context = document.get_child("data", "essentials"), document.get_child("data", "alertContext")
     if document.get_text("schemaId") != _COMMON_SCHEMA_ID or not essentials:
         raise BadInput(

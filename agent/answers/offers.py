@@ -12,7 +12,7 @@ from interlock.approvals.state.symptoms import MeasuredSymptom
 from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
-from interlock.core.strict_model import StrictModel
+from interlock.core.strict_model import StrictModel, defer_type_adapter
 
 PULL_REQUEST, PULL_REQUEST_UNDO = "pull-request", "pull-request-undo"
 PULL_REQUEST_DRAFT = "pull-request-draft"
@@ -61,7 +61,7 @@ class Offer(StrictModel):
     measured: MeasuredSymptom | None = Field(default=None, exclude_if=lambda measured: measured is None)
 
 
-_OFFER_LIST_ADAPTER = TypeAdapter(list[Offer])
+_OFFER_LIST_ADAPTER: TypeAdapter[list[Offer]] = defer_type_adapter(list[Offer])
 
 
 def parse_answer_offers(answer: Mapping[str, JsonValue]) -> list[Offer]:

@@ -12,7 +12,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field, JsonValue, TypeAdapter
 
-from interlock.core.strict_model import StrictModel
+from interlock.core.strict_model import StrictModel, defer_type_adapter
 
 _BACKTICKS_PATTERN = re.compile(r"`+")
 
@@ -54,8 +54,8 @@ class Code(_Part):
 
 
 Part = Annotated[Sentences | Steps | Table | Code, Field(discriminator="kind")]
-_PARTS_ADAPTER = TypeAdapter(list[Part])
-_SECTIONS_ADAPTER = TypeAdapter(list[Sentences])
+_PARTS_ADAPTER: TypeAdapter[list[Part]] = defer_type_adapter(list[Part])
+_SECTIONS_ADAPTER: TypeAdapter[list[Sentences]] = defer_type_adapter(list[Sentences])
 _STORED_SECTION_PATTERN = re.compile(r"^([A-Z][\w ]{2,30}):\n((?:- .*(?:\n|\Z))+)", re.MULTILINE)
 
 

@@ -14,7 +14,6 @@ from interlock.core.clusters.read_rights import ReadRights
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
 from interlock.core.clusters.transport import Transport
-from interlock.core.clusters.watch import ResourceWatcher
 from interlock.core.errors import BadInput, InterlockError, StoreFailed
 from interlock.core.history.reader import HistoryReader
 from interlock.core.history.store import HistoryStore, list_recorded_clusters
@@ -27,6 +26,7 @@ from interlock.replay.manifest import Replay
 
 if TYPE_CHECKING:
     from interlock.core.clusters.http import HttpTransport
+    from interlock.core.clusters.watch import ResourceWatcher
 
 
 @dataclass

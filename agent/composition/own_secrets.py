@@ -16,9 +16,7 @@ from interlock.core.settings import Settings
 def collect_own_secrets(settings: Settings, environment: Mapping[str, str]) -> list[str]:
     """Return all of Interlock's own credentials, for use by a redactor."""
     api_keys = [value for name, value in environment.items() if name.endswith("_API_KEY") and len(value) > 7]
-    source_types = [
-        module.load_source_type() for module in list_source_modules() if module.is_configured(settings)
-    ]
+    modules = [module for module in list_source_modules() if module.is_configured(settings)]
     return [
         *api_keys,
         *(
@@ -26,5 +24,5 @@ def collect_own_secrets(settings: Settings, environment: Mapping[str, str]) -> l
             for service_token in settings.get_section(IdentitySettings).tokens.values()
         ),
         *collect_model_secrets(settings.get_section(AgentSettings), environment),
-        *(secret for source in source_types for secret in source.list_secrets(settings, environment)),
+        *(secret for module in modules for secret in module.list_secrets(settings, environment)),
     ]

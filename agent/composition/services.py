@@ -7,6 +7,7 @@ opened on first use.
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
@@ -54,6 +55,9 @@ if TYPE_CHECKING:
     from interlock.replay.demo.cluster import DemoCluster
     from interlock.tools.logs.sources import LogSources
     from interlock.tools.platforms.sources import Platforms
+
+_BACKEND_LOCK = threading.RLock()
+"""Keeps parallel tool calls from opening the same backends twice."""
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -118,15 +122,25 @@ class Services:
         return tuple(map(self._open_source, self.source_types))
 
     @cached_property
-    def _configured_sources(self) -> tuple[SourceInterface, ...]:
-        """The sources that may have backends or tools. A tool call does not import the others."""
+    def _immediate_sources(self) -> tuple[SourceInterface, ...]:
+        """The sources that every tool call opens. It imports the others only if it needs their backends."""
         return tuple(
             self._open_source(source_type)
             for source_type in self.source_types
-            if self.replay
-            or not isinstance(source_type, SourceModule)
-            or source_type.is_configured(self.settings)
+            if not isinstance(source_type, SourceModule)
+            or (source_type.is_configured(self.settings) and not source_type.is_deferred)
         )
+
+    def _open_deferred_backends(self, backend_type: type) -> list[object]:
+        backends: list[object] = []
+        for module in self.source_types:
+            if not isinstance(module, SourceModule) or not module.defers_backend(backend_type):
+                continue
+            if self.replay or module.is_configured(self.settings):
+                source = self._open_source(module)
+                with _BACKEND_LOCK:
+                    backends += source.backends
+        return backends
 
     @cached_property
     def _sources_by_type(self) -> dict[Callable[[Services], SourceInterface], SourceInterface]:
@@ -187,7 +201,7 @@ class Services:
         snapshots = self.clusters.create_snapshots(principal)
         source_backends = (
             backend
-            for source in self._configured_sources
+            for source in self._immediate_sources
             for backend in source.bind_backends_to_question(question_scope)
         )
         typed_values = TypedValueStore(self.store, SystemClock(), principal.id)
@@ -202,6 +216,7 @@ class Services:
                 self.clusters.directory,
                 Fleet(self.clusters.directory, snapshots.release_snapshot),
             ),
+            open_deferred_backends=self._open_deferred_backends,
             evidence=self.evidence,
             audit=self.audit,
             on_evidence=watch,
@@ -220,7 +235,7 @@ class Services:
     @cached_property
     def remote(self) -> Mapping[str, Tool[Any]]:
         """The tools that the settings define: those of other MCP servers and those of connectors."""
-        return {name: tool for source in self._configured_sources for name, tool in source.tools.items()}
+        return {name: tool for source in self._immediate_sources for name, tool in source.tools.items()}
 
     @cached_property
     def platforms(self) -> Platforms | None:

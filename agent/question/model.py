@@ -9,17 +9,20 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
 from interlock.agent.alerts.alert import Alert
 from interlock.agent.question.note_request import NoteRequest
 from interlock.agent.question.quotes import Quote
-from interlock.agent.question.watches import Subscriber
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.store.conversations import Turn
 from interlock.core.strict_model import StrictModel
+
+if TYPE_CHECKING:
+    from interlock.agent.question.watches import Subscriber
 
 MAX_QUESTION_LENGTH = 20_000
 CLUSTER_MARKER = "Cluster asked: "

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import pkgutil
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cache
 from importlib import import_module
+from typing import Any
 
 from interlock.agent.source_contract.interface import SourceInterface
 from interlock.agent.source_contract.source import Source, SourceServices
 from interlock.core.policy.egress import Origins
-from interlock.core.settings import Settings
+from interlock.core.services.settings import collect_service_secrets
+from interlock.core.settings import Settings, import_section_model
 
 _SOURCES_PACKAGE = "interlock.agent.sources"
 _SECTIONS_BY_OPTIONAL_SOURCE = {
@@ -27,9 +29,24 @@ _SECTIONS_BY_OPTIONAL_SOURCE = {
     "platforms": "platforms",
     "queues": "queues",
     "registries": "registries",
+    "team": "team",
     "traces": "traces",
 }
 """These sources have secrets, backends and tools only through a replay or this section of the settings."""
+_TOOL_PACKAGES_BY_SERVICE_SOURCE = {
+    "cloud": "cloud",
+    "databases": "databases",
+    "grafana": "grafana",
+    "logs": "logs",
+    "metrics": "metrics",
+    "platforms": "platforms",
+    "queues": "queues",
+    "registries": "images",
+    "traces": "traces",
+}
+"""The secrets of these sources are those of the services in their settings, which are read without their code."""
+_TOOL_PACKAGES_BY_DEFERRED_SOURCE = {**_TOOL_PACKAGES_BY_SERVICE_SOURCE, "changes": "changes"}
+"""These sources define no tools, and are opened when a tool asks for a backend of their package in `tools`."""
 
 
 @dataclass(frozen=True)
@@ -49,6 +66,24 @@ class SourceModule:
         """Return whether the settings may give its source a secret, a backend or a tool."""
         section = _SECTIONS_BY_OPTIONAL_SOURCE.get(self.name)
         return section is None or bool(settings.get_raw_value(section))
+
+    @property
+    def is_deferred(self) -> bool:
+        """Whether a tool call opens the source only when it needs one of its backends."""
+        return self.name in _TOOL_PACKAGES_BY_DEFERRED_SOURCE
+
+    def defers_backend(self, backend_type: type) -> bool:
+        """Return whether the source is deferred, and may have a backend of this type."""
+        package = _TOOL_PACKAGES_BY_DEFERRED_SOURCE.get(self.name)
+        return package is not None and backend_type.__module__.startswith(f"interlock.tools.{package}.")
+
+    def list_secrets(self, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
+        """Return the source's credentials, without importing it if its settings list them."""
+        if self.name not in _TOOL_PACKAGES_BY_SERVICE_SOURCE:
+            return self.load_source_type().list_secrets(settings, environment)
+        section: Any = settings.get_section(import_section_model(_SECTIONS_BY_OPTIONAL_SOURCE[self.name]))
+        services = section.list_services() if hasattr(section, "list_services") else section.sources.values()
+        return collect_service_secrets(services, environment)
 
 
 @cache

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
+from typing import TYPE_CHECKING
 
 from interlock.agent.source_contract.source import Source
 from interlock.agent.visibility.requests import REQUEST_LIST_TOOL, can_see_request_entry
@@ -16,7 +17,9 @@ from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.policy.egress import Origins
 from interlock.core.settings import Settings
 from interlock.tools.changes.signed_changes import PROPOSALS, SignedChanges
-from interlock.tools.changes.timeline import SignedChange
+
+if TYPE_CHECKING:
+    from interlock.tools.changes.timeline import SignedChange
 
 
 class ChangeSource(Source):

@@ -28,8 +28,7 @@ class DatabaseSource(TelemetrySource):
     @classmethod
     def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
         """Return the passwords of the logins."""
-        entries = settings.get_section(DatabasesSettings).sources.values()
-        return collect_service_secrets((entry.credentials for entry in entries), environment)
+        return collect_service_secrets(settings.get_section(DatabasesSettings).list_services(), environment)
 
     @classmethod
     def record_entries(

@@ -57,10 +57,7 @@ class MetricsSource(Source):
     @classmethod
     def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
         """Return the credentials of the metric stores and Alertmanagers."""
-        metrics_settings = settings.get_section(MetricsSettings)
-        return collect_service_secrets(
-            (*metrics_settings.sources.values(), *metrics_settings.alertmanagers.values()), environment
-        )
+        return collect_service_secrets(settings.get_section(MetricsSettings).list_services(), environment)
 
     @classmethod
     def plan_recording(cls, request: RecordingRequest) -> Mapping[str, RecordPart]:

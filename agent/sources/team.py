@@ -25,7 +25,8 @@ class TeamSource(Source):
 
     def open_backends(self) -> Iterable[object]:
         """Return the team's own log checks, for the diagnosis."""
-        return [TeamLogRules(self.runtime.settings.get_section(TeamSettings).log_checks)]
+        log_checks = self.runtime.settings.get_section(TeamSettings).log_checks
+        return [TeamLogRules(log_checks)] if log_checks else []
 
     def list_origins(self) -> Origins:
         """Return `instructions:NAME` for each instruction and `skills:NAME` for each skills folder."""

@@ -30,6 +30,7 @@ from interlock.core.evidence.provenance import (
 )
 from interlock.core.formats.json_view import JsonView, iter_json_strings
 from interlock.core.messaging.outbox import CALL_RECORDS_FIELD
+from interlock.core.strict_model import defer_type_adapter
 
 if TYPE_CHECKING:
     from interlock.agent.answers.answer import CheckedReply
@@ -38,7 +39,7 @@ if TYPE_CHECKING:
     from interlock.core.evidence.model import Evidence
     from interlock.core.store.conversations import Turn
 
-_RECORD_ADAPTER = TypeAdapter(CallRecord)
+_RECORD_ADAPTER: TypeAdapter[CallRecord] = defer_type_adapter(CallRecord)
 _OBJECT_NAME_PATTERN = re.compile(r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?")
 
 

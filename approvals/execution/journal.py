@@ -26,6 +26,7 @@ from interlock.approvals.state.store import ChangeStore, ChangeTransaction, seri
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.store.tables import change_step
+from interlock.core.strict_model import defer_type_adapter
 
 LEASE_DURATION = timedelta(minutes=3)
 """How long a claim stays valid without renewal. This is longer than any single call, including its retries.
@@ -34,9 +35,9 @@ LEASE_SAFETY_MARGIN = timedelta(seconds=30)
 """Nothing is sent within this time before a claim expires, because connecting also takes time."""
 
 
-_STEP_STATE_ADAPTER: TypeAdapter[StepState | None] = TypeAdapter(StepState | None)
-_PROGRESS_ADAPTER = TypeAdapter(list[StepProgress])
-_STEPS_ADAPTER: TypeAdapter[tuple[ActionStep, ...]] = TypeAdapter(tuple[ActionStep, ...])
+_STEP_STATE_ADAPTER: TypeAdapter[StepState | None] = defer_type_adapter(StepState | None)
+_PROGRESS_ADAPTER: TypeAdapter[list[StepProgress]] = defer_type_adapter(list[StepProgress])
+_STEPS_ADAPTER: TypeAdapter[tuple[ActionStep, ...]] = defer_type_adapter(tuple[ActionStep, ...])
 
 
 class SqlStepJournal:

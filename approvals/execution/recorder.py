@@ -24,6 +24,7 @@ from interlock.approvals.state.store import (
 )
 from interlock.core.clock import format_stored_time
 from interlock.core.redaction import Redactor
+from interlock.core.strict_model import defer_type_adapter
 from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import format_time_of_day
 
@@ -34,7 +35,7 @@ It allows for the client's deadline (20 s) and the server's (60 s by default).
 """
 _EVIDENCE_EDGE_LENGTH = 1_000
 NO_EVIDENCE = Untrusted("")
-_OUTCOME_ADAPTER = TypeAdapter(Outcome)
+_OUTCOME_ADAPTER: TypeAdapter[Outcome] = defer_type_adapter(Outcome)
 
 
 class ExecutionRecorder:

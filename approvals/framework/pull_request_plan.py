@@ -12,6 +12,7 @@ from interlock.approvals.settings import DEFAULT_BRANCH_PREFIX
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.drafts.preview import ChangePreview
+from interlock.core.strict_model import defer_type_adapter
 
 
 @dataclass(frozen=True)
@@ -58,7 +59,7 @@ class PullRequestPlan:
         return replace(self, commit="") if self.inputs else self
 
 
-_PLAN_ADAPTER = TypeAdapter(PullRequestPlan)
+_PLAN_ADAPTER: TypeAdapter[PullRequestPlan] = defer_type_adapter(PullRequestPlan)
 
 
 def dump_plan(plan: PullRequestPlan) -> JsonValue:

@@ -28,6 +28,7 @@ from interlock.core.errors import PolicyDenied
 from interlock.core.formats.canonical_json import encode_canonical_json
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.policy.changes import Channel
+from interlock.core.strict_model import defer_type_adapter
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -101,7 +102,7 @@ class SignedDecision:
 
 SEAL_FIELD = "seal"
 SealKind = Literal["card", "plan"]
-_DECISION_ADAPTER: TypeAdapter[Decision] = TypeAdapter(Decision)
+_DECISION_ADAPTER: TypeAdapter[Decision] = defer_type_adapter(Decision)
 
 
 def parse_unverified_decision(signed_decision: SignedDecision) -> Decision:

@@ -27,6 +27,7 @@ from interlock.core.formats.canonical_json import Digest, compute_json_digest, e
 from interlock.core.policy.change_rules import ImpliedAction
 from interlock.core.policy.night_rule import NightEffect
 from interlock.core.policy.source_access import KNOWLEDGE_TOOL, SourceAccess, SourcesByRepository
+from interlock.core.strict_model import defer_type_adapter
 
 DIGEST_MISMATCH_RULE = "digest"
 
@@ -136,8 +137,8 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "hides_details": False,
     "own_aliases": [],
 }
-_REQUEST_ADAPTER: TypeAdapter[ChangeRequest] = TypeAdapter(ChangeRequest)
-_PROPOSAL_ADAPTER: TypeAdapter[Proposal] = TypeAdapter(Proposal)
+_REQUEST_ADAPTER: TypeAdapter[ChangeRequest] = defer_type_adapter(ChangeRequest)
+_PROPOSAL_ADAPTER: TypeAdapter[Proposal] = defer_type_adapter(Proposal)
 
 
 def parse_stored_request(document: Mapping[str, JsonValue]) -> ChangeRequest:

@@ -44,6 +44,7 @@ from interlock.core.policy.halt import (
 )
 from interlock.core.store import Store
 from interlock.core.store.tables import change, change_event, decision, execution, outbox
+from interlock.core.strict_model import defer_type_adapter
 
 _PAGE_SIZE = 1_000
 
@@ -498,7 +499,7 @@ def _parse_change_row(row: Row[tuple[object, ...]]) -> ChangeRow:
     )
 
 
-_INTENT_ADAPTER: TypeAdapter[WriteIntent] = TypeAdapter(WriteIntent)
+_INTENT_ADAPTER: TypeAdapter[WriteIntent] = defer_type_adapter(WriteIntent)
 
 
 def serialize_write_intent(intent: WriteIntent) -> JsonValue:

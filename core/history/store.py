@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import ColumnElement, Connection, Row, delete, func, or_, select, update
 
@@ -18,10 +18,12 @@ from interlock.core.clusters.history_records import (
     Period,
     RecordedPeriod,
 )
-from interlock.core.history.settings import HistorySettings
 from interlock.core.store import Store
 from interlock.core.store.retention import ALL_SUBJECTS
 from interlock.core.store.tables import history_period, history_record, hold
+
+if TYPE_CHECKING:
+    from interlock.core.history.settings import HistorySettings
 
 MAX_VERSIONS_PER_OBJECT = 100
 ROW_OVERHEAD_BYTES = 400

@@ -19,8 +19,9 @@ from interlock.core.messaging.events import AnswerEvent, Event
 from interlock.core.store import Store
 from interlock.core.store.conversations import TURN_FIELD
 from interlock.core.store.tables import cursor, outbox, turn
+from interlock.core.strict_model import defer_type_adapter
 
-_EVENT_ADAPTER: TypeAdapter[Event] = TypeAdapter(Event)
+_EVENT_ADAPTER: TypeAdapter[Event] = defer_type_adapter(Event)
 CALL_RECORDS_FIELD = "uncited"
 """The field of a stored answer that holds the records of its tool calls, whether cited or not.
 

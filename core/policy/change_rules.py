@@ -243,9 +243,9 @@ class BreakGlass(MediumRiskRequirements):
 class Defaults(StrictModel):
     """The requirements and limits that apply to every change."""
 
-    low: LowRiskRequirements = LowRiskRequirements()
-    medium: MediumRiskRequirements = MediumRiskRequirements()
-    high: HighRiskRequirements = HighRiskRequirements()
+    low: LowRiskRequirements = LowRiskRequirements.model_construct()
+    medium: MediumRiskRequirements = MediumRiskRequirements.model_construct()
+    high: HighRiskRequirements = HighRiskRequirements.model_construct()
     executions_per_hour: NonNegativeLimit = 20
     pods: NonNegativeLimit = 50
 
@@ -322,7 +322,7 @@ class ChangePolicy(ChangeSwitches):
     rules: tuple[ApprovalRule, ...] = ()
     freezes: tuple[FreezeWindow, ...] = ()
     caps: tuple[Cap, ...] = ()
-    break_glass: BreakGlass = BreakGlass()
+    break_glass: BreakGlass = BreakGlass.model_construct()
     gitops_owned: tuple[Name, ...] = ()
     request_max_age: Age = timedelta(days=1)
     # Left out while absent, so that the digests of other bundles stay the same.

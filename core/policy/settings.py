@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from pydantic import BaseModel, ConfigDict, Field, model_validator
+from pydantic import ConfigDict, Field, model_validator
 
 from interlock.core.policy.change_rules import ChangeSwitches
-from interlock.core.strict_model import StrictModel
+from interlock.core.strict_model import LazyModel, StrictModel
 
 
 class AccessSettings(StrictModel):
@@ -48,7 +48,7 @@ class AccessSettings(StrictModel):
         return self.ask is not None or self.request is not None or bool(self.approve or self.connect)
 
 
-class PolicySettings(BaseModel):
+class PolicySettings(LazyModel):
     """The rules for who may read, request and approve.
 
     Without a bundle or `access`, signed-in people may read, and nobody may change anything.
@@ -66,9 +66,10 @@ class PolicySettings(BaseModel):
         description="Maps a person's id to their Ed25519 public key, as PEM text or a file path. Where a "
         "bundle that widens rights needs signatures, two of these people must sign it.",
     )
-    access: AccessSettings = AccessSettings()
+    access: AccessSettings = AccessSettings.model_construct()
     changes: ChangeSwitches = Field(
-        default=ChangeSwitches(), description="switches for a small team; they apply beside `access`"
+        default=ChangeSwitches.model_construct(),
+        description="switches for a small team; they apply beside `access`",
     )
 
     @model_validator(mode="after")

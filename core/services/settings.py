@@ -41,7 +41,8 @@ _DIRECT_CONNECTION_KEYS = (
 _TOKEN_CACHE: dict[tuple[str, ...], RenewedToken] = {}
 GitHubAppId = Annotated[
     str,
-    StringConstraints(pattern=r"^[\w.]{0,60}$"),
+    # A counted `\w` compiles slowly: Pydantic's engine copies the whole Unicode class for each repetition.
+    StringConstraints(pattern=r"^[\w.]*$", max_length=60),
     BeforeValidator(lambda value: str(value) if isinstance(value, int) else value),
 ]
 """The ID or the client ID of a GitHub App. YAML reads the former as a number."""

@@ -23,8 +23,9 @@ from interlock.core.principal import Principal
 from interlock.core.store import Store
 from interlock.core.store.compression import compress_evidence, decompress_evidence
 from interlock.core.store.tables import evidence as table
+from interlock.core.strict_model import defer_type_adapter
 
-_EVIDENCE_ADAPTER = TypeAdapter(Evidence)
+_EVIDENCE_ADAPTER: TypeAdapter[Evidence] = defer_type_adapter(Evidence)
 
 
 class _Content(TypedDict):

@@ -8,10 +8,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from datetime import datetime
+from typing import TYPE_CHECKING
 
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy, authorize
-from interlock.tools.changes.timeline import SignedChange
+
+if TYPE_CHECKING:
+    from interlock.tools.changes.timeline import SignedChange
 
 PROPOSALS = "proposals"
 """The policy's name for reading changes. It is also the `system` of a locator whose query is the namespace.

@@ -13,12 +13,13 @@ from interlock.core.strict_model import StrictModel
 from interlock.tools.telemetry.settings import EntryName, EntrySettings, OptionalGuid
 
 KINDS = KindTable("cloud", "interlock.tools.cloud.kinds", "PROVIDER", "interlock.clouds")
-_GROUP_REGEX = r"^[\w().-]{0,89}[\w()-]$"
-ResourceGroupName = Annotated[str, StringConstraints(pattern=_GROUP_REGEX)]
+_GROUP_REGEX = r"^[\w().-]*[\w()-]$"
+_MAX_GROUP_LENGTH = 90
+ResourceGroupName = Annotated[str, StringConstraints(pattern=_GROUP_REGEX, max_length=_MAX_GROUP_LENGTH)]
 
 
 def is_resource_group_name(text: str) -> bool:
-    return re.fullmatch(_GROUP_REGEX, text) is not None
+    return len(text) <= _MAX_GROUP_LENGTH and re.fullmatch(_GROUP_REGEX, text) is not None
 
 
 class CloudSettings(EntrySettings, ServiceAccess):

@@ -77,6 +77,10 @@ class DatabasesSettings(StrictModel):
 
     sources: dict[EntryName, DatabaseSettings] = Field(default_factory=dict)
 
+    def list_services(self) -> list[ServiceAccess]:
+        """Return the credentials of each database."""
+        return [database.credentials for database in self.sources.values()]
+
     @model_validator(mode="after")
     def _validate_upstreams(self) -> DatabasesSettings:
         for name, database in self.sources.items():

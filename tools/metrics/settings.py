@@ -12,7 +12,6 @@ from pydantic import Field, field_validator, model_validator
 from interlock.core.errors import BadInput
 from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
-from interlock.tools.metrics.promql.query import parse_label_matchers
 
 _NAME_PATTERN = re.compile(r"[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?")
 EVERYBODY = "*"
@@ -66,6 +65,8 @@ class ReadableService(ServiceAccess):
     @field_validator("matchers", "readers")
     @classmethod
     def _validate_matcher_syntax(cls, matcher_setting: str | dict[str, str]) -> str | dict[str, str]:
+        from interlock.tools.metrics.promql.query import parse_label_matchers
+
         for text in (matcher_setting,) if isinstance(matcher_setting, str) else matcher_setting.values():
             try:
                 parse_label_matchers(text) if text else ()
@@ -95,6 +96,10 @@ class MetricsSettings(StrictModel):
 
     sources: dict[str, MetricSourceSettings] = Field(default_factory=dict)
     alertmanagers: dict[str, ReadableService] = Field(default_factory=dict)
+
+    def list_services(self) -> list[ServiceAccess]:
+        """Return the stores and the Alertmanagers."""
+        return [*self.sources.values(), *self.alertmanagers.values()]
 
     @model_validator(mode="after")
     def _validate_source_names(self) -> MetricsSettings:

@@ -9,7 +9,6 @@ from pydantic import Field, model_validator
 
 from interlock.core.services.settings import ServiceAccess
 from interlock.core.strict_model import StrictModel
-from interlock.tools.telemetry.clients import strip_port
 from interlock.tools.telemetry.settings import EntryName, ServerSettings
 
 
@@ -47,6 +46,8 @@ class QueueSettings(ServerSettings, ServiceAccess):
     @property
     def hosts(self) -> list[str]:
         """The hosts of the brokers or of the URL."""
+        from interlock.tools.telemetry.clients import strip_port
+
         return list(map(strip_port, self.brokers)) or [urlsplit(self.url).hostname or ""]
 
 
