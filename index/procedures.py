@@ -18,6 +18,8 @@ from interlock.index.splitting.markup import PageMarkup, iter_paragraphs
 _LINE_NUMBER_BYTES = 5
 _WITHDRAWN_MARK_BYTES = 12
 _MAX_PARAGRAPH_LINES = 10
+_MAX_WARNINGS = 12
+"""More distant warnings are only reported, so that they do not crowd out neighbouring steps."""
 _NUMBERED_TITLE_PATTERN = re.compile(r"(?:\w+ )?\d+\b")
 
 
@@ -70,10 +72,10 @@ def select_procedure(
     for enclosing_section in enclosing_sections:
         selection.add_earlier_lines(enclosing_section.introduction[:2])
     # A long section must not crowd out all warnings, nor a long introduction the section.
-    for warning in warnings:
+    for warning in warnings[:_MAX_WARNINGS]:
         selection.add_earlier_lines(warning, reserved_bytes=max_bytes // 2)
     is_section_whole = selection.widen_to(section.lines)
-    for warning in warnings:
+    for warning in warnings[:_MAX_WARNINGS]:
         selection.add_earlier_lines(warning, reserved_bytes=0 if is_section_whole else max_bytes // 4)
     if is_section_whole:
         _add_neighbouring_sections(selection, enclosing_sections)

@@ -244,7 +244,7 @@ def collect_answer_limits(
     evidence_list: EvidenceList,
     turn_limits: Sequence[str],
     reply_limits: Sequence[str],
-    cited_evidence: Sequence[Shown] = (),
+    cited_evidence: Sequence[Shown],
 ) -> list[str]:
     """List the things that were not checked, without duplicates.
 

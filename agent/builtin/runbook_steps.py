@@ -18,12 +18,6 @@ _CODE_FENCES = ("```", "~~~")
 _REMEDIATION_HEADING_WORDS = parse_word_set(
     "mitigation mitigate remediation resolution resolve solution steps fix recovery procedure"
 )
-_PRECAUTION_PATTERN = re.compile(
-    r"\b(?:before|first|prerequisites?|preconditions?|prepar\w+|requirements?|warnings?|caution|danger|important"
-    r"|back ?up|snapshot|never|do not)\b",
-    re.IGNORECASE,
-)
-_NUMBERED_HEADING_PATTERN = re.compile(r"(?:step|phase|part) \d|\d+[.):] ", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -105,30 +99,6 @@ def find_best_runbook_section(
         return score
 
     return max(sections, key=score_section, default=None)
-
-
-def list_procedure_sections(
-    sections: Sequence[RunbookSection], target: RunbookSection
-) -> list[RunbookSection]:
-    """Return `target` after the earlier sections that a reader must not skip.
-
-    Those are the warnings and prerequisites above it. If it is a numbered step, or destroys something, they are
-    also all earlier sections under the same heading.
-    """
-    parent_path = target.heading_path[:-1]
-    is_numbered = any(map(_NUMBERED_HEADING_PATTERN.match, target.heading_path[-1:]))
-    needs_earlier_steps = is_numbered or has_destructive_command(target.lines)
-
-    def must_come_first(section: RunbookSection) -> bool:
-        path = section.heading_path
-        if needs_earlier_steps and path[: len(parent_path)] == parent_path:
-            return True
-        if path == target.heading_path[: len(path)]:
-            return bool(_PRECAUTION_PATTERN.search(join_lines(section.lines)))
-        branch_title = next(title for title in (*path, "") if title not in parent_path or not title)
-        return bool(_PRECAUTION_PATTERN.search(branch_title))
-
-    return [*filter(must_come_first, sections[: sections.index(target)]), target]
 
 
 def has_destructive_command(lines: Sequence[FileLine]) -> bool:

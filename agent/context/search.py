@@ -15,6 +15,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.knowledge.library import shipped_folder
 from interlock.tools.knowledge.pages import get_excerpt_path, iter_excerpt_lines
+from interlock.tools.knowledge.procedures import describe_extent, is_part_of_page
 from interlock.tools.kubernetes.relevance import extract_word_stems
 from interlock.tools.kubernetes.search import ClusterSearchReport, format_search_statement
 
@@ -81,10 +82,8 @@ class FileExcerpt:
     anchored_to: int | None = None
     """The last line number of the section, if a link pointed to a section."""
     score: float = 0.0
-    match: range = range(0)
-    """The numbers of the lines that the search found or the link points to."""
-    line_count: int = 0
-    """The number of lines in the whole page, if it is known."""
+    omission_facts: tuple[Fact, ...] = ()
+    """Says which lines these are, if they are only a part of a runbook."""
 
 
 def contains_word_or_synonym(word: str, text_stems: frozenset[str]) -> bool:
@@ -143,16 +142,16 @@ def parse_file_excerpts(call: CompletedCall) -> list[FileExcerpt]:
             bool(node.get_bool("weak")),
             anchored_to=node.get_int("anchored_to"),
             score=score if isinstance(score := node.get_value("score"), float) else 0.0,
-            match=_parse_match_range(node),
-            line_count=node.get_int("line_count") or 0,
+            omission_facts=_list_omission_facts(call, node),
         )
         for node in call.data.get_children("pieces")
     ]
 
 
-def _parse_match_range(excerpt: JsonView) -> range:
-    end = excerpt.get_int("anchored_to") or excerpt.get_int("match_end")
-    return range(excerpt.get_int("match_start") or 1, (end or 0) + 1)
+def _list_omission_facts(call: CompletedCall, excerpt: JsonView) -> tuple[Fact, ...]:
+    if not is_part_of_page(excerpt):
+        return ()
+    return (call.build_fact(quote_evidence_line(describe_extent(excerpt))),)
 
 
 def select_best_passages(

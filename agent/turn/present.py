@@ -110,7 +110,7 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
         verdict=verdict,
         claims=reply.claims,
         evidence=cited_evidence,
-        limits=collect_answer_limits(turn.evidence, turn_limits, reply.limits),
+        limits=collect_answer_limits(turn.evidence, turn_limits, reply.limits, cited_evidence),
         requests=turn.change_requester.serialize_requested_changes() if turn.change_requester else [],
         usage=turn.spend.get_usage(),
         about=list(reply.subjects),

@@ -8,7 +8,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from itertools import groupby
+from itertools import groupby, pairwise
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from markdown_it.token import Token
+
+from interlock.index.splitting.delimited import find_header_line
 
 _CLOSERS_BY_OPENER = {
     "<!--": "-->",
@@ -25,6 +31,8 @@ _SPAN_START_PATTERN = re.compile(
     r"(?P<literal>\\.|``[^\n]{1,500}?``|`[^`\n]{1,500}`|~{3,}|~~\s)|"
     + "|".join(map(re.escape, _CLOSERS_BY_OPENER))
 )
+_STRUCK_CODE_LINE_PATTERN = re.compile(r"(?:(?:-|\d+[.)]) )?~~(?=[^\s~^])(?:(?!~~).)++~~")
+"""Converted documents mark withdrawn lines also within code and indented text."""
 _ONLY_MARKERS_PATTERN = re.compile(r"[\W_]*+(?:\d+[.)])?[\W_]*+")
 _LIST_ITEM_PATTERN = re.compile(r"(?:[-+]|\*+|\.|\.{3,}|#\.|\d+[.)]) ")
 _LABEL_PATTERN = re.compile(r"[A-Z]{3,}[:!]|[*_]{2}[^*_]{1,30}(?:[:!][*_]{2}|[*_]{2}[:!]?(?:\s|$))|⚠")
@@ -62,6 +70,10 @@ def parse_page_markup(path: str, lines: Sequence[str]) -> PageMarkup:
         markup = _parse_rst(lines)
     elif path.lower().endswith((".adoc", ".asciidoc")):
         markup = _parse_asciidoc(lines)
+    elif path.lower().endswith((".csv", ".tsv")):
+        markup = PageMarkup(
+            headers_by_table={range(1, len(lines) + 1): range(1, find_header_line(lines) + 1)}
+        )
     else:
         markup = _parse_markdown(lines)
     code_lines = markup.collect_code_lines()
@@ -86,31 +98,42 @@ def _parse_markdown(lines: Sequence[str]) -> PageMarkup:
 
     parser = MarkdownIt("commonmark").enable("table").disable("inline")
     tokens = parser.parse("\n".join(lines).replace("\r", " "))
-    markup = PageMarkup()
-    code_by_step: dict[range, range] = {}
-    step = None
-    for token in tokens:
-        if token.map is None or token.type == "inline":
-            continue
-        block = range(token.map[0] + 1, token.map[1] + 1)
-        if token.type == "blockquote_open" or token.info.partition("}")[0].lstrip("{") in _RST_ADMONITIONS:
-            markup.warnings.append(block)
-        elif token.type in ("fence", "code_block"):
-            markup.code_blocks.append(block)
-            if step and token.level:
-                code_by_step[step] = block
-        elif token.type == "table_open":
-            markup.headers_by_table[block] = block[:2]
-        elif token.type in ("ordered_list_open", "bullet_list_open"):
-            markup.lists.append(block)
-        step = block if token.type == "paragraph_open" else None
-    markup.warnings += _iter_site_admonitions(lines, markup.collect_code_lines())
+    fenced_lines = {
+        index + 1 for token in tokens if token.type == "fence" and token.map for index in range(*token.map)
+    }
+    markup = PageMarkup(warnings=list(_iter_site_admonitions(lines, fenced_lines)))
+    admonition_lines = {number for block in markup.warnings for number in block}
+    blocks = [
+        (token, range(token.map[0] + 1, token.map[1] + 1))
+        for token in tokens
+        if token.map and token.type != "inline"
+    ]
+    for token, block in blocks:
+        # CommonMark takes the indented text of an admonition for code.
+        if token.type != "code_block" or block.start not in admonition_lines:
+            _add_markdown_block(markup, token, block)
     _withdraw_spans(lines, markup)
-    for step, code_block in code_by_step.items():
-        # Markdown cannot strike out a code block, so a command goes with its step.
-        if all(markup.live_texts.get(number) == "" for number in step):
-            markup.withdraw_lines(code_block)
+    # Markdown cannot strike out a code block, so a command goes with its step.
+    for (_, step), (token, block) in pairwise(blocks):
+        is_command_of_step = token.type in ("fence", "code_block") and token.level > 0
+        is_struck = "~~" in lines[step.start - 1]
+        if is_command_of_step and is_struck and all(markup.live_texts.get(number) == "" for number in step):
+            markup.withdraw_lines(block)
     return markup
+
+
+def _add_markdown_block(markup: PageMarkup, token: Token, block: range) -> None:
+    myst_directive = token.info.partition("}")[0].lstrip("{")
+    if token.type == "blockquote_open" or myst_directive in _RST_ADMONITIONS:
+        markup.warnings.append(block)
+    elif token.type == "html_block" and token.content.startswith("<!--") and "-->" not in token.content:
+        markup.withdraw_lines(block)
+    elif token.type in ("fence", "code_block"):
+        markup.code_blocks.append(block)
+    elif token.type == "table_open":
+        markup.headers_by_table[block] = block[:2]
+    elif token.type in ("ordered_list_open", "bullet_list_open"):
+        markup.lists.append(block)
 
 
 def _iter_site_admonitions(lines: Sequence[str], code_lines: set[int]) -> Iterator[range]:
@@ -149,7 +172,7 @@ def _iter_withdrawn_spans(prose: str) -> Iterator[tuple[int, int]]:
     position = 0
     absent_closers = set()
     while opening := _SPAN_START_PATTERN.search(prose, position):
-        position = opening.end()
+        start, position = opening.span()
         closer = _CLOSERS_BY_OPENER.get(opening[0])
         if closer is None or closer in absent_closers:
             continue
@@ -157,13 +180,16 @@ def _iter_withdrawn_spans(prose: str) -> Iterator[tuple[int, int]]:
         if closer_position < 0:
             absent_closers.add(closer)
             continue
+        if closer.startswith("</"):
+            # An earlier tag without an end is a placeholder, as in `--since <s>`.
+            start = prose.rindex(opening[0], start, closer_position)
         if closer == "~~":
             struck_text = prose[position:closer_position]
             later_lines = struck_text.split("\n")[1:]
             if struck_text[-1:].isspace() or any(_starts_block(line) for line in later_lines):
                 continue
         position = closer_position + len(closer)
-        yield opening.start(), position
+        yield start, position
 
 
 def _starts_block(line: str) -> bool:
@@ -205,11 +231,11 @@ def _parse_rst(lines: Sequence[str]) -> PageMarkup:
         elif name in _RST_CODE_DIRECTIVES or not text.startswith(".."):
             markup.code_blocks.append(block)
             next_number = block.stop
+        elif text == ".." and not "".join(lines[number : number + 1]).strip():
+            continue  # An empty comment before a blank line only separates two blocks.
         elif not directive and _RST_COMMENT_PATTERN.match(text):
-            # An empty comment before a blank line only separates two blocks.
-            if text != ".." or "".join(lines[number : number + 1]).strip():
-                markup.withdraw_lines(block)
-                next_number = block.stop
+            markup.withdraw_lines(block)
+            next_number = block.stop
     for paragraph in iter_paragraphs(lines):
         borders = (
             row for row in paragraph[1:] if _RST_TABLE_BORDER_PATTERN.fullmatch(lines[row - 1].strip())

@@ -60,12 +60,11 @@ STAGES = [
 ]
 
 
-def test_the_steps_are_those_of_the_section_that_is_asked_for() -> None:
-    page_text = "\n".join(line.text for line in PAGE.lines)
-    long_page = piece(PAGE.path, page_text + "\n## History" + "\nIt filled up again." * 12)
-    (steps,) = build_reply_from_best_runbook(["resize", "volume"], [long_page]).parts
+def test_the_answer_points_to_the_section_that_is_asked_for() -> None:
+    reply = build_reply_from_best_runbook(["resize", "volume"], [PAGE])
+    steps = reply.parts[-1]
     assert isinstance(steps, Steps)
-    assert (steps.title, len(steps.steps)) == ("Resize the volume", 3)
+    assert brief(reply).startswith("The procedure is at volume-filling-up.md:10.")
     assert steps.steps[1] == "Edit the claim:\n```shell\n# as an administrator\nkubectl edit pvc data\n```"
 
 

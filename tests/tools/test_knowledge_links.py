@@ -45,11 +45,11 @@ def triaged(tmp_path: Path, *alerts: dict[str, str], namespace: str = "checkout"
 @pytest.mark.parametrize(
     ("annotations", "shown", "not_shown"),
     [
-        ({"runbook_url": "https://git.example/ops/-/blob/main/a/till-care.md"}, "Call the shop", "Wake"),
-        ({"playbook": "https://ops.example/a/till-care/#night-shift"}, "Wake the keeper", "Call the shop"),
+        ({"runbook_url": "https://git.example/ops/-/blob/main/a/till-care.md"}, "Call the shop", "Walk away"),
+        ({"playbook": "https://ops.example/a/till-care/#night-shift"}, "Wake the keeper", "Walk away"),
         ({"runbook": f"https://www.notion.so/acme/{NOTION}"}, "Resend it", "Wake"),
-        ({"runbook": "shop/tills.md#mitigation"}, "Call the shop", "Walk away"),
-        ({}, "Wake the keeper", "Call the shop"),
+        ({"runbook": "shop/tills.md#mitigation"}, "Call the shop", "Wake"),
+        ({}, "Wake the keeper", "Walk away"),
     ],
 )
 def test_the_linked_page_is_shown(

@@ -71,7 +71,7 @@ def build_procedure_excerpt(
 
 def iter_procedure_lines(excerpt: JsonView) -> Iterator[str]:
     """Yield a procedure as `path:LINE text`, between notes in brackets."""
-    yield _describe_extent(excerpt)
+    yield describe_extent(excerpt)
     if excerpt.get_int("anchored_to"):
         yield f"[the link points to lines {excerpt.get_int('match_start')}-{excerpt.get_int('anchored_to')}]"
     if missing_words := format_missing_words(excerpt):
@@ -96,14 +96,19 @@ def compute_page_text_limit(text: str) -> int:
     return len(text.encode())
 
 
-def _describe_extent(excerpt: JsonView) -> str:
+def is_part_of_page(excerpt: JsonView) -> bool:
+    line_count = excerpt.get_int("line_count")
+    return line_count is not None and (excerpt.get_int("start"), excerpt.get_int("end")) != (1, line_count)
+
+
+def describe_extent(excerpt: JsonView) -> str:
     parts = [*excerpt.get_children("earlier"), excerpt]
     ranges = ", ".join(f"{part.get_int('start')}-{part.get_int('end')}" for part in parts)
     line_count = excerpt.get_int("line_count")
     extent = f"{get_excerpt_path(excerpt)}, lines {ranges} of {line_count}"
-    if excerpt.get_int("start") == 1 and excerpt.get_int("end") == line_count:
+    if not is_part_of_page(excerpt):
         return f"[the whole page {extent}]"
-    return f"[only a part of {extent}; steps and warnings may be in the rest, which runbook_read shows]"
+    return f"[only a part of {extent}; steps and warnings may be in the rest]"
 
 
 def _format_outline(procedure: Procedure, max_entries: int) -> list[str]:

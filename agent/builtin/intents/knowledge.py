@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from itertools import islice
+from itertools import islice, takewhile
+from urllib.parse import quote
 
 from interlock.agent.answers.parts import Code
 from interlock.agent.answers.procedures import build_procedure_parts
@@ -28,7 +29,6 @@ from interlock.agent.builtin.runbook_steps import (
     find_best_runbook_section,
     has_destructive_command,
     join_lines,
-    list_procedure_sections,
     split_runbook_sections,
 )
 from interlock.agent.builtin.situation import Sources
@@ -46,6 +46,7 @@ from interlock.agent.context.search import (
 from interlock.agent.question.words import extract_content_words, parse_word_set, select_topic_words
 from interlock.core.text.linear_regex import contains_whole_name
 from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
+from interlock.tools.knowledge.library import shipped_folder
 from interlock.tools.kubernetes.relevance import extract_word_stems
 
 SIMILAR_PAGE_TITLE = "A similar page, not the linked runbook"
@@ -56,14 +57,10 @@ _NON_TOPIC_WORDS = parse_word_set("""
     stored number value say says covers cover recommend explain find page
     default defaults run runs get gets deploy deploys pinned currently long big large often configure
 """)
-_MAX_PAGE_LINES, _MAX_LINES, _MAX_STEPS, _MAX_FACTS, _CODE_SEARCH_LIMIT, _DEFINITION_SEARCH_LIMIT = (
-    200,
-    8,
-    12,
-    24,
-    20,
-    6,
-)
+_MAX_LINES = 8
+_MAX_FACTS = 24
+_CODE_SEARCH_LIMIT = 20
+_DEFINITION_SEARCH_LIMIT = 6
 _LANGUAGE_BY_EXTENSION = {
     "tf": "hcl",
     "hcl": "hcl",
@@ -118,10 +115,13 @@ def _quote_best_passages(question: ParsedQuestion, reader: Reader) -> Reply | No
     if not passages:
         return None
     places = format_name_list([f"{line.path}:{line.number}" for _, line in passages[:3]])
+    best_hit, _ = passages[0]
+    missing_words = _list_missing_words(select_topic_words(search_terms), best_hit)
+    reason = f": the first does not mention {_format_quoted_words(missing_words)}" if missing_words else ""
     return Reply(
         (
             Statement(f"The best passages are {places}.", tuple(line.fact for _, line in passages[:3])),
-            Statement("I did not work out an answer from them."),
+            Statement(f"I did not work out an answer from them{reason}."),
         ),
         "unknown",
         parts=tuple(_build_code_excerpt(piece, line.number) for piece, line in passages),
@@ -135,7 +135,10 @@ def answer_from_runbooks(question: ParsedQuestion, reader: Reader) -> Reply:
     if search_call.error:
         return build_cannot_tell_reply(search_call.refusal or search_call.error)
     search_terms = [word for word in question.content_words if word not in _NON_TOPIC_WORDS]
-    pages = [_fetch_full_runbook_page(piece, reader) for piece in parse_file_excerpts(search_call)]
+    pages = _parse_procedures(search_call)
+    for rank, page in enumerate(pages):
+        if rank and page.omission_facts and _count_title_words(page, search_terms):
+            pages[rank] = _search_whole_procedure(page, question.text, reader)
     return build_reply_from_best_runbook(search_terms, pages, extract_required_words(question.text))
 
 
@@ -144,41 +147,23 @@ def build_reply_from_best_runbook(
 ) -> Reply:
     """Build a reply with the steps of the page that best covers the search terms.
 
-    Pages are tried by how well their titles match. A page may lack up to a third of the topic words, or none
-    if it is a weak search hit. If no page qualifies, reply "I cannot tell" and name the nearest page, if any.
+    Pages are tried by how well their titles match. A page that lacks a topic word may be about another product.
+    If no page qualifies, reply "I cannot tell" and name the nearest page, if any.
     """
     topic = select_topic_words(search_terms) or tuple(search_terms)
     title_scores = {
-        page: sum(contains_word_or_synonym(word, _collect_page_title_stems(page)) for word in search_terms)
+        page: _count_title_words(page, search_terms)
         for page in pages
         if drop_blank_and_fence_lines(page.lines)
     }
     ranked_pages = sorted(title_scores, key=lambda page: -title_scores[page])
-    missing_words_by_page = {
-        page: [
-            word for word in topic if not contains_word_or_synonym(word, _collect_path_and_text_stems(page))
-        ]
-        for page in ranked_pages
-    }
     for page in ranked_pages:
-        block, missing_words = (
-            find_best_runbook_section(_find_relevant_step_blocks(page, required_terms), search_terms),
-            missing_words_by_page[page],
-        )
-        if (
-            block
-            and 3 * len(missing_words) <= len(topic)
-            and not (page.weak and missing_words)
-            and extract_runbook_steps(block)
-        ):
-            return _build_runbook_steps_reply(page, block)
+        block = find_best_runbook_section(_find_relevant_step_blocks(page, required_terms), search_terms)
+        if block and extract_runbook_steps(block) and not _list_missing_words(topic, page):
+            return _build_procedure_reply(page, block)
     nearest_page = next((page for page in ranked_pages if title_scores[page]), None)
-    topic_text = (
-        format_name_list(
-            [f"“{word}”" for word in ((nearest_page and missing_words_by_page[nearest_page]) or topic)[:4]], 4
-        )
-        or "that"
-    )
+    missing_words = _list_missing_words(topic, nearest_page) if nearest_page else []
+    topic_text = _format_quoted_words(missing_words or topic)
     nearest_page_statement = (
         Statement(
             f"The nearest page is {nearest_page.path}.",
@@ -239,7 +224,7 @@ def build_code_assignment_reply(
     A computed value counts as an answer only if `asks_for_location` is true.
     """
     all_assignments = [assignment for piece in pieces for assignment in iter_assignments(piece)]
-    not_found_text = f"I found no code that sets {format_name_list([f'“{word}”' for word in search_terms[:4]], 4) or 'that'}"
+    not_found_text = f"I found no code that sets {_format_quoted_words(search_terms)}"
     # A cloud name is required only if the code has separate paths for that cloud.
     required_terms = [
         word
@@ -360,42 +345,39 @@ def list_facts_about_topics(call: CompletedCall, *topics: str) -> list[Fact]:
 def fetch_runbook_section(reader: Reader, query: str) -> Section:
     """Build a reply section with the title and steps of the runbook page that best matches a query.
 
-    If a link names a section of the page, use only that section. If the page has no remediation steps, use
-    the lines that the search found. The result is empty if no page matches well, because the steps of an
-    unrelated page can do harm.
+    The result is empty if no page matches well, because the steps of an unrelated page can do harm.
     """
     search_call = reader.calls.call_tool("runbook_search", query=query, limit=3) if query else None
-    pieces = parse_file_excerpts(search_call) if search_call else []
-    if search_call is None or not pieces:
+    pages = _parse_procedures(search_call) if search_call else []
+    if search_call is None or not pages:
         return Section("Runbook", ())
+    page = pages[0]
     is_link_missed = search_call.data.get_bool("link_missed")
-    if pieces[0].weak and not is_link_missed:
+    if page.weak and not is_link_missed:
         return Section("Runbook", ())
-    page = _fetch_full_runbook_page(pieces[0], reader)
     sections = split_runbook_sections(page.lines)
-    blocks = [section for section in sections if section.is_remediation]
-    if blocks:
-        blocks[:1] = list_procedure_sections(sections, blocks[0])
-    step_lines = [
-        line
-        for block in blocks
-        for line in (*filter(None, [block.heading]), *drop_blank_and_fence_lines(block.lines))
-    ]
+    lines = _list_section_lines(sections)
+    if page.folder == str(shipped_folder()):
+        # The diagnosis has already made the checks of a shipped page.
+        sections = [section for section in sections if section.is_remediation] or sections
+        steps = [step for section in sections for step in extract_runbook_steps(section)]
+        lines = _truncate_between_steps(_list_section_lines(sections), steps, _MAX_LINES - 1)
+    elif last_number := page.anchored_to:
+        lines = list(takewhile(lambda line: line.path != page.path or line.number <= last_number, lines))
     title_lines = [line for line in page.lines if line.text.startswith("#")][:1]
-    lines = (
-        [*title_lines, *step_lines]
-        if step_lines
-        else drop_blank_and_fence_lines(page.lines if page.anchored_to else pieces[0].lines)
-    )
-    steps = [step for block in blocks for step in extract_runbook_steps(block)]
-    quoted_lines = _truncate_between_steps(list(dict.fromkeys(lines)), steps, _MAX_LINES)
+    quoted_lines = list(dict.fromkeys([*title_lines, *lines]))
     return _build_quoted_section(SIMILAR_PAGE_TITLE if is_link_missed else "Runbook", quoted_lines, page)
+
+
+def _list_section_lines(sections: Sequence[RunbookSection]) -> Sequence[FileLine]:
+    lines = [line for section in sections for line in (section.heading, *section.lines) if line]
+    return drop_blank_and_fence_lines(lines)
 
 
 def _build_quoted_section(title: str, lines: Sequence[FileLine], page: FileExcerpt) -> Section:
     unquoted_lines = set(drop_blank_and_fence_lines(page.lines)) - set(lines)
     markdown = join_lines([line for line in page.lines if line not in unquoted_lines])
-    return Section(title, tuple(line.fact for line in lines), markdown)
+    return Section(title, (*page.omission_facts, *(line.fact for line in lines)), markdown)
 
 
 def _truncate_between_steps(
@@ -438,23 +420,17 @@ def fetch_matching_code_section(reader: Reader, query: str, changed_values: Sequ
     )
 
 
-def _fetch_full_runbook_page(hit: FileExcerpt, reader: Reader) -> FileExcerpt:
-    """Fetch the page of a search hit, or the section that a link names, up to `_MAX_PAGE_LINES` lines.
+def _search_whole_procedure(page: FileExcerpt, query: str, reader: Reader) -> FileExcerpt:
+    """Return all of a further hit's procedure. A search gives the most room to the page that it names."""
+    call = reader.calls.call_tool("runbook_search", query=f"{query} {quote(page.path, safe='/@')}", limit=1)
+    return next((hit for hit in _parse_procedures(call) if hit.path == page.path), page)
 
-    Return the hit itself if the page cannot be read, comes from another source, or ends before the hit.
-    """
-    start = hit.lines[0].number if hit.anchored_to else 1
-    end = min(hit.anchored_to or _MAX_PAGE_LINES, start + _MAX_PAGE_LINES - 1)
-    pages = parse_file_excerpts(
-        reader.calls.call_tool("runbook_read", path=hit.path, start_line=start, end_line=end)
-    )
-    # A path is read from the first source that has it, which may not be the source of the hit.
-    if not pages or pages[0].folder != hit.folder or hit.lines[0].number > end:
-        return replace(hit, lines=convert_lines_to_markdown(hit.lines, hit.path))
-    # Search results carry the wiki link to the section, so cite their lines where they exist.
-    hit_lines = {(line.path, line.number): line for line in hit.lines}
-    lines = [hit_lines.get((line.path, line.number), line) for line in pages[0].lines]
-    return replace(hit, lines=convert_lines_to_markdown(lines, hit.path))
+
+def _parse_procedures(search_call: CompletedCall) -> list[FileExcerpt]:
+    return [
+        replace(page, lines=convert_lines_to_markdown(page.lines, page.path))
+        for page in parse_file_excerpts(search_call)
+    ]
 
 
 def _find_relevant_step_blocks(page: FileExcerpt, required_terms: Sequence[str]) -> list[RunbookSection]:
@@ -486,48 +462,37 @@ def _find_relevant_step_blocks(page: FileExcerpt, required_terms: Sequence[str])
     return blocks
 
 
-def _collect_page_title_stems(page: FileExcerpt) -> frozenset[str]:
+def _count_title_words(page: FileExcerpt, words: Sequence[str]) -> int:
     heading = next((line.text for line in page.lines if line.text.startswith("#")), "")
-    return frozenset(extract_word_stems(f"{page.path} {heading}"))
+    stems = frozenset(extract_word_stems(f"{page.path} {heading}"))
+    return sum(contains_word_or_synonym(word, stems) for word in words)
 
 
-def _collect_path_and_text_stems(piece: FileExcerpt) -> frozenset[str]:
-    return frozenset(
-        stem
-        for text in (piece.path, *(line.text for line in piece.lines))
-        for stem in extract_word_stems(text)
-    )
+def _list_missing_words(words: Sequence[str], page: FileExcerpt) -> list[str]:
+    texts = (page.path, page.title, *(line.text for line in page.lines))
+    stems = frozenset(stem for text in texts for stem in extract_word_stems(text))
+    return [word for word in words if not contains_word_or_synonym(word, stems)]
+
+
+def _format_quoted_words(words: Sequence[str]) -> str:
+    return format_name_list([f"“{word}”" for word in words[:4]], 4) or "that"
 
 
 def answer_with_whole_runbook(reader: Reader, query: str) -> Reply:
-    """Quote the whole page that matches a query well."""
+    """Quote the procedure that matches a query well."""
     search_call = reader.calls.call_tool("runbook_search", query=query, limit=3) if query else None
-    for hit in parse_file_excerpts(search_call)[:1] if search_call else ():
-        page = _fetch_full_runbook_page(hit, reader)
-        if not hit.weak and (sections := split_runbook_sections(page.lines)):
-            return _build_whole_procedure_reply(page, sections, sections[0])
+    for page in _parse_procedures(search_call)[:1] if search_call else ():
+        if not page.weak and (sections := split_runbook_sections(page.lines)):
+            return _build_procedure_reply(page, sections[0])
     return build_cannot_tell_reply("I found no runbook for this incident")
 
 
-def _build_runbook_steps_reply(page: FileExcerpt, block: RunbookSection) -> Reply:
-    page_sections = split_runbook_sections(page.lines)
-    is_short = sum(len(drop_blank_and_fence_lines(section.lines)) for section in page_sections) <= _MAX_STEPS
-    procedure = list_procedure_sections(page_sections, block)
-    reply = _build_whole_procedure_reply(page, procedure, block)
-    if not is_short:
-        return reply
-    # The whole page is shown, but the first sentence still answers the question.
-    return replace(_build_whole_procedure_reply(page, page_sections, block), statements=reply.statements)
-
-
-def _build_whole_procedure_reply(
-    page: FileExcerpt, sections: Sequence[RunbookSection], target: RunbookSection
-) -> Reply:
-    """Quote the sections as one list, so that a surface with little room omits only the last steps."""
-    lines: list[FileLine] = []
+def _build_procedure_reply(page: FileExcerpt, target: RunbookSection) -> Reply:
+    """Quote the procedure as one list, so that a surface with little room omits only the last steps."""
+    sections = split_runbook_sections(page.lines)
+    lines = _list_section_lines(sections)
     steps: list[Step] = []
     for section in sections:
-        lines += [*filter(None, [section.heading]), *drop_blank_and_fence_lines(section.lines)]
         for index, step in enumerate(extract_runbook_steps(section)):
             heading = (
                 f"{section.heading_path[-1]}:\n" if section.heading and index == 0 and sections[1:] else ""
@@ -538,10 +503,12 @@ def _build_whole_procedure_reply(
         Statement(f"The procedure is at {first_line.path}:{first_line.number}.", (first_line.fact,)),
         Statement("Read all of it first: it is quoted with the warnings and steps that come before it."),
     )
-    if len(sections) == 1 and not has_destructive_command(target.lines):
+    if target == sections[0] and steps and not has_destructive_command(target.lines):
         line = drop_blank_and_fence_lines(steps[0].lines)[0]
         text = shorten_with_ellipsis(extract_list_item_text(line), 170)
         statements = (Statement(f"{line.path}:{line.number}: “{text}”", (line.fact,), "quote"),)
+    if page.omission_facts:
+        statements += (Statement("Only a part of the page is quoted."),)
     title = " > ".join(target.heading_path if sections[1:] else target.heading_path[-1:])
     evidence = tuple(dict.fromkeys(line.display for line in lines))
     parts = build_procedure_parts(title, [(step.lines[0].text, step.text) for step in steps], evidence)

@@ -84,7 +84,7 @@ def list_offered_tools(request):
 def test_an_inventory_comes_with_its_table_and_without_a_diagnosis(ask_model):
     request, called_tools = ask_model("list the deployments in shop")
     assert "orders" in request["messages"][-1]["content"]
-    assert called_tools == {"kubernetes_list"}
+    assert called_tools == {"kubernetes_list", "runbook_search"}
 
 
 def test_a_question_about_code_is_diagnosed_only_if_it_names_a_workload(ask_model):

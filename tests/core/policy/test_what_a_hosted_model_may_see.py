@@ -156,7 +156,7 @@ def test_pages_of_a_source_that_may_not_leave_stay_here(ask: Ask, tmp_path: Path
     )
     with serving(calling(*reads)) as fake:
         answer = ask(fake, "how do I restart payments in shop?", policies, knowledge=knowledge)
-    assert "opendaemon first" in sent(fake)
+    assert "opendaemon first" in json.dumps(fake.requests[0])
     assert "vaultdaemon first" not in sent(fake)
     assert any(f"data of source {folders[1]}" in limit for limit in answer["limits"])
 
