@@ -16,7 +16,6 @@ from typing import TYPE_CHECKING, Any
 
 from interlock.agent.backends.wiring import open_terraform_workspaces
 from interlock.agent.clusters.connections import REPLAY_CLUSTER, Clusters
-from interlock.agent.composition.withheld_calls import check_withheld_settings
 from interlock.agent.settings import AgentSettings
 from interlock.agent.source_contract.interface import QuestionScope, SourceInterface
 from interlock.agent.source_contract.registry import SourceModule
@@ -197,6 +196,8 @@ class Services:
         of the data that a search query may contain. `more` holds extra tools for this question. `tell`
         receives progress messages from long calls. `sources` are the patterns from `Question.sources`.
         """
+        from interlock.agent.composition.withheld_calls import check_withheld_settings
+
         question_scope = QuestionScope(origins, tell, sources)
         snapshots = self.clusters.create_snapshots(principal)
         source_backends = (

@@ -12,7 +12,6 @@ from itertools import groupby
 
 from pydantic import JsonValue
 
-from interlock.approvals.edits.content import redact_object
 from interlock.core.clusters.object_diff import Diff, FieldChange, Object, diff_objects
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.engine import compile_re2_pattern
@@ -71,6 +70,8 @@ def _redact_lines(diff: Diff, redactor: Redactor) -> list[str]:
 
 def _render_deleted_content(deleted_object: Object, redactor: Redactor) -> list[str]:
     """List what people wrote of an object, with its metadata last."""
+    from interlock.approvals.edits.content import redact_object
+
     # The whole object is redacted first, because its kind and a value's neighbours can mark a secret.
     removals = diff_objects(redact_object(deleted_object), None).changes
     fields = [replace(change, shapes=()) for change in removals if change.path not in _IDENTITY_PATHS]

@@ -18,10 +18,11 @@ from pydantic import JsonValue
 from interlock.core.authorization import EVERY_NAMESPACE, Act, AuthzDecision, AuthzRequest
 from interlock.core.formats.json_view import iter_keyed_mappings
 from interlock.core.identity import Principal
-from interlock.core.policy.bundle import Bundle, read_cedar_schema
 
 if TYPE_CHECKING:
     import cedarpy
+
+    from interlock.core.policy.bundle import Bundle
 
 _ENTITY_TYPES_BY_FIELD = {
     "clusters": "Cluster",
@@ -213,5 +214,7 @@ def _build_system_entities(bundle: Bundle) -> list[JsonValue]:
 @cache
 def _parse_cedar_schema() -> cedarpy.Schema:
     import cedarpy
+
+    from interlock.core.policy.bundle import read_cedar_schema
 
     return cedarpy.Schema.from_str(read_cedar_schema())

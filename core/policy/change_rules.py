@@ -318,7 +318,7 @@ class NightRule(StrictModel):
 class ChangePolicy(ChangeSwitches):
     """The `changes` section of `policy.yaml`."""
 
-    defaults: Defaults = Defaults()
+    defaults: Defaults = Defaults.model_construct()
     rules: tuple[ApprovalRule, ...] = ()
     freezes: tuple[FreezeWindow, ...] = ()
     caps: tuple[Cap, ...] = ()

@@ -17,7 +17,8 @@ import subprocess  # noqa: TID251 - the bench starts the product as a user does
 import sys
 import tempfile
 import threading
-from collections.abc import Iterator, Sequence
+import time
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -29,8 +30,10 @@ import click
 from evals.bench.changing_cluster import read_cpu_seconds
 from evals.bench.report import Figure, report
 from evals.places import ROOT
+from interlock.replay.kube_api.api import ReplayState, handle_api_request
+from interlock.replay.kube_api.statuses import Response
 from interlock.replay.manifest import Replay
-from interlock.replay.server import create_replay_server
+from interlock.replay.server import ReplayServer
 
 QUESTIONS = {
     "incident": "why does checkout-api fail?",
@@ -50,20 +53,31 @@ class _Cost:
     stored_bytes: int
 
 
+@dataclass(frozen=True)
+class ModelRequest:
+    """A request to the model, its time on the monotonic clock, and the CPU that the asker had used by then."""
+
+    body: bytes
+    received_at: float
+    cpu_seconds: float
+
+
 class StandIn(ThreadingHTTPServer):
-    """The model and the sources. It keeps each model request, with the CPU that `asking_pid` had used by then."""
+    """The model and the sources. It keeps each model request, and delays each read by `read_delay_seconds`."""
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _StandInHandler)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.asking_pid = os.getpid()
-        self.model_requests: list[tuple[bytes, float]] = []
+        self.model_requests: list[ModelRequest] = []
+        self.read_delay_seconds = 0.0
 
 
 class _StandInHandler(BaseHTTPRequestHandler):
     server: StandIn
 
     def do_GET(self) -> None:
+        time.sleep(self.server.read_delay_seconds)
         self._send_response(404, "application/json", "{}")
 
     def do_POST(self) -> None:
@@ -71,7 +85,8 @@ class _StandInHandler(BaseHTTPRequestHandler):
         if not self.path.endswith("/chat/completions"):
             self.do_GET()
             return
-        self.server.model_requests.append((body, read_cpu_seconds(self.server.asking_pid)))
+        cpu_seconds = read_cpu_seconds(self.server.asking_pid)
+        self.server.model_requests.append(ModelRequest(body, time.monotonic(), cpu_seconds))
         message = {"role": "assistant", "content": "I do not know."}
         choice = {"index": 0, "message": message, "delta": message, "finish_reason": "stop"}
         completion = json.dumps({"id": "1", "created": 0, "model": "stub", "choices": [choice]})
@@ -116,7 +131,15 @@ def main(commit: str, run_count: int) -> None:
 @contextmanager
 def serve_team_systems() -> Iterator[tuple[StandIn, dict[str, Any]]]:
     """Yield the stand-in, and the settings that lead to it and to the clusters."""
-    with StandIn() as stand_in, create_replay_server(Replay.load(_DEMO)) as cluster:
+    state = ReplayState.from_replay(Replay.load(_DEMO))
+
+    def respond_after_delay(
+        method: str, path: str, query: Mapping[str, str], accept: str, body: bytes
+    ) -> Response:
+        time.sleep(stand_in.read_delay_seconds)
+        return handle_api_request(state, method, path, query, accept, body)
+
+    with StandIn() as stand_in, ReplayServer(state, respond=respond_after_delay) as cluster:
         threading.Thread(target=stand_in.serve_forever, daemon=True).start()
         try:
             yield stand_in, _build_team_settings(stand_in, cluster.url)
@@ -187,8 +210,16 @@ def prepare_home(home: Path, checkout: Path, settings: dict[str, Any]) -> dict[s
 def _measure_question(question: str, environment: dict[str, str], stand_in: StandIn) -> _Cost:
     state_folder = Path(environment["INTERLOCK_STATE_DIR"])
     bytes_before = _count_stored_bytes(state_folder)
-    stand_in.model_requests.clear()
     command = [sys.executable, "-c", _START_PROGRAM, "ask", question]
+    request = capture_first_request(command, environment, stand_in)
+    return _Cost(len(request.body), request.cpu_seconds, _count_stored_bytes(state_folder) - bytes_before)
+
+
+def capture_first_request(
+    command: Sequence[str], environment: dict[str, str], stand_in: StandIn
+) -> ModelRequest:
+    """Run a command to its end, and return its first request to the model."""
+    stand_in.model_requests.clear()
     with subprocess.Popen(
         command,
         env=environment,
@@ -201,8 +232,7 @@ def _measure_question(question: str, environment: dict[str, str], stand_in: Stan
         output = process.communicate()[0]
     if not stand_in.model_requests:
         raise click.ClickException(f"the model was not asked: {output.decode()}")
-    request_body, cpu_seconds = stand_in.model_requests[0]
-    return _Cost(len(request_body), cpu_seconds, _count_stored_bytes(state_folder) - bytes_before)
+    return stand_in.model_requests[0]
 
 
 def _count_stored_bytes(state_folder: Path) -> int:

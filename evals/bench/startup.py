@@ -52,7 +52,7 @@ class StartupCost:
 def measure(argv: Sequence[str], environment: dict[str, str]) -> StartupCost:
     """Run `argv` to its end with its output thrown away."""
     started = time.monotonic()
-    quiet = [(os.POSIX_SPAWN_OPEN, fd, os.devnull, os.O_WRONLY, 0) for fd in (1, 2)]
+    quiet = [(os.POSIX_SPAWN_OPEN, fd, os.devnull, os.O_RDWR, 0) for fd in (0, 1, 2)]
     pid = os.posix_spawn(argv[0], list(argv), environment, file_actions=quiet)
     _, status, used = os.wait4(pid, 0)
     if os.waitstatus_to_exitcode(status):

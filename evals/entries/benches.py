@@ -23,6 +23,12 @@ BENCHES = (
     Entry("bench", "bench-startup", "The cost of a start, beside `python -c pass`", "evals.bench.startup"),
     Entry(
         "bench",
+        "bench-commands",
+        "The CPU of six commands, and a cold question's time to the model, beside another installation",
+        "evals.bench.commands",
+    ),
+    Entry(
+        "bench",
         "bench-repository-size",
         "A one-line draft and review at 500 and 5,000 files, beside an earlier release",
         "evals.bench.repository_size",

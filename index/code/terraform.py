@@ -21,7 +21,6 @@ from interlock.index.code.model import (
     flatten_and_truncate,
     select_nested_attributes,
 )
-from interlock.index.splitting import hcl_scanner
 
 if TYPE_CHECKING:
     from tree_sitter import Node
@@ -71,6 +70,8 @@ def _parse_reference_kind_and_name(match: re.Match[str]) -> tuple[str, str]:
 
 
 def _scan_blocks_without_parser(lines: Sequence[str]) -> Iterator[CodeBlock]:
+    from interlock.index.splitting import hcl_scanner
+
     for block in hcl_scanner.scan_hcl_blocks(lines):
         kind, _, name = block.title.partition(" ")
         if kind:

@@ -24,7 +24,6 @@ from pathlib import Path, PurePosixPath
 from urllib.parse import urlsplit
 
 from interlock.core.errors import BadInput, InterlockError, NotServed, Unreachable
-from interlock.core.process import run
 from interlock.index.git.fetch_time import FETCH_STAMP_NAME
 from interlock.index.git.repository import (
     MIRROR_DIR_NAME,
@@ -323,6 +322,8 @@ def _fetch_into_mirror(
 
 
 def _run_git_with_network(source: Remote, protocol: str, *args: str) -> bytes:
+    from interlock.core.process import run
+
     fsck_options = [part for name in _TOLERATED_FSCK_ERRORS for part in ("-c", f"fetch.fsck.{name}=warn")]
     config_options = [
         "-c",

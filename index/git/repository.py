@@ -17,9 +17,12 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed
-from interlock.core.process import Finished, Sandbox, run
+
+if TYPE_CHECKING:
+    from interlock.core.process import Finished
 
 TIMEOUT_SECONDS = 20.0
 MAX_OUTPUT_BYTES = 8_000_000
@@ -183,6 +186,8 @@ def _run_sandboxed_git(
     timeout_seconds: float,
     max_output_bytes: int,
 ) -> Finished:
+    from interlock.core.process import Sandbox, run
+
     sandbox = Sandbox(
         tuple(dict.fromkeys((common_dir, git_dir))), covered=_build_config_overrides(git_dir, common_dir)
     )

@@ -3,6 +3,7 @@
 import pytest
 from pydantic import BaseModel
 
+from interlock.core.policy.change_rules import BreakGlass, Defaults
 from interlock.core.settings import SECTIONS, Settings, import_section_model
 
 
@@ -21,3 +22,8 @@ def test_validation_does_not_change_the_defaults_inside_a_section(name):
         if not section.model_fields_set:
             assert section == type(section)()
         sections.extend(value for _, value in section if isinstance(value, BaseModel))
+
+
+def test_validation_does_not_change_the_defaults_of_the_change_rules():
+    assert Defaults.model_construct() == Defaults.model_validate({"low": {}, "medium": {}, "high": {}})
+    assert BreakGlass.model_construct() == BreakGlass()
