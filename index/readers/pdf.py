@@ -33,6 +33,8 @@ _MAX_MEMORY_BYTES = 1_500_000_000
 _MAX_LAYOUT_PAGES = 50  # the layout takes a second pass, and a long file must still end in time
 _REFUSED_EXIT_CODE = 3
 _MAX_BLOCK_LINES = 40
+_MIN_PROSE_LINE_CHARS = 25
+_WORD_PATTERN = re.compile(r"[\w/-]+")
 _PAGE_HEADING_PATTERN = re.compile(r"# (Page \d+)")
 
 
@@ -123,9 +125,24 @@ def _extract_page_text(page: PageObject, *, tries_layout: bool) -> str:
         layout_text = normalize_typography(page.extract_text(extraction_mode="layout"))
     except Exception:  # pypdf calls this mode experimental
         return plain_text
-    if layout_text.split() != plain_text.split():
+    if not _has_same_reading(plain_text, layout_text):
         return plain_text
     return re.sub(r"\n{3,}", "\n\n", dedent(layout_text)).strip("\n")
+
+
+def _has_same_reading(plain_text: str, layout_text: str) -> bool:
+    """Return whether the words are equal and the long lines keep their order. Cells and page numbers may move."""
+    if sorted(_WORD_PATTERN.findall(plain_text)) != sorted(_WORD_PATTERN.findall(layout_text)):
+        return False
+    layout_characters = "".join(layout_text.split())
+    position = 0
+    for line in plain_text.splitlines():
+        characters = "".join(line.split())
+        if len(characters) >= _MIN_PROSE_LINE_CHARS:
+            position = layout_characters.find(characters, position)
+            if position < 0:
+                return False
+    return True
 
 
 def _join_pages_with_headings(page_texts: Sequence[str]) -> str:

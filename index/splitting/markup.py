@@ -80,7 +80,18 @@ def parse_page_markup(path: str, lines: Sequence[str]) -> PageMarkup:
     for paragraph in iter_paragraphs(lines):
         if paragraph.start not in code_lines and _LABEL_PATTERN.match(lines[paragraph.start - 1].lstrip()):
             markup.warnings.append(paragraph)
+    markup.warnings = _merge_overlapping_blocks(markup.warnings)
     return markup
+
+
+def _merge_overlapping_blocks(blocks: Sequence[range]) -> list[range]:
+    merged_blocks: list[range] = []
+    for block in sorted(blocks, key=lambda block: block.start):
+        if merged_blocks and block.start < merged_blocks[-1].stop:
+            merged_blocks[-1] = range(merged_blocks[-1].start, max(block.stop, merged_blocks[-1].stop))
+        else:
+            merged_blocks.append(block)
+    return merged_blocks
 
 
 def iter_paragraphs(lines: Sequence[str]) -> Iterator[range]:
@@ -113,6 +124,9 @@ def _parse_markdown(lines: Sequence[str]) -> PageMarkup:
         if token.type != "code_block" or block.start not in admonition_lines:
             _add_markdown_block(markup, token, block)
     _withdraw_spans(lines, markup)
+    for number in markup.collect_code_lines():
+        if _STRUCK_CODE_LINE_PATTERN.fullmatch(lines[number - 1].strip()):
+            markup.live_texts[number] = ""
     # Markdown cannot strike out a code block, so a command goes with its step.
     for (_, step), (token, block) in pairwise(blocks):
         is_command_of_step = token.type in ("fence", "code_block") and token.level > 0

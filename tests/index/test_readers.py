@@ -140,6 +140,16 @@ def test_a_pdf_keeps_its_indentation_and_spells_out_ligatures() -> None:
 
 
 @pytest.mark.system
+def test_columns_of_prose_in_a_pdf_are_not_interleaved() -> None:
+    places = [(50, 680), (50, 666), (320, 680), (320, 666)]
+    lines = [f"This long sentence stands at {x} and {y}" for x, y in places]
+    operators = [
+        f") Tj ET BT /F1 12 Tf {x} {y} Td ({line}" for (x, y), line in zip(places, lines, strict=True)
+    ]
+    assert pdf.extract_pdf_text(a_pdf(["Title" + "".join(operators)])).text.splitlines()[3:] == lines
+
+
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("raw", "why"),
     [

@@ -255,7 +255,10 @@ def summarize_file_warnings(library: KnowledgeBase, *, documents_only: bool = Fa
 
     The first few are listed and the rest are counted.
     """
+    from interlock.index.readers import REFLOW_NOTE
+
     notes = [note for note in library.notes if not _is_media_file(note.path)]
+    notes.sort(key=lambda note: note.message == REFLOW_NOTE)  # converted files must not hide unread ones
     if documents_only:
         notes = [note for note in notes if _may_hold_documents(note.path)]
     messages = [f"{note.path}: {note.message}" for note in notes[:_MAX_FILE_WARNINGS]]
