@@ -7,13 +7,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, TypeVar
 
-from langchain_core.messages import AIMessage
-
-from interlock.agent.llm.failures import (
-    ModelFailed,
-    classify_provider_error,
-    extract_http_status,
-)
 from interlock.agent.settings import AgentSettings, Price
 from interlock.agent.spend import Spend
 from interlock.core.audit import AuditLog
@@ -28,6 +21,7 @@ from interlock.core.policy.egress import Origins
 if TYPE_CHECKING:
     from langchain.agents.middleware import AgentMiddleware
     from langchain_core.language_models import BaseChatModel
+    from langchain_core.messages import AIMessage
 
 MAX_ERROR_DETAIL_LENGTH = 200
 _REASONING_PATTERN = re.compile(
@@ -155,6 +149,8 @@ class ModelCalls:
                 self.fallback_seconds = 0.0
 
     def _report_model_failure(self, error: Exception) -> None:
+        from interlock.agent.llm.failures import classify_provider_error
+
         reason, detail = self.describe_call_failure(error)
         notice = f"the model {self.fallbacks.name} was not asked: {reason}"
         if not isinstance(error, InterlockError):
@@ -168,6 +164,8 @@ class ModelCalls:
 
         Neither contains secrets. The detail is empty for a policy denial.
         """
+        from interlock.agent.llm.failures import ModelFailed, classify_provider_error, extract_http_status
+
         redact = self.context.redact
         if isinstance(error, InterlockError):
             return redact(error.message), "" if isinstance(error, PolicyDenied) else redact(error.hint or "")

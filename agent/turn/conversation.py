@@ -5,10 +5,12 @@ Each kind of model is imported when it is asked, because loading it is most of t
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
 from interlock.agent.answers.answer import CheckedReply
+from interlock.agent.llm.preloading import finish_preloading
 from interlock.agent.question.model import Question
 from interlock.agent.question.note_request import NoteRequest, parse_note_request
 from interlock.agent.routing.fleet_routing import FleetRoute, route_fleet_question
@@ -26,15 +28,18 @@ from interlock.agent.turn.capabilities import (
     is_help_request,
 )
 from interlock.agent.turn.change_request import list_recent_change_events
+from interlock.agent.turn.model_choice import list_configured_models, preload_model_libraries
 from interlock.agent.turn.notes import answer_note_request, append_matching_notes
 from interlock.agent.turn.pictures import PictureReader
 from interlock.agent.turn.present import build_final_answer
+from interlock.agent.turn.progress_feed import stream_events_from_thread
 from interlock.agent.turn.record import NOT_STORED_MESSAGE, build_stored_turn, store_and_audit_turn
 from interlock.agent.turn.state import ActiveTurn, TurnServices
 from interlock.agent.visibility.requests import REQUEST_LIST_TOOL
 from interlock.core.clusters.time_limits import ReadTimeLimits
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.events import AnswerEvent, Event, ProposalEvent, StatusEvent
+from interlock.core.source_outages import limit_source_wait
 from interlock.core.store.conversations import Turn
 from interlock.core.text.wording import format_count
 
@@ -61,8 +66,6 @@ def _start_turn(
     models = []
     model_name = question.model or runtime.limits.model
     if question.model != BUILT_IN_MODEL and (runtime.model or model_name):
-        from interlock.agent.turn.investigate import list_configured_models
-
         models = list_configured_models(runtime, model_name)
     spend = Spend(runtime.limits)
     time_limits = ReadTimeLimits()
@@ -74,7 +77,10 @@ def _start_turn(
     if any(quote.load_picture for quote in question.quotes):
         if runtime.limits.read_pictures:
             yield StatusEvent(text="reading pictures")
+        finish_preloading()
         question = PictureReader(runtime, question, conversation, spend).transcribe_pictures(models)
+    if models and not runtime.model:
+        preload_model_libraries(runtime, model_name)
     if target.fleet_question and target.fleet_question.possible_names:
         yield StatusEvent(text=f"searching {len(target.candidates)} clusters")
     route = _route_question(runtime, question, target, conversation, time_limits)
@@ -110,9 +116,11 @@ def _stream_investigation(
 ) -> Generator[Event, None, CheckedReply]:
     """Yield progress events and return the checked reply. The built-in model answers if no language model does."""
     if turn.models:
+        initial_context = yield from stream_events_from_thread(partial(_gather_within_deadlines, turn))
+        finish_preloading()
         from interlock.agent.turn.investigate import ask_language_models
 
-        if reply := (yield from ask_language_models(turn, change_events)):
+        if reply := (yield from ask_language_models(turn, initial_context, change_events)):
             return reply
         turn.mode = BUILT_IN_MODEL
     if turn.question.asks_for_summary:
@@ -121,6 +129,15 @@ def _stream_investigation(
 
     built_in_reply = yield from stream_built_in_reply(turn)
     return append_matching_notes(turn, built_in_reply)
+
+
+def _gather_within_deadlines(turn: ActiveTurn, emit: Callable[[Event], None]) -> str:
+    from interlock.agent.turn.gather import gather_initial_context
+
+    limits = turn.runtime.limits
+    turn.limit_cluster_reads(limits.initial_read_seconds)
+    with limit_source_wait(limits.source_seconds, total_seconds=limits.initial_read_seconds):
+        return gather_initial_context(turn, emit)
 
 
 def _report_unusable_sources(turn: ActiveTurn) -> None:

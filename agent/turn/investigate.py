@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Generator, Sequence
 from dataclasses import replace
-from functools import partial
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
 from interlock.agent.checking import second_reading
@@ -25,55 +24,27 @@ from interlock.agent.llm.agent_loop import (
     run_agent_loop,
 )
 from interlock.agent.llm.earlier_evidence import load_earlier_evidence
-from interlock.agent.llm.model_calls import FallbackModel, ModelCallContext, ModelCalls, ModelFallbacks
-from interlock.agent.llm.models import open_chat_model, validate_model_configuration
+from interlock.agent.llm.model_calls import ModelCallContext, ModelCalls, ModelFallbacks
 from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.llm.prompts import build_system_prompt
 from interlock.agent.offers.followed_runbook import reports_runbook_stop
 from interlock.agent.spend import Spend
-from interlock.agent.turn.gather import gather_initial_context
-from interlock.agent.turn.progress_feed import stream_events_from_thread
-from interlock.agent.turn.state import ActiveTurn, TurnServices
+from interlock.agent.turn.model_choice import build_fallback_model
+from interlock.agent.turn.state import ActiveTurn
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import format_time
 from interlock.core.messaging.events import Event, ProposalEvent, StatusEvent
-from interlock.core.source_outages import limit_source_wait
 from interlock.tools.drafts.report import DRAFT_TOOL
 
 MAX_CHANGE_EVENT_CHARACTERS = 1_000
-INJECTED_MODEL_NAME = "given"
-"""The name used for a model that the caller supplies instead of a configured one."""
-
-
-def list_configured_models(runtime: TurnServices, primary_name: str) -> list[FallbackModel]:
-    """Return the primary language model, and then the configured fallbacks.
-
-    Raises BadInput if the primary model cannot be used. The message names the missing piece.
-    """
-    limits = runtime.limits
-    if runtime.model:
-        return [FallbackModel(INJECTED_MODEL_NAME, runtime.model)]
-    validate_model_configuration(primary_name, limits, runtime.environment)
-    names = [primary_name, *limits.fallbacks]
-    if primary_name != limits.model:
-        names = list(dict.fromkeys(names))
-    return [_build_fallback_model(name, runtime) for name in names]
-
-
-def _gather_within_deadlines(turn: ActiveTurn, emit: Callable[[Event], None]) -> str:
-    limits = turn.runtime.limits
-    turn.limit_cluster_reads(limits.initial_read_seconds)
-    with limit_source_wait(limits.source_seconds, total_seconds=limits.initial_read_seconds):
-        return gather_initial_context(turn, emit)
 
 
 def ask_language_models(
-    turn: ActiveTurn, change_events: Sequence[ProposalEvent]
+    turn: ActiveTurn, initial_context: str, change_events: Sequence[ProposalEvent]
 ) -> Generator[Event, None, CheckedReply | None]:
     """Ask the configured models. Yield progress events, and return the checked reply or None if all fail."""
     runtime = turn.runtime
     redact = runtime.redactor.clean_text
-    initial_context = yield from stream_events_from_thread(partial(_gather_within_deadlines, turn))
     turn.limit_cluster_reads(runtime.limits.max_seconds)
     if previous_evidence := load_earlier_evidence(
         turn.previous_turns, runtime, turn.question.principal, turn.evidence
@@ -139,7 +110,7 @@ def _check_and_repair_reply(
     The repair is skipped if the `repair` setting is off.
     """
     limits = turn.runtime.limits
-    check_models = [_build_fallback_model(limits.check_model, turn.runtime)] if limits.check_model else []
+    check_models = [build_fallback_model(limits.check_model, turn.runtime)] if limits.check_model else []
     check_model = ModelCalls(ModelFallbacks(check_models), model_calls.context) if check_models else None
     now = format_time(turn.prompt_time)
     preface = f"It is {now}. The question was: {turn.question_prompt}\n\n"
@@ -182,13 +153,6 @@ def _build_budget_exhausted_reply(turn: ActiveTurn) -> CheckedReply:
     reply = build_partial_reply(turn.evidence, turn.spend.stop_reason)
     return verify_and_render_reply(
         reply, turn.evidence, turn.tool_runner.clock.now(), turn.runtime.redactor.clean_text
-    )
-
-
-def _build_fallback_model(name: str, runtime: TurnServices) -> FallbackModel:
-    limits = runtime.limits
-    return FallbackModel(
-        name, lambda: open_chat_model(name, limits, runtime.environment), limits.prices.get(name)
     )
 
 

@@ -6,15 +6,11 @@ from contextlib import suppress
 from importlib import import_module
 
 from interlock.agent.llm.access import resolve_model_access
+from interlock.agent.llm.preloading import list_library_modules
 from interlock.agent.turn.state import TurnServices
 from interlock.core.errors import InterlockError
 from interlock.tools.diagnose.checks.registry import load_all_checks
 from interlock.tools.registry import load_all_tools
-
-_LAZY_MODULES_BY_LIBRARY = {
-    "langchain_openai": ("openai.resources.chat", "interlock.agent.llm.signatures"),
-    "langchain_anthropic": ("anthropic.resources.messages",),
-}
 
 
 def load_question_code(runtime: TurnServices) -> None:
@@ -27,9 +23,10 @@ def load_question_code(runtime: TurnServices) -> None:
     if not runtime.limits.model:
         import_module("interlock.agent.builtin.run")
         return
+    import_module("interlock.agent.turn.gather")
     import_module("interlock.agent.turn.investigate")
     import_module("interlock.agent.context.initial_context")
     with suppress(InterlockError, ImportError):  # The first question reports a model that cannot be opened.
         library = resolve_model_access(runtime.limits.model, runtime.limits, runtime.environment).module
-        for module in (library, *_LAZY_MODULES_BY_LIBRARY.get(library, ())):
+        for module in (library, *list_library_modules(library)):
             import_module(module)

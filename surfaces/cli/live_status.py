@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import shutil
-import sys
 import threading
 import time
 from collections.abc import Iterator
@@ -18,17 +17,13 @@ from interlock.core.progress import listen_to_progress
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.activities import describe_tool_activity
+from interlock.surfaces.cli.startup.first_status import can_show_live_status
 
 _DISABLE_LINE_WRAP, _ENABLE_LINE_WRAP = "\x1b[?7l", "\x1b[?7h"
 """Wide characters must not take more rows than are counted."""
 _SPINNER_FRAMES = "-\\|/"
 _FRAME_SECONDS = 0.12
 _LOG_SECONDS = 10
-
-
-def can_show_live_status() -> bool:
-    """Return whether standard error is a terminal that can erase lines."""
-    return sys.stderr.isatty() and os.environ.get("TERM") != "dumb"
 
 
 @contextmanager

@@ -25,7 +25,8 @@ from interlock.core.messaging.events import (
 )
 from interlock.core.text.invisible_chars import escape_control_chars, escape_invisible_chars
 from interlock.surfaces.answers import CORRECTION_HINT, render_full_answer, render_short_answer
-from interlock.surfaces.cli.live_status import LiveStatus, can_show_live_status
+from interlock.surfaces.cli.live_status import LiveStatus
+from interlock.surfaces.cli.startup.first_status import can_show_live_status
 
 _FULL_HINT = "--full shows the rest"
 

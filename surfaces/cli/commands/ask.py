@@ -8,6 +8,7 @@ import click
 
 from interlock.core.errors import BadInput
 from interlock.surfaces.cli.options import RuntimeOptions, add_answer_options
+from interlock.surfaces.cli.startup.first_status import load_code_with_status
 
 if TYPE_CHECKING:
     from interlock.agent.answers.answer import Answer
@@ -66,6 +67,8 @@ def ask(
         return
     if not text:
         raise BadInput("the question is empty", hint="interlock ask 'what is wrong in namespace shop?'")
+    if not as_json:
+        load_code_with_status("interlock.agent.runtime", "interlock.agent.turn.conversation")
     from interlock.agent.answers.answer import parse_stored_answer
     from interlock.agent.question.model import Question
     from interlock.surfaces.cli.evidence_view import parse_evidence_request, print_evidence

@@ -14,6 +14,27 @@ from interlock.surfaces.cli.main import main
 atexit.register(lambda: print(*(name for name, module in sys.modules.items() if module)))
 main()
 """
+HOLD_LANGCHAIN_UNTIL_FIRST_READ = """
+import sys, threading
+first_read = threading.Event()
+def hold_import(event, arguments):
+    if event == "socket.connect":
+        first_read.set()
+    if event == "import" and arguments[0] == "langchain_core":
+        if threading.current_thread().name == "preload":
+            first_read.wait()
+        sys.stderr.write(f"LangChain loads in {threading.current_thread().name}")
+sys.addaudithook(hold_import)
+"""
+INTERRUPT_WHILE_LANGCHAIN_LOADS = """
+import signal, sys, threading
+signal.signal(signal.SIGINT, signal.default_int_handler)
+def interrupt_import(event, arguments):
+    if event == "import" and arguments[0] == "langchain_core":
+        signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+        threading.main_thread().join()
+sys.addaudithook(interrupt_import)
+"""
 MODULES_THAT_A_LOOKUP_DOES_NOT_NEED = {
     "aiohttp",
     "interlock.agent.builtin.model",
@@ -40,3 +61,33 @@ def test_a_lookup_loads_no_code_for_diagnosis_logs_or_previews(tmp_path):
     assert stand_in.model_requests
     assert "interlock.agent.turn.present" in loaded_modules
     assert loaded_modules & MODULES_THAT_A_LOOKUP_DOES_NOT_NEED == set()
+
+
+def ask_with_import_hook(tmp_path, hook):
+    command = [sys.executable, "-c", hook + ASK_AND_LIST_MODULES, "ask", QUESTIONS["everyday"]]
+    with serve_team_systems() as (stand_in, settings):
+        settings["knowledge"]["use_shipped_runbooks"] = False
+        environment = prepare_home(tmp_path / "home", ROOT, settings)
+        process = subprocess.run(
+            command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False
+        )
+    return process, stand_in.model_requests
+
+
+@pytest.mark.system
+def test_reads_and_progress_do_not_wait_for_the_libraries_of_the_model(tmp_path):
+    process, model_requests = ask_with_import_hook(tmp_path, HOLD_LANGCHAIN_UNTIL_FIRST_READ)
+    assert process.returncode == 0, process.stderr
+    assert model_requests
+    progress, _, later_output = process.stderr.partition("LangChain loads in ")
+    assert "- asking openai:stub" in progress
+    assert later_output.startswith("preload")
+
+
+@pytest.mark.system
+def test_ctrl_c_ends_the_loading_of_the_libraries(tmp_path):
+    process, model_requests = ask_with_import_hook(tmp_path, INTERRUPT_WHILE_LANGCHAIN_LOADS)
+    assert process.returncode == 130
+    assert process.stderr.endswith("error: interrupted\n")
+    assert "openai" not in process.stdout.split()
+    assert not model_requests

@@ -1,0 +1,41 @@
+"""Lists the language models of a question, without importing LangChain."""
+
+from __future__ import annotations
+
+from interlock.agent.llm.access import resolve_model_access
+from interlock.agent.llm.model_calls import FallbackModel
+from interlock.agent.llm.models import open_chat_model, validate_model_configuration
+from interlock.agent.llm.preloading import start_preloading
+from interlock.agent.turn.state import TurnServices
+
+INJECTED_MODEL_NAME = "given"
+"""The name used for a model that the caller supplies instead of a configured one."""
+
+
+def list_configured_models(runtime: TurnServices, primary_name: str) -> list[FallbackModel]:
+    """Return the primary language model, and then the configured fallbacks.
+
+    Raises BadInput if the primary model cannot be used. The message names the missing piece.
+    """
+    limits = runtime.limits
+    if runtime.model:
+        return [FallbackModel(INJECTED_MODEL_NAME, runtime.model)]
+    validate_model_configuration(primary_name, limits, runtime.environment)
+    names = [primary_name, *limits.fallbacks]
+    if primary_name != limits.model:
+        names = list(dict.fromkeys(names))
+    return [build_fallback_model(name, runtime) for name in names]
+
+
+def build_fallback_model(name: str, runtime: TurnServices) -> FallbackModel:
+    """Describe a configured model, which is opened when it is asked."""
+    limits = runtime.limits
+    return FallbackModel(
+        name, lambda: open_chat_model(name, limits, runtime.environment), limits.prices.get(name)
+    )
+
+
+def preload_model_libraries(runtime: TurnServices, name: str) -> None:
+    """Start importing the libraries of a configured model in the background."""
+    access = resolve_model_access(name, runtime.limits, runtime.environment)
+    start_preloading(access.module)
