@@ -114,7 +114,7 @@ def test_each_forge_gets_its_form_of_link(remote: str, url: str) -> None:
 
 
 def test_the_path_of_a_hit_opens_that_file_and_not_its_namesake(call) -> None:
-    path = call("runbook_search", query="about billing").text.partition(":")[0]
+    path = call("runbook_search", query="about billing").text.split("\n")[1].partition(":")[0]
     assert "About billing" in call("runbook_read", path=path).text
 
 

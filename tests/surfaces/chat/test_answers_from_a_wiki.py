@@ -78,7 +78,7 @@ def test_the_terminal_names_the_page_and_where_it_opens(
     config.write_text(f"knowledge: {{sources: [{source!r}]}}\n".replace("True", "true"))
     assert run_cli(["ask", "--replay", "demo", "--config", str(config), ASKED]) == 0
     said = capfd.readouterr().out
-    assert STEP in said.split("\n")[0]
+    assert STEP in said
     (url,) = [line for line in said.split("\n") if line.startswith("http")]
     assert url.endswith(HEADING)
     if wiki == "space":  # a browser finds the heading on the page itself

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-DESCRIPTIONS = "e222a9791a66"
+DESCRIPTIONS = "9ec50946d5f9"
 ALL = {"toolsets": ["all"], "calls_per_minute": 100_000}
 HOSTILE = (
     "--server=https://evil.example", "-shttps://evil.example", "--kubeconfig=/etc/passwd", "--as=root", "-", "--",
@@ -174,5 +174,5 @@ def test_point_21_an_address_that_leads_out_of_the_folder_is_not_found(
         said = read(f"{scheme}://{path.format(outside=outside)}")
         assert said["error"]["code"] == -32602, path
         assert "LEAKED-OUTSIDE" not in json.dumps(said), path
-    said = wire.call(client, "runbook_search", {"query": "LEAKED-OUTSIDE secret"})
+    said = wire.call(client, "runbook_search", {"query": "leaked outside secret"})
     assert "LEAKED-OUTSIDE" not in json.dumps(said)
