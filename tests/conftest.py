@@ -26,6 +26,7 @@ FOLDER_NUMBERS = itertools.count()
 pytest_plugins = [
     "tests.support.properties",
     "tests.support.lanes",
+    "tests.support.matrices",
     "tests.support.trust_store",
     "tests.support.confinements",
     "tests.support.browser.plugin",

@@ -10,7 +10,7 @@ COVERAGE = (
         for folder in ("approvals", "system/crash", "system/deploy", "surfaces/cli", "surfaces/http")
     ),
     "tests/agent/test_request_change.py",
-    *("-m", "", "-n", "2", "--dist", "loadgroup"),
+    *("-m", "", "--whole-matrices", "-n", "2", "--dist", "loadgroup"),
     *("--cov=interlock.approvals", "--cov-branch", "--cov-fail-under=100"),
     "--cov-report=term-missing:skip-covered",
 )
@@ -453,5 +453,29 @@ PROOFS = (
         "pytest",
         servers=True,
         arguments=COVERAGE,
+    ),
+    Entry(
+        "proof",
+        "prove-matrices",
+        "Every case of the tests of which CI runs a sample",
+        "pytest",
+        servers=True,
+        arguments=(
+            "tests/",
+            "--whole-matrices",
+            "-m",
+            "matrix and not prove",
+            "-n",
+            "3",
+            "--dist",
+            "loadgroup",
+        ),
+    ),
+    Entry(
+        "proof",
+        "coverage-sample",
+        "CI reaches every branch of approvals, policy, redaction and the sandbox that the whole matrices reach",
+        "evals.prove.sample_coverage",
+        servers=True,
     ),
 )

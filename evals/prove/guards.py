@@ -79,7 +79,7 @@ def without(gone: Gone, tree: Path) -> list[str]:
 def _failures(gone: Gone, tree: Path) -> list[str]:
     command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--tb=no", "-k", gone.chosen]
     ran = subprocess.run(
-        [*command, gone.tests],
+        [*command, "--whole-matrices", gone.tests],
         cwd=tree,
         env={**os.environ, "PYTHONPATH": str(tree / "src"), "TMPDIR": str(tree.parent)},
         capture_output=True,

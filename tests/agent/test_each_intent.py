@@ -147,6 +147,7 @@ ANSWERS = {
 }  # fmt: skip
 
 
+@pytest.mark.matrix(keep=22)
 @pytest.mark.parametrize(
     ("questions", "held"),
     [

@@ -34,6 +34,7 @@ def runtime(tmp_path_factory):
         yield opened_runtime
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     "question",
     [

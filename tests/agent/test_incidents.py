@@ -26,6 +26,7 @@ NAMES = (
 )
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.shared
 @pytest.mark.parametrize("name", NAMES)
 def test_a_public_incident_is_answered(

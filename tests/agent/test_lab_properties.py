@@ -85,6 +85,7 @@ def variant(recording: Path, folder: Path, old: str, names: list[str]) -> Path:
     return copy
 
 
+@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("seed", range(len(QUESTIONS)))
 def test_padding_changes_no_answer(seed: int, runtime: Runtime) -> None:
     chance = random.Random(seed)
@@ -97,6 +98,7 @@ def test_a_long_request_for_the_root_cause_gets_the_diagnosis(runtime: Runtime) 
     assert brief(runtime, BENCHMARK.format("invoices")) == brief(runtime, "what is wrong in invoices?")
 
 
+@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("seed", range(2))
 def test_a_namespace_may_be_called_by_any_common_word(
     seed: int, recording: Path, runtime: Runtime, tmp_path: Path

@@ -15,7 +15,7 @@ import pytest
 
 from interlock.core.store import open_default_sqlite_store
 from tests.compat.conftest import Upgraded, read_release_database
-from tests.compat.release import COMMANDS, TEXT, replies
+from tests.compat.release import COMMANDS, RELEASES, TEXT, replies
 
 pytestmark = pytest.mark.system
 
@@ -72,6 +72,7 @@ def lost(then: dict[str, set[str]], now: dict[str, set[str]]) -> Iterator[str]:
             yield f"{path} is gone"
 
 
+@pytest.mark.matrix("release", always={"release": RELEASES[-1]})
 @pytest.mark.parametrize("name", COMMANDS)
 def test_the_fields_of_an_answer_keep_their_names_and_types(
     name: str, upgraded: Upgraded, monkeypatch: pytest.MonkeyPatch
@@ -87,6 +88,7 @@ def test_the_fields_of_an_answer_keep_their_names_and_types(
     assert not [*lost(fields(then["out"]), fields(now))]
 
 
+@pytest.mark.matrix("release", always={"release": RELEASES[-1]})
 def test_the_service_answers_with_the_same_codes_fields_and_types(upgraded: Upgraded) -> None:
     then = json.loads((upgraded.fixtures / "replies.json").read_text())
     with upgraded.served() as client:

@@ -36,6 +36,7 @@ def holds(now: Any, then: Any) -> bool:
     return bool(now == then)
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     ("command", "name"),
     [
@@ -100,6 +101,7 @@ def test_the_signature_of_every_proposal_and_decision_holds(upgraded: Upgraded) 
     assert decisions == 4
 
 
+@pytest.mark.matrix("release")
 @pytest.mark.system
 def test_conversations_and_their_evidence_are_read_whole(upgraded: Upgraded) -> None:
     turns = upgraded.stored("turn")
@@ -129,6 +131,7 @@ def test_notes_and_answers_keep_their_numbered_markers(upgraded: Upgraded) -> No
     assert any("<email#1> and <email#2> approve refunds" in answer.answer for answer in answers)
 
 
+@pytest.mark.matrix("release")
 def test_a_conversation_goes_on(upgraded: Upgraded) -> None:
     last = upgraded.stored("turn")[-1]["conversation"]
     done = upgraded.run("ask", "--replay", "demo", "--continue", "list the pods in settlement")
@@ -157,6 +160,7 @@ def test_a_backup_is_restored_into_an_empty_database(
     assert holds(shown, upgraded.released("show-succeeded")["out"][0])
 
 
+@pytest.mark.matrix("release")
 def test_the_policy_decides_the_same(upgraded: Upgraded) -> None:
     assert upgraded.run("policy", "test", "policy").code == 0
     done = upgraded.run(
@@ -174,6 +178,7 @@ def test_the_policy_decides_the_same(upgraded: Upgraded) -> None:
     assert done.code == 3 and "no-vault" in done.err + done.out
 
 
+@pytest.mark.matrix("release")
 def test_the_signatures_of_a_policy_let_it_into_force(
     upgraded: Upgraded, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -185,6 +190,7 @@ def test_the_signatures_of_a_policy_let_it_into_force(
     assert upgraded.run("tools", "call", "kubernetes_list", "kind=deployments", "namespace=shop").code == 3
 
 
+@pytest.mark.matrix("release")
 def test_a_recording_answers_the_same(upgraded: Upgraded) -> None:
     answer = upgraded.answer("ask", "--replay", "recording", "how many pods are in ml-platform?")
     then = upgraded.released("ask")["out"][0]

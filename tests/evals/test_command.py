@@ -97,6 +97,7 @@ def test_the_commit_of_a_program_is_the_one_that_pip_recorded(tmp_path: Path) ->
     assert commit_of_program(program) == "abababab"
 
 
+@pytest.mark.matrix(keep=0)
 @pytest.mark.system
 def test_a_program_answers_as_the_checkout_does(repo_root: Path) -> None:
     demo, questions = repo_root / "replay" / "incidents" / "demo", ("is ledger-api ok?", "which version?")

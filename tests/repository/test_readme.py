@@ -49,7 +49,8 @@ def interlock(repo_root: Path, tmp_path_factory: pytest.TempPathFactory) -> str:
     (packages / "dependencies.pth").write_text("\n".join(seen))
     (wheel,) = home.glob("interlock-*.whl")
     python = str(home / "venv" / "bin" / "python")
-    subprocess.run([*pip, "--python", python, "install", "--no-deps", str(wheel)], check=True, timeout=300)
+    install = ["install", "--no-deps", "--no-compile", str(wheel)]
+    subprocess.run([*pip, "--python", python, *install], check=True, timeout=300)
     return str(home / "venv" / "bin" / "interlock")
 
 

@@ -45,6 +45,9 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Func
         own_settings = getattr(function, "_hypothesis_internal_use_settings", None)
         if own_settings is None:  # A state machine has its settings on its class.
             continue
-        function._hypothesis_internal_use_settings = settings(
-            own_settings, max_examples=own_settings.max_examples * factor, derandomize=False
-        )
+        change_property_settings(function, max_examples=own_settings.max_examples * factor, derandomize=False)
+
+
+def change_property_settings(function, **changes) -> None:
+    own_settings = function._hypothesis_internal_use_settings
+    function._hypothesis_internal_use_settings = settings(own_settings, **changes)

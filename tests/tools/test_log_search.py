@@ -227,6 +227,7 @@ names = st.sampled_from(
 )
 
 
+@pytest.mark.matrix(keep=40)
 @settings(deadline=None)
 @given(st.dictionaries(names, nested))
 def test_whatever_json_a_line_holds_it_is_a_record_or_none(document: dict[str, Any]) -> None:

@@ -121,6 +121,7 @@ def test_the_way_back_is_the_way_forth_turned_round(old: Json, new: Json) -> Non
     assert forth == back
 
 
+@pytest.mark.matrix(keep=40)
 @settings(deadline=None)
 @given(documents, documents)
 def test_every_change_is_one_line_with_an_arrow(old: Json, new: Json) -> None:

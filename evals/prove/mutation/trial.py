@@ -138,6 +138,7 @@ def collected(
         *_QUIET,
         *plugin_options,
         "--hypothesis-profile=mutation",
+        "--whole-matrices",
         *(word for each in tests for word in shlex.split(each)),
     ]
     pytest.main(words, plugins=[_AtCollection(then), *plugins])

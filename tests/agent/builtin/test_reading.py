@@ -142,6 +142,7 @@ def test_whatever_is_read_is_a_call_the_tool_takes(words: list[str]) -> None:
         QueryArgs.model_validate(dict(found.use.args))
 
 
+@pytest.mark.matrix(keep=75)
 @settings(deadline=None)
 @given(st.text(max_size=80))
 def test_any_text_can_be_read(text: str) -> None:

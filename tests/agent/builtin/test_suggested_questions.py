@@ -22,6 +22,7 @@ def list_documented_questions(repo_root, recording):
     return {question for name, question in commands if name == recording}
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize("recording", [folder.name for folder in list_shipped_replays()])
 def test_no_suggested_question_denies_the_recorded_incident(repo_root, recording):
     questions = list_documented_questions(repo_root, recording)

@@ -126,6 +126,7 @@ def test_a_faithful_generated_claim_is_verified(case: Case) -> None:
     assert verdict.verified, (case.claim, verdict.reasons)
 
 
+@pytest.mark.matrix(keep=100)
 @pytest.mark.system
 @settings(deadline=None, max_examples=250)
 @given(CASES, st.integers(0, 10_000))

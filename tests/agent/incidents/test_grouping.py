@@ -125,6 +125,7 @@ def test_the_namespace_of_an_exporter_is_not_the_place_of_its_alerts(senders: Se
     ]
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("order", list(permutations(range(4))))
 @pytest.mark.parametrize("ends_name_their_start", [True, False])
 def test_an_alert_that_fired_twice_is_over_in_any_order_of_delivery(

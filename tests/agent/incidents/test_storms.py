@@ -77,6 +77,7 @@ def list_alerted_namespaces(client):
     )
 
 
+@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("seed", [1, 2])
 def test_one_cause_is_one_incident_whatever_the_rules_and_their_order(replay, tmp_path, indexed, chat, seed):
     alerts = [

@@ -105,6 +105,7 @@ def collect_harms(findings):
     }
 
 
+@pytest.mark.matrix(keep=20)
 @pytest.mark.system
 @settings(max_examples=60, deadline=None)
 @given(st.one_of(draw_container_effect(), draw_scaling_effect(), draw_traffic_effect()))

@@ -36,6 +36,7 @@ def push_after_each_write(forge, push):
     forge.around = write_then_push
 
 
+@pytest.mark.matrix("kind")
 @on_each_forge
 def test_commits_of_other_teams_before_and_during_the_run_leave_it_valid(world, forge):
     def push_elsewhere():
@@ -75,6 +76,7 @@ def test_an_application_that_changed_makes_it_stale(world, forge):
     assert (world.carry_out(change).state, forge.writes) == ("STALE", [])
 
 
+@pytest.mark.matrix("kind")
 @on_each_forge
 def test_a_commit_to_the_file_between_two_steps_gets_no_pull_request(world, forge):
     push_after_each_write(forge, lambda: forge.push({FILE: MANIFEST + "# a note\n"}))

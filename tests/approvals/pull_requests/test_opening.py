@@ -67,6 +67,7 @@ def test_the_requester_has_to_see_the_object_and_need_not_patch_it(world: GitWor
     assert world.rights.asked == [("oidc:ana", (Access("get", "deployments.apps", "shop", "web"),))]
 
 
+@pytest.mark.matrix
 @on_each_forge
 @pytest.mark.parametrize("files", [{FILE: RAISED, "extra.yaml": "a: 1"}, {FILE: RAISED + b"# more\n"}])
 def test_a_branch_that_somebody_else_filled_is_not_opened(
@@ -101,6 +102,7 @@ def test_a_pull_request_from_our_branch_into_another_base_is_not_taken_for_ours(
     assert (outcome.pull_request.number, outcome.pull_request.base) == (2, "main")
 
 
+@pytest.mark.matrix
 @on_each_forge
 @pytest.mark.parametrize("step", [1, 2, 3])
 def test_a_lost_answer_is_settled_by_the_branch_and_nothing_is_made_twice(

@@ -64,6 +64,7 @@ def stops_no_less(
     )
 
 
+@pytest.mark.matrix(keep=40)
 @pytest.mark.system
 @slow
 @given(settings_of_changes, rules, freezes, caps, cases, histories, instants)
@@ -84,6 +85,7 @@ def test_one_rule_freeze_or_cap_more_never_lets_more_pass(
     assert stops_no_less(after, before, case, made, at)
 
 
+@pytest.mark.matrix(keep=40)
 @slow
 @given(changes, changes, cases, histories, instants)
 def test_what_needs_no_second_signature_lets_nothing_more_pass(
@@ -94,6 +96,7 @@ def test_what_needs_no_second_signature_lets_nothing_more_pass(
         assert stops_no_less(new, old, case, made, at)
 
 
+@pytest.mark.matrix(keep=40)
 @slow
 @given(settings_of_changes, settings_of_changes, st.data())
 def test_a_part_taken_out_or_replaced_is_found_unless_it_let_no_less_pass(
@@ -108,6 +111,7 @@ def test_a_part_taken_out_or_replaced_is_found_unless_it_let_no_less_pass(
         assert stops_no_less(then.changes, before.changes, case, data.draw(histories), at)
 
 
+@pytest.mark.matrix(keep=40)
 @slow
 @given(settings_of_changes, cases, histories, instants, st.randoms(use_true_random=False))
 def test_the_order_of_rules_does_not_matter(
@@ -123,6 +127,7 @@ def test_the_order_of_rules_does_not_matter(
     assert not list(iter_change_rule_loosenings(header(said), header(mixed)))
 
 
+@pytest.mark.matrix(keep=40)
 @slow
 @given(changes, cases)
 def test_no_setting_goes_below_what_always_holds(said: ChangePolicy, case: ChangeAttributes) -> None:
@@ -132,6 +137,7 @@ def test_no_setting_goes_below_what_always_holds(said: ChangePolicy, case: Chang
     assert timedelta() < needed.login_within and timedelta() < needed.max_age
 
 
+@pytest.mark.matrix(keep=40)
 @slow
 @given(changes, cases, people, people)
 def test_one_more_person_never_makes_a_quorum_fail(
@@ -148,6 +154,7 @@ def test_one_more_person_never_makes_a_quorum_fail(
         assert {*needed.groups} <= frozenset[str]().union(*real.values())
 
 
+@pytest.mark.matrix(keep=40)
 @slow
 @given(changes, cases, people)
 def test_who_meets_a_stricter_need_meets_the_laxer(
@@ -165,6 +172,7 @@ def test_who_meets_a_stricter_need_meets_the_laxer(
     assert unmet_requirements(strict, deciders) is not None or unmet_requirements(lax, deciders) is None
 
 
+@pytest.mark.matrix(keep=40)
 @slow
 @given(changes)
 def test_settings_are_the_same_after_a_way_through_our_database(said: ChangePolicy) -> None:
@@ -174,6 +182,7 @@ def test_settings_are_the_same_after_a_way_through_our_database(said: ChangePoli
     assert rfc8785.dumps(again.model_dump(mode="json")) == rfc8785.dumps(dumped)
 
 
+@pytest.mark.matrix(keep=40)
 @slow
 @given(weekly, instants)
 def test_every_local_time_within_a_weekly_window_is_frozen(said: Json, at: datetime) -> None:
@@ -194,6 +203,7 @@ def test_every_local_time_within_a_weekly_window_is_frozen(said: Json, at: datet
         assert at < over <= at + timedelta(hours=25 + 24)
 
 
+@pytest.mark.matrix(keep=40)
 @slow
 @given(dated(), instants)
 def test_a_dated_window_holds_exactly_its_local_days(said: Json, at: datetime) -> None:
@@ -203,6 +213,7 @@ def test_a_dated_window_holds_exactly_its_local_days(said: Json, at: datetime) -
         assert bool(Dated.model_validate(said).find_active_window_end(at)) == within
 
 
+@pytest.mark.matrix(keep=40)
 @slow
 @given(changes, cases, instants)
 def test_nothing_is_frozen_at_the_end_that_was_told(

@@ -25,6 +25,7 @@ def card(prefix: str, size: int, seed: int = 0) -> str:
     return next(head + d for d in "0123456789" if has_valid_luhn_checksum(head + d))
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize(("prefix", "size"), NETWORKS)
 @pytest.mark.parametrize(
     "place",

@@ -54,6 +54,7 @@ def test_the_incident_is_diagnosed(name: str, replays: Path, triaged: Triaged) -
     _hold(found, replays / name)
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("name", NAMES)
 def test_it_is_diagnosed_under_other_names(

@@ -135,6 +135,7 @@ def test_a_healthy_twin_gets_its_good_news_also_while_unrelated_sources_are_down
     assert ask_for_good_news(case, unrelated_sections | case.sections, tmp_path)
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("reply", [b"", b"-NOPERM no\r\n", b"HTTP/1.1 503 Busy\r\n\r\n"])
 @pytest.mark.parametrize("kind", ["postgres", "mysql", "redis"])
 def test_a_database_without_a_usable_reply_is_not_read(kind, reply, tmp_path):
@@ -151,6 +152,7 @@ def test_a_database_without_a_usable_reply_is_not_read(kind, reply, tmp_path):
         assert not ask_for_good_news(case, sections, tmp_path)
 
 
+@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize("name", [name for name in CASES if name.startswith(("none found/logs", "no drift"))])
 def test_a_remembered_failure_gives_no_good_news_to_the_next_call(name, network, tmp_path):
     case = CASES[name](Stage(network, tmp_path))

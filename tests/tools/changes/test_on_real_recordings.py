@@ -51,6 +51,7 @@ def changes(runtime, name, namespace):
     return runtime.call_tool("recent_changes", {"name": name, "namespace": namespace, "minutes": 120})
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     "name",
     [

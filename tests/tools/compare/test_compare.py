@@ -150,6 +150,7 @@ def test_without_a_model_the_difference_is_an_observation_and_no_cause(open_clus
     assert [claim["text"] for claim in answer["claims"] if not claim["verified"]] == []
 
 
+@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("seed", range(4))
 def test_steady_noise_and_an_unrelated_namespace_change_no_ranking(compare_api, seed):
     def build_incident():

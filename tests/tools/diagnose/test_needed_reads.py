@@ -131,6 +131,7 @@ def test_errors_that_stopped_are_not_gone_while_a_replica_is_unread(serve_cluste
     assert observe_symptom(runtime).state == "unread"
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("number", [0, 4])
 @pytest.mark.parametrize(
     "reply",
@@ -177,6 +178,7 @@ def test_a_vanished_pod_and_an_unrecorded_log_keep_the_all_clear(serve_cluster):
     assert run_diagnosis(serve_cluster(build_shop(2), replies), API).verdict.state == "healthy"
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("restarts", [0, 1])
 @pytest.mark.parametrize("reply", [Reply(503), Reply(403), Reply(200, KUBELET_ERROR)])
 def test_an_unread_log_of_another_workload_is_only_a_limit(serve_cluster, reply, restarts):

@@ -140,6 +140,7 @@ def with_steady_noise(case: Case, folder: Path, chance: random.Random) -> str:
     return case.namespace
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("disturb", [with_a_broken_twin, renamed, with_overcome_events, with_steady_noise])
 def test_the_diagnosis_stays_the_same(
     case: Case, disturb: Callable[[Case, Path, random.Random], str], diagnose: Diagnose, tmp_path: Path

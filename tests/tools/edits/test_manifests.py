@@ -55,6 +55,7 @@ def deployment(name: str, request: str, limit: str, comment: str, flow: bool) ->
     )
 
 
+@pytest.mark.matrix(keep=60)
 @seed(35)
 @settings(max_examples=80, deadline=None, database=None)
 @given(

@@ -54,6 +54,7 @@ def parsed(mixed: Path) -> list[LogLine | None]:
     return lines
 
 
+@pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.parametrize(
     ("minutes", "asked"),

@@ -74,6 +74,7 @@ def test_an_empty_platform_counts_nothing(connect, kind, call):
     assert evidence.full_text.split("\n")[0].endswith(": 0") and not evidence.limits
 
 
+@pytest.mark.matrix
 @EACH_KIND
 @pytest.mark.parametrize(
     ("refusal", "cause"),

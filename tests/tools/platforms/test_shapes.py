@@ -96,6 +96,7 @@ def test_a_status(kind, spec, status, said):
     )
 
 
+@pytest.mark.matrix(keep=5)
 @pytest.mark.parametrize("seed", range(20))
 def test_the_error_is_found_whatever_surrounds_it(seed):
     chance = random.Random(seed)

@@ -19,7 +19,7 @@ from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSetti
 from tests.support.terraform_providers import IT_RAN, NEEDS, PROGRAM, PROVIDER, publish_provider
 from tests.tools.terraform.runs import bare, bare_command, configuration, outcome, planned, terraform
 
-pytestmark = pytest.mark.usefixtures("engine")
+pytestmark = [pytest.mark.usefixtures("engine"), pytest.mark.matrix("engine")]
 PLAIN = 'resource "terraform_data" "a" {\n  input = "a"\n}\n'
 PLACE = "test.local/ops/evil/9.9.9/linux_amd64"
 

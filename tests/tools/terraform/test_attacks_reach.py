@@ -23,7 +23,7 @@ from tests.tools.terraform.runs import (
     workspaces,
 )
 
-pytestmark = pytest.mark.usefixtures("engine")
+pytestmark = [pytest.mark.usefixtures("engine"), pytest.mark.matrix("engine")]
 PLAIN = 'resource "terraform_data" "a" {\n  input = "a"\n}\n'
 Listener = tuple[str, list[str]]
 

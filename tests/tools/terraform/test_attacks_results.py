@@ -25,7 +25,7 @@ from tests.tools.terraform.runs import (
     workspaces,
 )
 
-pytestmark = pytest.mark.usefixtures("engine")
+pytestmark = [pytest.mark.usefixtures("engine"), pytest.mark.matrix("engine")]
 PLAIN = 'resource "terraform_data" "a" {\n  input = "a"\n}\n'
 REVIEW = "import sys\nfrom interlock.surfaces.cli.main import main\nmain(['review', '--workspace', 'w'])\n"
 

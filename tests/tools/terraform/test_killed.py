@@ -24,6 +24,7 @@ main(["review", "--workspace", "w"])
 """
 
 
+@pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.parametrize(
     ("way", "code"), [(signal.SIGINT, 130), (signal.SIGTERM, None), (signal.SIGKILL, -signal.SIGKILL)]

@@ -218,6 +218,7 @@ held.create_runner().make_plan(held.open_with_network("w", lambda connection: Tr
 """
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("way", [signal.SIGINT, signal.SIGKILL])
 @pytest.mark.usefixtures("confinement")
 def test_an_ended_plan_leaves_neither_process_nor_connection(

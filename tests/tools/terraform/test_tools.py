@@ -19,7 +19,7 @@ from tests.tools.terraform.conftest import MakeRunner
 from tests.tools.terraform.planned import change
 from tests.tools.terraform.runs import configuration, terraform, workspaces
 
-pytestmark = pytest.mark.usefixtures("engine")
+pytestmark = [pytest.mark.usefixtures("engine"), pytest.mark.matrix("engine")]
 PLANS = Path(__file__).parent / "plans"
 SECRET = """
 variable "password" {

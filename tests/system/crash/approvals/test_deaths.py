@@ -23,6 +23,7 @@ def held_up(bench: Bench, point: str, victim: Victim, many: int) -> None:
     assert not [each for each in told if each.faults]
 
 
+@pytest.mark.matrix("point")
 @pytest.mark.xdist_group("crash-sqlite")
 @pytest.mark.parametrize("point", POINTS)
 def test_an_executor_killed_over_sqlite_is_made_good_by_the_next_one(point: str, on_sqlite: Bench) -> None:
@@ -47,6 +48,7 @@ def test_a_drain_that_died_in_its_cordon_and_was_halted_is_told_as_it_is(on_sqli
     assert (told.died, told.state, told.writes, told.faults) == (True, "FAILED", 1, [])
 
 
+@pytest.mark.matrix("point")
 @pytest.mark.xdist_group("crash-postgresql")
 @pytest.mark.parametrize("point", POINTS)
 def test_an_executor_killed_over_postgresql_is_made_good_by_the_next_one(
