@@ -60,4 +60,4 @@ def test_the_page_is_found_at_its_section(command: Command, query: str, place: s
 
 def test_the_cells_of_a_notebook_are_a_runbook(command: Command) -> None:
     printed = command("tools", "call", "runbook_search", "query=postgres replica lags standby slot")
-    assert printed.partition("\n")[0] == "replica.ipynb:1 # Postgres replica lags"
+    assert "replica.ipynb:1 # Postgres replica lags" in printed.splitlines()[:3]

@@ -80,7 +80,8 @@ def test_version_1_behind_a_gateway_links_to_the_site(tmp_path: Path) -> None:
     with serving(confluence.Confluence()) as wiki:
         assert isinstance(wiki, confluence.Confluence)
         wiki.site = SITE
-        wiki.pages = {"11": confluence.Page("Queue", "<h2>Drain</h2><p>Scale up.</p>")}
+        wiki.pages = {"11": confluence.Page("Queue", "<h2>Drain</h2><p><s>Scale up.</s></p>")}
+        assert "~~Scale up.~~" in find_texts(space(wiki, tmp_path), "drain")
         assert link(space(wiki, tmp_path), "drain") == f"{SITE}/spaces/OPS/pages/11/Queue"
 
 

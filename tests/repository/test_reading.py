@@ -22,6 +22,8 @@ OTHER = {
     "core/audit/": "our own record and keys",
     "core/clusters/auth/contexts.py": "PEM files that a kubeconfig names",
     "core/clusters/auth/credentials.py": "files of a service account, which Kubernetes writes",
+    "index/readers/office.py": "the source of its own worker",
+    "index/readers/office_worker.py": "binary files from its parent",
     "core/connections/endpoint.py": "PEM files that a kubeconfig names",
     "core/extensions/installation.py": "metadata that pip and uv write",
     "core/key_files.py": "our own keys, as bytes",
