@@ -50,7 +50,7 @@ from interlock.core.evidence.model import Evidence
 from interlock.core.messaging.events import Event, StatusEvent, TextEvent, ToolFinished, ToolStarted
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.registry import validate_tool_arguments
-from interlock.tools.tool import Tool
+from interlock.tools.tool import Args, Tool
 
 if TYPE_CHECKING:
     from interlock.core.store.conversations import Turn
@@ -100,6 +100,12 @@ def _build_evidence_paging_tool(evidence_list: EvidenceList) -> BaseTool:
     )
 
 
+class _JsonSchemaTool(StructuredTool):
+    def get_input_schema(self, config: RunnableConfig | None = None) -> type[Args]:
+        """Declare no injected arguments. LangGraph would build a model for each tool only to look for them."""
+        return Args
+
+
 @dataclass(eq=False)
 class _Investigation(AgentMiddleware):
     """Asks for the best answer so far when the budget runs low."""
@@ -125,7 +131,7 @@ def _wrap_as_langchain_tool(
         display_id = evidence_list.assign_display_id(evidence)
         return format_evidence_for_model(display_id, evidence), ToolArtifact(display_id, evidence)
 
-    return StructuredTool(
+    return _JsonSchemaTool(
         name=definition.name,
         description=shorten_with_ellipsis(definition.description, MAX_TOOL_DESCRIPTION_LENGTH),
         args_schema=definition.schema,

@@ -97,9 +97,10 @@ def _index_rules_by_keyword() -> tuple[dict[bytes, tuple[Rule, ...]], tuple[Rule
         )
         for rare_keyword in rare_keywords
     }
+    indexed_ids = set(map(id, rare_keyword_rules))
     return (
         rules_by_keyword,
-        tuple(rule for rule in load_all_redaction_rules() if rule not in rare_keyword_rules),
+        tuple(rule for rule in load_all_redaction_rules() if id(rule) not in indexed_ids),
         build_literals_pattern(rare_keywords),
     )
 

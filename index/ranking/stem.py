@@ -90,8 +90,10 @@ def _strip_participle_suffix(word: str) -> str:
 
 def _strip_derivational_suffix(word: str) -> str:
     for ending, replacement in _SUFFIX_REPLACEMENTS:
+        if not word.endswith(ending):
+            continue
         base = word[: -len(ending)]
-        if word.endswith(ending) and len(_VOWEL_GROUP_PATTERN.findall(base)) >= 1 and len(base) > 3:
+        if len(_VOWEL_GROUP_PATTERN.findall(base)) >= 1 and len(base) > 3:
             return base + replacement
     return word
 

@@ -16,10 +16,7 @@ import zlib
 from functools import cache
 from xml.etree.ElementTree import Element, ParseError, TreeBuilder, XMLParser
 
-from interlock.core.formats.archives import open_zip
 from interlock.index.readers import REFLOW_NOTE, ExtractedText
-from interlock.index.readers.docx_body import BodyWriter
-from interlock.index.readers.docx_styles import Numbering, resolve_styles
 from interlock.index.readers.html import convert_html_to_markdown
 
 MAX_BYTES = 32 * 1024 * 1024
@@ -38,6 +35,10 @@ def convert_docx_to_markdown(raw: bytes) -> ExtractedText:
 
     If the document cannot be read, the result has only a note with the reason.
     """
+    from interlock.core.formats.archives import open_zip
+    from interlock.index.readers.docx_body import BodyWriter
+    from interlock.index.readers.docx_styles import Numbering, resolve_styles
+
     try:
         with open_zip(io.BytesIO(raw)) as archive:
             body = _parse_archive_xml_part(archive, "word/document.xml").find("body")

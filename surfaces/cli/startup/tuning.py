@@ -7,18 +7,17 @@ import os
 import sys
 
 from interlock.surfaces.cli.startup.dataclass_methods import defer_dataclass_methods
+from interlock.surfaces.cli.startup.generated_packages import defer_generated_packages
 
 _FIRST_GC_THRESHOLD = 400_000
 """The new objects before the first garbage collection. Most belong to modules, which leave no garbage."""
 _DEFAULT_GC_THRESHOLD = 50_000
+_SERVICE_COMMANDS = ("serve", "slack", "mcp", "planner")
 _GC_THRESHOLDS_BY_COMMAND = {
     "ask": 5_000_000,
     "triage": 5_000_000,
     "review": 5_000_000,
-    "serve": 2_000,
-    "slack": 2_000,
-    "mcp": 2_000,
-    "planner": 2_000,
+    **dict.fromkeys(_SERVICE_COMMANDS, 2_000),
 }
 """Higher thresholds for commands that exit soon and use nearly everything that they load until then.
 
@@ -35,6 +34,8 @@ def tune_process(command: str) -> None:
     """Tune this process for a command. Call it before the command's code is imported."""
     _postpone_garbage_collection(_GC_THRESHOLDS_BY_COMMAND.get(command, _DEFAULT_GC_THRESHOLD))
     defer_dataclass_methods()
+    if command not in _SERVICE_COMMANDS:  # a service loads everything before its threads answer questions
+        defer_generated_packages()
     for module_name in _UNUSED_OPTIONAL_MODULES:
         sys.modules.setdefault(module_name, None)  # type: ignore[arg-type]
     # Pydantic reads the metadata of every installed package to find its plug-ins, and we use none.

@@ -37,6 +37,7 @@ sys.addaudithook(interrupt_import)
 """
 MODULES_THAT_A_LOOKUP_DOES_NOT_NEED = {
     "aiohttp",
+    "openai.types.batch",
     "interlock.agent.builtin.model",
     "interlock.agent.context.initial_context",
     "interlock.core.assessment.objects",
