@@ -98,6 +98,12 @@ BENCHES = (
     ),
     Entry(
         "bench",
+        "bench-tokens",
+        "The billed and the cached tokens of a question and of a conversation, with a team's settings",
+        "evals.bench.conversation_tokens",
+    ),
+    Entry(
+        "bench",
         "bench-storm",
         "520 alerts of two causes: incidents, threads, model calls",
         "evals.bench.storm",
