@@ -129,7 +129,7 @@ def _iter_text_frame_html(frame: Any) -> Iterator[str]:
     counts: dict[tuple[int, str, int], int] = {}
     for paragraph in (paragraph for paragraph in frame.paragraphs if paragraph.text.strip()):
         level = paragraph.level
-        numbering = next(iter(paragraph._p.xpath("./a:pPr/a:buAutoNum")), {})
+        numbering: Any = next(iter(paragraph._p.xpath("./a:pPr/a:buAutoNum")), {})
         scheme = numbering.get("type", "")
         start = int(numbering.get("startAt", 1))
         list_key = (level, scheme, start)
