@@ -23,10 +23,10 @@ _GC_THRESHOLDS_BY_COMMAND = {
 
 Lower ones for services: a question leaves its lists in reference cycles, which only a full collection frees.
 """
-_UNUSED_OPTIONAL_MODULES = ("httpx._main", "openai._vendor.httpx_aiohttp")
+_UNUSED_OPTIONAL_MODULES = ("httpx._main", "openai._vendor.httpx_aiohttp", "anthropic._vendor.httpx_aiohttp")
 """Parts that a library loads unless their import fails.
 
-The command line of httpx brings rich and pygments. OpenAI's second transport brings aiohttp and its TLS contexts.
+The command line of httpx brings rich and pygments. A model library's second transport brings aiohttp and its TLS contexts.
 """
 
 
