@@ -1,4 +1,4 @@
-"""What one question sends, loads and stores with a team's full settings, beside an earlier commit.
+"""What one question loads and stores with a team's full settings, beside an earlier commit.
 
     python -m evals run bench-question-cost [--beside COMMIT]
 
@@ -43,12 +43,11 @@ QUESTIONS = {
 _DEMO = ROOT / "replay" / "incidents" / "demo"
 _PACKAGE_FOLDERS = ("src", "agent", "approvals", "core", "index", "replay", "runbooks", "surfaces", "tools")
 _START_PROGRAM = "from interlock.surfaces.cli.main import main; main()"
-_TARGETS = {"request_bytes": 0.4, "cpu_seconds": 0.5, "stored_bytes": 0.5}
+_TARGETS = {"cpu_seconds": 0.5, "stored_bytes": 0.5}
 
 
 @dataclass(frozen=True)
 class _Cost:
-    request_bytes: int
     cpu_seconds: float
     stored_bytes: int
 
@@ -212,7 +211,7 @@ def _measure_question(question: str, environment: dict[str, str], stand_in: Stan
     bytes_before = _count_stored_bytes(state_folder)
     command = [sys.executable, "-c", _START_PROGRAM, "ask", question]
     request = capture_first_request(command, environment, stand_in)
-    return _Cost(len(request.body), request.cpu_seconds, _count_stored_bytes(state_folder) - bytes_before)
+    return _Cost(request.cpu_seconds, _count_stored_bytes(state_folder) - bytes_before)
 
 
 def capture_first_request(

@@ -93,7 +93,7 @@ BENCHES = (
     Entry(
         "bench",
         "bench-question-cost",
-        "What a question sends, loads and stores with a team's settings, beside an earlier commit",
+        "What a question loads and stores with a team's settings, beside an earlier commit",
         "evals.bench.question_cost",
     ),
     Entry(
