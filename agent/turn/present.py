@@ -82,12 +82,8 @@ def build_final_answer(turn: ActiveTurn, reply: CheckedReply) -> Answer:
     if exceeded_reason := turn.tool_runner.time_limits.exceeded_reason:
         turn_limits.append(f"not everything was read: {exceeded_reason}")
         turn.notices.append(turn_limits[-1])
-    draft, offers = _present_draft(turn)
-    if turn.mode != BUILT_IN_MODEL:
-        offers = build_checked_offers(turn.evidence, offers)
-    offers = offers or _build_change_offers(turn, reply)
-    if turn.has_stopped_runbook:
-        offers = []
+    draft, draft_offers = _present_draft(turn)
+    offers = _select_offers(turn, reply, draft_offers)
     drafts = [draft] if draft else []
     reply = _report_cluster_coverage(turn, reply)
     reply = _add_command_footnote(turn, reply)
@@ -150,6 +146,15 @@ def _present_draft(turn: ActiveTurn) -> tuple[AnswerDraft | None, list[Offer]]:
     if turn.change_requester is None:
         return answer_draft, []
     return offer_draft(turn.runtime.settings.get_section(ApprovalsSettings), draft, answer_draft)
+
+
+def _select_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Offer]) -> list[Offer]:
+    if turn.has_stopped_runbook:
+        return []
+    offers = draft_offers
+    if turn.mode != BUILT_IN_MODEL:
+        offers = build_checked_offers(turn.evidence, draft_offers)
+    return offers or _build_change_offers(turn, reply)
 
 
 def _list_claim_evidence(turn: ActiveTurn, reply: CheckedReply) -> list[Evidence]:
