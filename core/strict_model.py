@@ -29,7 +29,9 @@ class StrictModel(LazyModel):
 
 class _DeferredAdapter:
     def __init__(self, value_type: object) -> None:
-        self._load_adapter: Callable[[], TypeAdapter[Any]] = cache(lambda: TypeAdapter(value_type))
+        self._load_adapter: Callable[[], TypeAdapter[Any]] = cache(
+            lambda: TypeAdapter(cast("Any", value_type))
+        )
 
     def __getattr__(self, name: str) -> object:
         return getattr(self._load_adapter(), name)
