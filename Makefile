@@ -7,6 +7,8 @@ PY ?= $(shell for name in python3 python3.{14,13,12,11}; do $$name $(IS_SUPPORTE
 VENV := .venv
 BIN := $(VENV)/bin
 PIP := $(BIN)/pip --disable-pip-version-check
+# `make UV=uv ...` installs the same files much faster. It is not the default, because uv ignores the settings of pip.
+INSTALL := $(if $(UV),$(UV) pip install --python $(BIN)/python,$(PIP) install --no-compile) -q --no-deps --require-hashes
 # Editable without build isolation: the build back end is in the lock, so nothing unlocked is fetched.
 EDITABLE := $(PIP) install -q --no-compile --no-deps --no-build-isolation -e .
 IMAGE_EXTRAS := anthropic aws azure bedrock kafka mysql ollama openai otel postgres rabbitmq redis slack
@@ -15,7 +17,7 @@ PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/pytest --dist loadgroup
 # every start would then take twice as long.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help demo test test-system test-random test-all test-deps test-servers lint format docs site eval lock clean embedder kube-apiserver
+.PHONY: help demo test test-system test-random test-all test-deps test-packages test-programs test-servers lint format docs site eval lock clean embedder kube-apiserver
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -36,14 +38,18 @@ test-random: $(VENV)/dev.done embedder ## The property tests with new inputs and
 
 test-all: lint test test-system ## Everything that CI runs
 
-test-deps: $(VENV)/dev.done embedder ## Install what test-system needs: Debian packages (as root), conda-forge, npm
-	@bash tests/system-packages.sh
-	@bash tests/conda-programs.sh
+test-deps: $(VENV)/dev.done embedder test-packages test-programs ## Install what test-system needs: Debian packages (as root), conda-forge, npm
 	@bash tests/moto.sh $(BIN)/python
+	@$(BIN)/python -m evals.bench.node tests/surfaces/mcp/proofs/npm/conformance tests/support/browser/npm/axe || true
+
+test-packages: # The programs from Debian
+	@bash tests/system-packages.sh
+
+test-programs: # The planners and renderers, from conda-forge
+	@bash tests/conda-programs.sh
 	@bash tests/conda-programs.sh helm kubernetes-helm=4.2.0
 	@bash tests/conda-programs.sh helmfile helmfile=1.5.2
 	@bash tests/conda-programs.sh kustomize kustomize=5.8.1
-	@$(BIN)/python -m evals.bench.node tests/surfaces/mcp/proofs/npm/conformance tests/support/browser/npm/axe || true
 
 test-servers: # The stores and brokers of tests/tools/telemetry, from conda-forge
 	@bash tests/conda-programs.sh redis redis-server=8.8
@@ -99,11 +105,11 @@ $(VENV)/base.done: requirements.lock pyproject.toml
 	  { echo "Interlock needs Python 3.11 to 3.14. Install one, or name it: make PY=/path/to/python3.14" >&2; exit 1; }
 	@test -x $(BIN)/python || $(PY) -m venv $(VENV)
 	@echo "installing what Interlock needs into $(VENV) (about two minutes the first time)" >&2
-	@$(PIP) install -q --no-compile --no-deps --require-hashes -r requirements.lock
+	@$(INSTALL) -r requirements.lock
 	@$(EDITABLE)
 	@touch $@
 
 $(VENV)/dev.done: $(VENV)/base.done requirements-dev.lock
 	@echo "installing the test tools into $(VENV)" >&2
-	@$(PIP) install -q --no-compile --no-deps --require-hashes -r requirements-dev.lock
+	@$(INSTALL) -r requirements-dev.lock
 	@touch $@
