@@ -62,12 +62,12 @@ class KnowledgeBaseSource(Source):
     def list_unavailable_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
         """Return the tools that need a folder, if this user has no folder.
 
-        The built-in runbooks can still be searched.
+        The built-in runbooks can still be searched and read.
         """
         library = tool_runner.get_backend(KnowledgeBase)
         if library and library.folders:
             return ()
-        return [name for name in self.list_registry_tools() if name.startswith(("iac_", "runbook_read"))]
+        return [name for name in self.list_registry_tools() if name.startswith("iac_")]
 
     def list_health_checks(self) -> Mapping[str, HealthCheck]:
         """Return the health checks for the folders, their search index and what works in each repository."""

@@ -74,7 +74,7 @@ def test_pages_that_a_source_leaves_out_are_not_looked_after(
     )
     (page.parent / "interlock.yaml").write_text(settings)
     done = interlock("runbooks", "lint")
-    assert "a.md" in done.out and "b.md" not in done.out
+    assert "no findings in 1 page" in done.out and "b.md" not in done.out
     assert "not checked: 1 source was not searched: you may not read them all" in done.err
 
 
