@@ -33,8 +33,9 @@ The command line of httpx brings rich and pygments. A model library's second tra
 def tune_process(command: str) -> None:
     """Tune this process for a command. Call it before the command's code is imported."""
     _postpone_garbage_collection(_GC_THRESHOLDS_BY_COMMAND.get(command, _DEFAULT_GC_THRESHOLD))
-    defer_dataclass_methods()
-    if command not in _SERVICE_COMMANDS:  # a service loads everything before its threads answer questions
+    # A service starts once, and may hold the signing key. It runs on an unchanged Python and unchanged libraries.
+    if command not in (*_SERVICE_COMMANDS, "approvals"):
+        defer_dataclass_methods()
         defer_generated_packages()
     for module_name in _UNUSED_OPTIONAL_MODULES:
         sys.modules.setdefault(module_name, None)  # type: ignore[arg-type]
