@@ -1,7 +1,7 @@
 """Sorts the tests into two lanes, and shows which quick tests cost most.
 
 A test is `system` when it says so, uses a fixture that starts a server or a browser, or needs the sandbox. `make test` runs
-the others, each file on one worker. With `CI=true` a missing component is a failure; elsewhere the test is skipped with the reason.
+the others. With `CI=true` a missing component is a failure; elsewhere the test is skipped with the reason.
 """
 
 from __future__ import annotations
@@ -45,8 +45,8 @@ def pytest_itemcollected(item: pytest.Item) -> None:
         item.add_marker(pytest.mark.sandbox)
     if needs_a_server(item):
         item.add_marker(pytest.mark.system)
-    if not item.get_closest_marker("system") and not item.get_closest_marker("xdist_group"):
-        # One worker runs all quick tests of a file, so that the file's fixtures are built once.
+    if not item.get_closest_marker("xdist_group"):
+        # One worker runs a lane's tests of a file, so that the file's fixtures are built once.
         item.add_marker(pytest.mark.xdist_group(item.nodeid.partition("::")[0]))
 
 

@@ -51,6 +51,8 @@ class Postgres:
     def start(self) -> None:
         """Start it (again), and wait until it answers."""
         options = f"-p {self.port} -c listen_addresses=127.0.0.1 -k {self.data} -c max_connections=60"
+        # Only a power failure needs fsync. What a killed server wrote stays in the kernel's cache.
+        options += " -c fsync=off"
         log = str(self.data / "log.txt")
         _run([str(self.bin / "pg_ctl"), "-D", str(self.data), "-l", log, "-w", "-o", options, "start"])
 

@@ -43,7 +43,7 @@ class Recorded:
     url: str
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def stage(kube_programs: Programs) -> Iterator[Stage]:
     """A control plane of its own: what is compared over the whole cluster must not change meanwhile."""
     running = own_cluster()
@@ -60,7 +60,7 @@ def live(proxy: RecordingProxy) -> Iterator[ClusterReader]:
         yield reader
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def proxy(stage: Stage) -> Iterator[RecordingProxy]:
     """What stands between our tools and the cluster and writes down what passes."""
     context = client_context(stage.cluster.root / "pki")
@@ -68,7 +68,7 @@ def proxy(stage: Stage) -> Iterator[RecordingProxy]:
         yield running
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def recorded(proxy: RecordingProxy, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Recorded]:
     """Its recording, served."""
     folder = tmp_path_factory.mktemp("live") / "recording"
@@ -98,7 +98,7 @@ spec:
 """
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def door(recorded: Recorded, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Door]:
     """The registry's door to the tools, at the instant of the recording, on any reader; the code is the same for all."""
     folder = tmp_path_factory.mktemp("door")

@@ -25,7 +25,7 @@ CHANGES = "approvals: {enabled: true, solo: true}\n"
 """The suite asks more in a minute than a person; the limit itself has its own tests."""
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def official_suite() -> None:
     """The conformance suite; without it the test is skipped, or fails where it must be there."""
     try:
@@ -36,7 +36,7 @@ def official_suite() -> None:
         missing(said)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def production(official_suite: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """`interlock serve`, as anybody starts it: the URL of its MCP endpoint."""
     command = [str(Path(sys.executable).with_name("interlock")), "serve", "--replay", "demo"]
@@ -44,7 +44,7 @@ def production(official_suite: None, tmp_path_factory: pytest.TempPathFactory) -
         yield url
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def with_fixtures(official_suite: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """The same app with the fixtures of the suite registered."""
     with served(

@@ -1,0 +1,1 @@
+"""A package, so that its control plane stops after these tests. An idle one still uses the processor."""
