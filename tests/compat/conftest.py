@@ -17,6 +17,7 @@ from typing import Any
 import httpx
 import pytest
 
+from interlock.core.store.compression import decompress_evidence
 from tests.compat.release import ISSUER, KUBE, RELEASES, fixtures, serving, write_keys
 from tests.fakes.changing_kube import ChangingKube, changing_kube
 from tests.fakes.identity_provider import running_provider
@@ -68,6 +69,13 @@ def release_database(release: str) -> bytes:
 
 def read_release_database(release: str) -> bytes:
     return gzip.decompress((fixtures(release) / "interlock.db.gz").read_bytes())
+
+
+def read_evidence_content(row: dict[str, Any]) -> dict[str, Any]:
+    """Return `body` and `full_text` of an evidence row. From e134f64b on, they are compressed."""
+    if row.get("compressed"):
+        return json.loads(decompress_evidence(row["compressed"]))
+    return {"body": json.loads(row["body"]), "full_text": row["full_text"]}
 
 
 @pytest.fixture

@@ -40,7 +40,7 @@ PUBLISHED = (
 KUBE, ISSUER = "http://kube.test", "http://id.test"
 """Stand in the fixtures for the servers on loopback."""
 HERE = Path(__file__).resolve().parent
-RELEASES = ("35b23e1", "10d21f2b", "82ca05ea", "140b97ea", "9d8add9e")
+RELEASES = ("35b23e1", "10d21f2b", "82ca05ea", "140b97ea", "9d8add9e", "e134f64b")
 COMMANDS: Mapping[str, str] = yaml.safe_load((HERE / "commands.yaml").read_text())
 REQUESTS: Mapping[str, list[Any]] = yaml.safe_load((HERE / "requests.yaml").read_text())
 TEXT = "login with password=hunter2-hunter2 and card 4111 1111 1111 1111\n"

@@ -4,46 +4,53 @@ from __future__ import annotations
 
 import gzip
 import json
-from pathlib import Path
 
 import pytest
 
 from tests.compat.open_proposals import DATABASE_NAME, IDS_NAME, open_gates
+from tests.compat.release import RELEASES, fixtures
 
-FOLDER = Path(__file__).parent / "releases/9d8add9e"
-IDS = json.loads((FOLDER / IDS_NAME).read_text())
+pytestmark = pytest.mark.parametrize("release", RELEASES[RELEASES.index("9d8add9e") :])
 
 
 @pytest.fixture
-def gates(tmp_path):
-    (tmp_path / "interlock.db").write_bytes(gzip.decompress((FOLDER / DATABASE_NAME).read_bytes()))
+def change_ids(release):
+    return json.loads((fixtures(release) / IDS_NAME).read_text())
+
+
+@pytest.fixture
+def gates(release, tmp_path):
+    (tmp_path / "interlock.db").write_bytes(gzip.decompress((fixtures(release) / DATABASE_NAME).read_bytes()))
     with open_gates(tmp_path) as opened_gates:
         yield opened_gates
 
 
 @pytest.mark.parametrize("name", ["named action", "edit", "steps", "task"])
-def test_an_approved_change_of_a_cluster_runs_or_is_stale(gates, name):
+def test_an_approved_change_of_a_cluster_runs_or_is_stale(gates, change_ids, name):
     gate, _, _ = gates
-    state = gate.executor.execute_change(IDS[name])
+    state = gate.executor.execute_change(change_ids[name])
     assert (state, bool(gate.board.written)) in (("SUCCEEDED", True), ("STALE", False))
 
 
 @pytest.mark.parametrize("name", ["pull request", "draft"])
-def test_an_approved_change_of_a_repository_runs_or_is_stale(gates, name):
+def test_an_approved_change_of_a_repository_runs_or_is_stale(gates, change_ids, name):
     _, git_gate, forge = gates
-    state = git_gate.executor.execute_change(IDS[name])
+    state = git_gate.executor.execute_change(change_ids[name])
     assert (state, bool(forge.writes)) in (("SUCCEEDED", True), ("STALE", False))
 
 
-def test_an_undecided_proposal_can_be_approved_and_runs(gates):
+def test_an_undecided_proposal_can_be_approved_and_runs(gates, change_ids):
     gate, _, _ = gates
-    assert gate.run_change(gate.change_client.get_redacted_change(IDS["undecided"])).state == "SUCCEEDED"
+    assert (
+        gate.run_change(gate.change_client.get_redacted_change(change_ids["undecided"])).state == "SUCCEEDED"
+    )
 
 
 @pytest.mark.parametrize("name", ["executed patch", "executed creation"])
-def test_a_stored_undo_refuses_another_object_of_the_name(gates, name):
+def test_a_stored_undo_refuses_another_object_of_the_name(gates, change_ids, name):
     gate, _, _ = gates
+    gate.board.counter += 1000  # The fake would otherwise repeat a UID that it gave to the release.
     gate.board.workload(replicas=2)
     gate.board.put("configmaps", "shop", "new", kind="ConfigMap", data={"mode": "new"})
-    undo = gate.request_undo(gate.change_client.get_redacted_change(IDS[name]))
+    undo = gate.request_undo(gate.change_client.get_redacted_change(change_ids[name]))
     assert "is another object" in undo.note

@@ -22,7 +22,9 @@ from interlock.core.settings import load_settings
 from interlock.core.store import open_configured_store
 from interlock.surfaces.answers import render_full_answer
 from interlock.tools.relations import ClusterRelations
-from tests.compat.conftest import Upgraded
+from tests.compat.conftest import Upgraded, read_evidence_content
+
+pytestmark = pytest.mark.system
 
 
 def holds(now: Any, then: Any) -> bool:
@@ -102,7 +104,6 @@ def test_the_signature_of_every_proposal_and_decision_holds(upgraded: Upgraded) 
 
 
 @pytest.mark.matrix("release")
-@pytest.mark.system
 def test_conversations_and_their_evidence_are_read_whole(upgraded: Upgraded) -> None:
     turns = upgraded.stored("turn")
     evidence = [
@@ -119,7 +120,7 @@ def test_conversations_and_their_evidence_are_read_whole(upgraded: Upgraded) -> 
             assert all(render_full_answer(parse_stored_answer(answer))[0] for answer in answers)
         for row in evidence:
             page = client.get(f"/api/v1/evidence/{row['handle']}").raise_for_status().json()
-            assert row["full_text"].startswith(page["text"]) and page["text"]
+            assert read_evidence_content(row)["full_text"].startswith(page["text"]) and page["text"]
 
 
 @pytest.mark.parametrize("release", ["9d8add9e"])
