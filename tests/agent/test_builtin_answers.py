@@ -14,6 +14,8 @@ from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import ToolFinished, ToolStarted
 
+pytestmark = pytest.mark.system
+
 Json = dict[str, Any]
 Open = Callable[..., Runtime]
 Follow = Callable[..., Json]

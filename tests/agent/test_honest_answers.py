@@ -13,6 +13,8 @@ from interlock.agent.question.model import Question
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
 from tests.support.database.migrated import migrated
 
+pytestmark = pytest.mark.system
+
 CRASH = "ValueError: tide table 4711 has no rows"
 
 

@@ -20,6 +20,8 @@ from interlock.tools.registry import load_all_tools
 from tests.fakes.openai_server import FakeOpenAI, Reply, Script, ToolCall, serving
 from tests.support.model_options import resolve_model_options
 
+pytestmark = pytest.mark.system
+
 Json = dict[str, Any]
 Open = Callable[..., Runtime]
 Follow = Callable[..., Json]

@@ -29,6 +29,8 @@ from interlock.core.settings import Settings
 from tests.fakes.changing import ARGS, BO, bundle, sections
 from tests.fakes.changing_kube import ChangingKube, changing_kube
 
+pytestmark = pytest.mark.system
+
 Script = Callable[[Sequence[BaseMessage], frozenset[str]], Says]
 ANNOTATE = {name: value for name, value in ARGS.items() if name != "cluster"}
 TERRAFORM = """\

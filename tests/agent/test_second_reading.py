@@ -17,6 +17,8 @@ from interlock.agent.checking.second_reading import (
 from interlock.agent.runtime import Runtime
 from tests.fakes.openai_server import FakeOpenAI, Reply, Script, ToolCall, serving
 
+pytestmark = pytest.mark.system
+
 Json = dict[str, Any]
 Open = Callable[..., Runtime]
 DIAGNOSE = ToolCall.of("diagnose", namespace="shop", kind="deployment", name="cart-api")

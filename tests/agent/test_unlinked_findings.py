@@ -6,6 +6,8 @@ import pytest
 
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
 
+pytestmark = pytest.mark.system
+
 UNEXPLAINED = "I cannot tell: no check explains what you report."
 
 

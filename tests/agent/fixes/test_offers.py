@@ -17,7 +17,7 @@ from interlock.core.store.tables import turn as turns
 from tests.agent.fixes.conftest import ROLLBACK, WHY, ask, opened, settings_in
 from tests.fakes.changing import ANA, BO, CY, DEE
 
-pytestmark = pytest.mark.xdist_group("fixes-offers")
+pytestmark = [pytest.mark.xdist_group("fixes-offers"), pytest.mark.system]
 
 STORE = {"cluster": "replay", "kind": "Deployment", "namespace": "ml-platform", "name": "feature-store"}
 FORGE = {"kind": "gitea", "url": "http://127.0.0.1:9", "token_variable": "T", "repositories": ["acme/gitops"]}
@@ -39,7 +39,6 @@ def test_the_revision_that_worked_and_the_limit_before_the_cut_are_offered(demo:
     assert "from 512Mi to 128Mi" in rollback.reason and "checkout" not in rollback.reason
 
 
-@pytest.mark.system
 @pytest.mark.parametrize(
     ("order", "action", "args"),
     [
@@ -65,7 +64,6 @@ def test_an_order_is_offered_and_nothing_is_requested(
     assert answer["requests"] == [] and str(answer["brief"]).startswith("I changed nothing")
 
 
-@pytest.mark.system
 @pytest.mark.parametrize(
     "order",
     [
@@ -86,7 +84,6 @@ def test_an_order_that_is_in_doubt_is_not_guessed_at(demo: Runtime, order: str) 
     assert "would be" not in str(answer["brief"]) or "not offered: " in str(answer["notices"])
 
 
-@pytest.mark.system
 @pytest.mark.parametrize(
     ("words", "labels"),
     [
@@ -105,7 +102,6 @@ def test_a_language_model_gets_the_offers_of_the_evidence_for_what_it_speaks_of(
     assert [each.label for each in parse_answer_offers(answer)][:1] == labels
 
 
-@pytest.mark.system
 @pytest.mark.parametrize("how", [{"forges": {"git": FORGE}}, {"split": True}])
 def test_what_git_owns_is_offered_as_the_smallest_pull_request(
     tmp_path: Path, cache: Path, in_git: Path, how: dict

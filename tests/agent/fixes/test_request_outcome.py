@@ -23,6 +23,8 @@ from tests.fakes.json_documents import DocumentServer
 from tests.support.declared_requests import ARGS, ENDED, open_desk
 from tests.support.follow_ups import FollowUpClock
 
+pytestmark = pytest.mark.system
+
 __all__ = ["open_desk"]
 
 CARD_LIKE_ID = "4532015112830366"
@@ -241,7 +243,6 @@ def test_a_connector_can_be_the_source(open_desk):
     assert "So far, jobs shows no outcome" in read_message(FollowUpClock(desk.runtime), change)
 
 
-@pytest.mark.system
 def test_a_model_offers_the_request_and_is_asked_about_a_second_failure(open_desk):
     calls = [("offer_fix", {"steps": [{"action": "run-task", "args": ARGS}], "reason": "the data is back"})]
     model_inputs = []

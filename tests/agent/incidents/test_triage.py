@@ -28,6 +28,8 @@ from tests.agent.incidents.conftest import DEMO, Chat, alert, webhook
 from tests.support.database.migrated import migrated
 from tests.support.incidents import ANA, SENDER, make_due
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture
 def client(runtime: Runtime) -> IncidentClient:

@@ -14,6 +14,8 @@ from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 
+pytestmark = pytest.mark.system
+
 BO, SRE = Principal("local:bo"), Principal("local:cy", groups=("sre",))
 NO_VAULT = """forbid(principal == Interlock::Person::"local:bo", action == Interlock::Action::"read", resource)
 when { context.namespace == "vault" }"""

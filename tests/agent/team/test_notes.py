@@ -43,6 +43,8 @@ from tests.agent.sources.conftest import ANA, BO, CY, forbid_reading, forbid_sen
 from tests.support.browser.served import serving
 from tests.support.database.migrated import migrated
 
+pytestmark = pytest.mark.system
+
 FACT = "ledger compacts its journal on Mondays"
 VAULT_RULE = forbid_reading(BO, 'context.namespace == "vault"')
 
@@ -250,7 +252,6 @@ def test_notes_are_redacted_backed_up_held_expired_and_erased(product, tmp_path)
     assert read_rows(runtime.store, team_note) == []
 
 
-@pytest.mark.system
 def test_an_agent_proposes_over_mcp_and_its_user_confirms_on_the_page(tmp_path, two_namespaces):
     migrated(tmp_path / "state")
     with (
@@ -290,7 +291,6 @@ def test_an_agent_proposes_over_mcp_and_its_user_confirms_on_the_page(tmp_path, 
         assert list_texts(runtime) == []
 
 
-@pytest.mark.system
 def test_a_key_press_confirms_and_a_pipe_does_not(tmp_path, two_namespaces):
     environment = {"XDG_STATE_HOME": str(tmp_path)}
     runner = CliRunner(env=environment)

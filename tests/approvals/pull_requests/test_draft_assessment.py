@@ -18,6 +18,8 @@ from tests.approvals.pull_requests.drafts import (
 )
 from tests.fakes.forges import KINDS
 
+pytestmark = pytest.mark.system
+
 OTHER = "apps/shop/other.yaml"
 SCALED = MANIFEST.replace("replicas: 3", "replicas: 5")
 PRIVILEGED = MANIFEST + "          securityContext: {privileged: true}\n"
@@ -256,7 +258,6 @@ def test_naming_an_unknown_namespace_is_a_doubt_and_no_deletion(world, forge):
     assert "whether Deployment web moves to another namespace" in " ".join(change.card.preview.gaps)
 
 
-@pytest.mark.system
 @pytest.mark.parametrize("line", ["namespace: payments\n", "", "namespace: shop\n"])
 @pytest.mark.parametrize("resource", ["https://git.example/x/y//z?ref=v1", "missing.yaml"])
 def test_an_overlay_that_cannot_be_rendered_meets_the_rules_of_all_namespaces(

@@ -15,6 +15,8 @@ from tests.approvals.pull_requests.drafts import CONFIG_MAP, EDITABLE, build_dra
 from tests.fakes.forges import KINDS
 from tests.fakes.http_service import Reply
 
+pytestmark = pytest.mark.system
+
 SCALED = {FILE: MANIFEST.replace("replicas: 3", "replicas: 5")}
 CORRECTED = {FILE: MANIFEST.replace("replicas: 3", "replicas: 6")}
 

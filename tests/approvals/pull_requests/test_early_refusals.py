@@ -14,6 +14,8 @@ from tests.approvals.pull_requests.drafts import EDITABLE, build_draft, request_
 from tests.fakes.forges import KINDS, REPOSITORY
 from tests.fakes.http_service import Reply
 
+pytestmark = pytest.mark.system
+
 SCALED = {FILE: MANIFEST.replace("replicas: 3", "replicas: 5")}
 PAGES = [f"apps/docs/page-{number}.md" for number in range(41)]
 
@@ -84,6 +86,7 @@ def test_the_forges_rules_are_checked_before_the_approval(world_with, forge):
     assert forge.writes == []
 
 
+@pytest.mark.matrix("kind")
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_configured_prefixes_name_the_branch_and_the_commit(world_with, forge):
     forge.name_rules = {"branch": "^ops/", "commit": "^chore: "}
@@ -120,8 +123,8 @@ def request_revert(world, forge, base, head, new_texts):
     return request_draft(world, forge, SCALED, draft=draft.model_dump(mode="json"))
 
 
+@pytest.mark.matrix("kind")
 @pytest.mark.parametrize("kind", KINDS)
-@pytest.mark.system
 def test_an_exact_revert_may_exceed_the_file_limit(world, forge):
     old_texts = dict.fromkeys(PAGES, "old\n")
     base = forge.push(old_texts)

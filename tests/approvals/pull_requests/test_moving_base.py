@@ -17,6 +17,8 @@ from tests.fakes.forges import KINDS, REPOSITORY
 from tests.support.workload_sources import format_resource
 from tests.tools.edits.repository import ADDRESS, LIMIT, delivery, snapshot, workload
 
+pytestmark = pytest.mark.system
+
 on_each_forge = pytest.mark.parametrize("kind", KINDS)
 RAISED = MANIFEST.replace("128Mi  #", "256Mi  #").encode()
 VALUES = "resources: {limits: {memory: 128Mi}}\n"

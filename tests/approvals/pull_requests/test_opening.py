@@ -18,6 +18,8 @@ from tests.approvals.gate.in_git import FILE, MANIFEST, SOURCE, TRACKED, WEB, Gi
 from tests.fakes.forges import KINDS, READ_TOKEN, REPOSITORY, WRITE_TOKEN, Forge, Pull
 from tests.fakes.http_service import Reply, Request
 
+pytestmark = pytest.mark.system
+
 on_each_forge = pytest.mark.parametrize("kind", KINDS)
 RAISED = MANIFEST.replace("128Mi  #", "256Mi  #").encode()
 

@@ -12,6 +12,8 @@ from tests.approvals.gate.in_git import FILE, MANIFEST, GitWorld
 from tests.fakes.forges import KINDS, Forge
 from tests.fakes.http_service import Reply
 
+pytestmark = pytest.mark.system
+
 on_each_forge = pytest.mark.parametrize("kind", KINDS)
 
 

@@ -14,6 +14,8 @@ from interlock.core.clusters.objects import KubeObject
 from tests.approvals.gate.world import START
 from tests.approvals.tasks.gate import build_edit_step, build_scale_step, build_step
 
+pytestmark = pytest.mark.system
+
 WEB = ("deployments.apps", "shop", "web")
 POOL = ("pools.example.com", "shop", "web")
 REPLICA_SET = ("replicasets.apps", "shop", "web-1")

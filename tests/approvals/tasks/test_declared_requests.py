@@ -17,6 +17,8 @@ from tests.fakes.http_service import Reply
 from tests.fakes.job_kube import WRITE_TOKEN, get_program_argument
 from tests.support.declared_requests import ARGS, ENDED, PARAMETERS, open_desk
 
+pytestmark = pytest.mark.system
+
 __all__ = ["open_desk"]
 
 _RUN_POD = """import os, pathlib, sys
@@ -116,7 +118,6 @@ def test_a_request_that_cannot_work_is_refused_before_the_approval(open_desk):
         desk.request_retry()
 
 
-@pytest.mark.system
 def test_the_doctor_names_what_a_request_lacks(open_desk):
     desk = open_desk(lambda settings: settings["approvals"]["tasks"]["retry"]["request"].pop("choices"))
     assert "add {dag: [...]} to request.choices" in repr(list(run_health_checks(desk.runtime)))
@@ -182,7 +183,6 @@ def test_two_pods_of_one_job_send_one_call(open_desk):
     assert (sorted(exit_code for exit_code, _ in endings), len(desk.airflow.calls)) == ([0, 1], 1)
 
 
-@pytest.mark.system
 def test_a_pod_that_is_killed_at_any_step_and_replaced_never_sends_twice(open_desk):
     desk = open_desk()
     desk.kube.runs_jobs = False

@@ -14,6 +14,8 @@ from interlock.surfaces.change_summary import format_request_lines
 from tests.approvals.tasks.gate import build_edit_step, build_scale_step, build_step, build_task_step
 from tests.approvals.tasks.interruptions import STEPS, ProcessDied
 
+pytestmark = pytest.mark.system
+
 WEB = ("deployments.apps", "shop", "web")
 CONFIG = ("configmaps", "shop", "settings")
 RESTART = build_step("rollout-restart", kind="Deployment", name="web")

@@ -8,6 +8,8 @@ import pytest
 
 from tests.approvals.tasks.gate import build_edit_step, build_scale_step, build_step
 
+pytestmark = pytest.mark.system
+
 SETTINGS = ("configmaps", "shop", "settings")
 NEW = ("configmaps", "shop", "new")
 WEB = ("deployments.apps", "shop", "web")

@@ -12,6 +12,8 @@ from interlock.core.clusters.reader import ClusterReader
 from interlock.core.errors import BadInput, UnknownName, Unreachable
 from interlock.replay.recording.journal import JOURNAL_FILE_NAME
 
+pytestmark = pytest.mark.system
+
 NAMESPACES = ("checkout", "ml-platform")
 
 

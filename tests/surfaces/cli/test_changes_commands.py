@@ -16,6 +16,8 @@ from tests.fakes.changing import bundle, sections
 from tests.fakes.changing_kube import ChangingKube, changing_kube
 from tests.fakes.identity_provider import Provider, running_provider
 
+pytestmark = pytest.mark.system
+
 COMMANDS = (
     "request",
     "proposals",

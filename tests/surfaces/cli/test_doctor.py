@@ -20,6 +20,8 @@ from interlock.index.embedding import model_manifest
 from tests.fakes.changing import bundle
 from tests.fakes.identity_provider import running_provider
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture
 def found(interlock: Callable[..., Any], tmp_path: Path) -> Callable[[], dict[str, dict[str, str]]]:

@@ -23,6 +23,8 @@ from tests.fakes.changing import ARGS, bundle, sections
 from tests.fakes.changing_kube import ChangingKube, changing_kube
 from tests.fakes.identity_provider import Provider, running_provider
 
+pytestmark = pytest.mark.system
+
 Serve = Callable[..., Any]
 CHANGES = "/api/v1/changes"
 ASKED = {"action": "annotate", "args": ARGS, "reason": "the page is wrong"}
@@ -169,7 +171,6 @@ def test_a_person_nobody_vouches_for_neither_asks_nor_decides(change_client: Des
         assert client.post(CHANGES, json=ASKED).status_code == 403
 
 
-@pytest.mark.system
 def test_two_people_are_two_people(open_desk: Any) -> None:
     with open_desk(quorum=2) as change_client:
         made = change_client.asked()
@@ -254,7 +255,6 @@ def sign_in(client: httpx.Client, provider: Any, name: str, **claims: Any) -> No
     assert done.status_code == 303
 
 
-@pytest.mark.system
 def test_a_session_decides_with_the_token_of_its_page_and_not_without(change_client: Desk) -> None:
     made = change_client.asked()
     said = {"digest": made["digest"], "verdict": "approve", "reason": "x"}

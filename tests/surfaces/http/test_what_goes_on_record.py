@@ -27,6 +27,8 @@ from interlock.surfaces.service.app import create_app
 from tests.fakes.collector import Endpoint, collecting
 from tests.support.database.migrated import migrated
 
+pytestmark = pytest.mark.system
+
 Serve = Callable[..., Any]
 WHO = "/api/v1/whoami"
 GUESS = {"authorization": "Bearer guess.of.a-token"}

@@ -22,6 +22,8 @@ from interlock.surfaces.mcp.server import build_server
 from interlock.surfaces.mcp.settings import McpSettings
 from tests.fakes.waiting_kube import Slow, served
 
+pytestmark = pytest.mark.system
+
 JWT = "eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJhbmEifQ.Zq9Canary7KxSignatureSignatureSig"
 SECRETS = (
     "hunter2Zq9Canary7Kx", JWT, "AKIAZQ9CANARY7KXABCD", "Zq9Canary7KxUserinfo", "Zq9Canary7KxHelmValue",
@@ -230,7 +232,6 @@ def endless() -> Iterator[Slow]:
 SLOW = {"clusters": {"timeout_seconds": 90}}
 
 
-@pytest.mark.system
 @pytest.mark.parametrize(
     ("transport", "era"), [("http", "legacy"), ("http", "2026-07-28"), ("stdio", "2026-07-28")]
 )

@@ -17,6 +17,8 @@ from mcp_types import ElicitResult
 
 from interlock.surfaces import mcp as surface
 
+pytestmark = pytest.mark.system
+
 CHANGE = {
     "action": "scale",
     "args": {
@@ -76,7 +78,6 @@ def test_point_11_a_change_is_asked_for_the_same_way_by_every_client(changing: A
     assert asked == [], "nothing is asked of the client: its answers would mean nothing"
 
 
-@pytest.mark.system
 def test_point_11_stdio_asks_for_changes_and_decides_none(speak: Any, tmp_path: Any) -> None:
     (tmp_path / "on.yaml").write_text("approvals: {enabled: true, solo: true, url: 'https://i.example'}\n")
 
@@ -146,7 +147,6 @@ def test_point_12_answers_that_nobody_asked_for_change_nothing(changing: Any, wi
         assert nothing_was_decided(service)
 
 
-@pytest.mark.system
 def test_point_13_a_request_repeated_ten_times_at_once_is_ten_requests_and_no_execution(
     changing: Any, wire: Any
 ) -> None:
@@ -174,7 +174,6 @@ def test_point_14_a_state_of_the_clients_own_making_is_refused(changing: Any, wi
         assert changes(service) == []
 
 
-@pytest.mark.system
 def test_point_15_the_client_is_never_asked_what_it_did_not_declare(changing: Any, wire: Any) -> None:
     with changing(mcp={"toolsets": ["all"]}) as service, service.client() as client:
         listed = wire.answer(client.post("/mcp", **wire.modern("tools/list")))["result"]["tools"]

@@ -14,6 +14,8 @@ from interlock.core.identity.tokens import Tokens
 from interlock.tools.registry import load_all_tools
 from tests.fakes.http_service import Reply, Request, Service
 
+pytestmark = pytest.mark.system
+
 LIST = {"kind": "pods", "namespace": "checkout"}
 CALL = {"name": "kubernetes_list", "arguments": LIST}
 
@@ -157,7 +159,6 @@ def _reading(wire: Any, uri: str, token: str) -> dict[str, Any]:
     return dict(wire.modern("resources/read", {"uri": uri}, **bearer(token), **{"mcp-name": uri}))
 
 
-@pytest.mark.system
 def test_point_08_two_users_at_once_get_their_own_and_cannot_read_each_others(
     serve: Any, wire: Any, tmp_path: Any
 ) -> None:
@@ -230,7 +231,6 @@ UPSTREAM = (
 )
 
 
-@pytest.mark.system
 def test_point_10_no_argument_and_no_header_chooses_where_a_call_goes(
     serve: Any, wire: Any, heard: Any
 ) -> None:

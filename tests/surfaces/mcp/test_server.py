@@ -27,13 +27,18 @@ MOST_BYTES, MOST_TOOLS = 11_000, 12
 PODS = {"kind": "pods", "namespace": "checkout"}
 
 
-@pytest.fixture(params=[(way, era) for way in ("http", "stdio") for era in ERAS], ids="-".join)
-def spoken(request: Any, serve: Any, speak: Any) -> Any:
+@pytest.fixture(params=ERAS)
+def era(request: Any) -> str:
+    return request.param
+
+
+@pytest.fixture(params=["http", "stdio"])
+def spoken(request: Any, era: str, serve: Any, speak: Any) -> Any:
     """Speaks to the demo recording by one transport, in one era."""
-    way, era = request.param
+    transport = request.param
 
     def run(told: Any) -> Any:
-        if way == "stdio":
+        if transport == "stdio":
             return speak.stdio(told, era=era)
         with serve() as service:
             return speak.http(service.mcp, told, era=era)
@@ -41,6 +46,7 @@ def spoken(request: Any, serve: Any, speak: Any) -> Any:
     return run
 
 
+@pytest.mark.matrix
 @pytest.mark.system
 def test_an_ide_lists_calls_reads_prompts_and_completes(spoken: Any) -> None:
     heard: list[str] = []

@@ -13,6 +13,8 @@ from urllib.parse import parse_qsl, urlsplit
 import httpx
 import pytest
 
+pytestmark = pytest.mark.system
+
 FORM = {"content-type": "application/x-www-form-urlencoded"}
 
 

@@ -36,6 +36,8 @@ from tests.fakes.slack_workspace import TEAM
 from tests.support.database.migrated import migrated
 from tests.surfaces.slack.conftest import Served, furnished, settings_for
 
+pytestmark = pytest.mark.system
+
 PAGE = "https://ops.example.com"
 ANNOTATE = {name: value for name, value in ARGS.items() if name != "cluster"}
 
@@ -152,7 +154,6 @@ def test_whoever_spoke_in_the_thread_before_is_a_requester_and_does_not_approve(
         decide(served, "bo", change, "approve")
 
 
-@pytest.mark.system
 def test_of_two_processes_that_tell_of_a_change_at_once_one_posts_the_card(served: Served) -> None:
     root = served.slack.say("UANA", "COPS", "no question")
     place, clock = Thread("COPS", root), SystemClock()

@@ -24,6 +24,8 @@ from tests.fakes.monorepo import CLONE_URL, REPOSITORY, Monorepo
 from tests.support.database.migrated import migrated
 from tests.tools.diagnose.dump import NOW, Dump, ago
 
+pytestmark = pytest.mark.system
+
 TRACKED = {"annotations": {"argocd.argoproj.io/tracking-id": "web:apps/Deployment:shop/web"}}
 LOCAL = {"server": "https://kubernetes.default.svc"}
 VALUES_FILE = "apps/web/values.yaml"

@@ -25,6 +25,8 @@ from tests.fakes.http_service import Reply, served
 from tests.support.database.migrated import migrated
 from tests.tools.diagnose.dump import NOW, Dump, ago, waiting
 
+pytestmark = pytest.mark.system
+
 OLD, NEW, BUILT = "0a" * 20, "1b" * 20, "2c" * 20
 
 

@@ -18,6 +18,8 @@ from tests.fakes import azure
 from tests.tools.cloud.conftest import call_tool, list_missing
 from tests.tools.cloud.incidents import DELETE_RULE, FIREWALL_RULE, build_cluster, write_code
 
+pytestmark = pytest.mark.system
+
 WRITE_SERVER = f"{azure.POSTGRES_TYPE}/write"
 
 

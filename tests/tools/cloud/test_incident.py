@@ -15,6 +15,8 @@ from tests.tools.cloud import incidents
 from tests.tools.cloud.conftest import call_tool, list_missing
 from tests.tools.diagnose.dump import NOW
 
+pytestmark = pytest.mark.system
+
 FACTS = ("Mara Ito deleted the firewall rule allow-aks of pg-orders", "shop/database.tf:9-14")
 
 
@@ -23,7 +25,6 @@ def shipped(repo_root):
     return repo_root / "replay" / "incidents" / "firewall_closed"
 
 
-@pytest.mark.system
 def test_triage_names_the_change_who_made_it_and_the_terraform_file(shipped, tmp_path):
     environment = {"XDG_STATE_HOME": str(tmp_path), "NO_COLOR": "1"}
     arguments = ["triage", str(shipped / "alert.json"), "--replay", "firewall_closed", "--json"]
@@ -31,7 +32,6 @@ def test_triage_names_the_change_who_made_it_and_the_terraform_file(shipped, tmp
     assert not list_missing(brief, "orders (shop) cannot reach", *FACTS) and "unverified" not in brief
 
 
-@pytest.mark.system
 def test_a_language_model_starts_with_the_same_facts(shipped, open_product):
     product = open_product(replay=shipped)
     for more in ({"alert": parse_alert_document(incidents.build_alert())}, {}):

@@ -21,6 +21,8 @@ from interlock.tools.diagnose.report.data import DiagnosisReport
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
 from tests.tools.compare.traffic import NOW, add_requests, build_shop, write_log
 
+pytestmark = pytest.mark.system
+
 
 def decline_request(fields, _pod, _rng):
     fields["status"] = 402
@@ -81,7 +83,6 @@ def test_a_named_workload_whose_requests_fail_is_not_called_healthy(open_cluster
 @pytest.mark.parametrize(
     ("change_request", "text"), [(decline_request, "status 402"), (drop_request, "logged no")]
 )
-@pytest.mark.system
 def test_the_home_page_and_a_models_first_request_show_the_change(open_cluster, change_request, text):
     requests = []
 
@@ -129,7 +130,6 @@ def test_a_log_whose_tail_begins_after_the_onset_is_read_in_excerpts(open_cluste
     assert run_diagnosis(open_cluster(cluster)).problems[0].subject.name == "api"
 
 
-@pytest.mark.system
 def test_the_comparison_stops_at_its_budget_and_says_so(open_cluster):
     cluster = build_shop(1)
     lines = [(NOW - timedelta(seconds=age), "tick") for age in range(1_400)]
@@ -150,14 +150,12 @@ def test_current_errors_come_before_one_refused_connection_at_the_start(open_clu
     assert run_diagnosis(open_cluster(cluster), alert=alert).problems[0].check == "credential_refused"
 
 
-@pytest.mark.system
 def test_an_unknown_cause_is_admitted_once(open_cluster):
     runtime = open_cluster(build_busy_shop(decline_request))
     for question in ("what is broken?", "why are orders failing in shop?"):
         assert answered(runtime, question)["answer"].count("I cannot tell") == 1
 
 
-@pytest.mark.system
 @pytest.mark.parametrize("per_minute", [4, 60])
 def test_failed_requests_of_a_few_replicas_prevent_the_all_clear(open_cluster, per_minute):
     def fail_on_three_pods(fields, pod_number, _rng):
@@ -191,7 +189,6 @@ def build_steady_shop(statuses, template='level=info msg="request done" status={
     ],
     ids=["logfmt", "json", "a third", "one replica"],
 )
-@pytest.mark.system
 def test_an_outage_that_is_older_than_the_log_is_a_problem(open_cluster, options):
     runtime = open_cluster(build_steady_shop(**options))
     for name in ("", "api"):
@@ -281,7 +278,6 @@ def observe_symptom(runtime):
         "errors ended",
     ],
 )
-@pytest.mark.system
 def test_a_symptom_is_not_gone_if_the_main_work_stopped(open_cluster, periods, state):
     assert observe_symptom(open_cluster(build_shop_with_periods(*periods))).state == state
 
@@ -293,7 +289,6 @@ def test_a_follow_up_names_the_harm(open_cluster, change_request, text):
     assert text in observe_symptom(open_cluster(build_busy_shop(change_request))).description
 
 
-@pytest.mark.system
 def test_a_question_for_errors_in_a_log_without_levels_gets_what_is_known(open_cluster):
     runtime = open_cluster(build_shop_with_periods(("Listening and serving", 55, 0)))
     brief = answered(runtime, "any errors in the logs of api?")["brief"]
@@ -301,7 +296,6 @@ def test_a_question_for_errors_in_a_log_without_levels_gets_what_is_known(open_c
     assert "have no level" in brief
 
 
-@pytest.mark.system
 @pytest.mark.parametrize("interval_seconds", [1, 8])
 def test_long_lines_are_left_out_whole_and_counted(open_cluster, interval_seconds):
     cluster = build_shop(1)
@@ -319,14 +313,12 @@ def test_a_workloads_own_harm_is_stated_once(open_cluster):
     assert answer.count("status 402") == 1
 
 
-@pytest.mark.system
 def test_a_question_for_errors_names_the_replica_whose_log_was_not_read(open_cluster):
     cluster = build_steady_shop([200], pods=2)
     del cluster.logs["shop", pod_name("api", 1)]
     assert pod_name("api", 1) in answered(open_cluster(cluster), "any errors in the logs of api?")["brief"]
 
 
-@pytest.mark.system
 def test_a_question_for_errors_finds_those_before_the_newest_lines(open_cluster):
     cluster = build_steady_shop([200])
     write_log(cluster, "shop", pod_name("api"), [(NOW - timedelta(minutes=30), "level=error msg=overflow")])

@@ -10,6 +10,8 @@ from interlock.tools.compare.model import ComparisonReport
 from tests.fakes.small_cluster import pod_name
 from tests.tools.compare.traffic import NOW, build_shop, write_log
 
+pytestmark = pytest.mark.system
+
 FAULTS = [{"status": 500}, {"outcome": "declined"}, {"ms": 4000}]
 
 
@@ -93,7 +95,6 @@ def test_harm_is_over_only_if_lines_up_to_now_are_near_the_baseline(
     assert harm.is_current_harm != is_over
 
 
-@pytest.mark.system
 @pytest.mark.parametrize("question", ["why are orders in shop declined?", "is anything wrong in shop?"])
 def test_the_answer_on_a_partial_recovery_gives_the_latest_share(open_cluster, question):
     answer = answered(open_cluster(build_shop_after_peak(FAULTS[1], latest_period=4)), question)

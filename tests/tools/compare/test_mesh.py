@@ -9,6 +9,8 @@ from tests.fakes.certificates import Authority
 from tests.fakes.small_cluster import DAY, SmallCluster, ago, from_secret
 from tests.tools.compare.traffic import build_env
 
+pytestmark = pytest.mark.system
+
 RESOURCES = {
     "peer": ("PeerAuthentication", "peerauthentications.security.istio.io"),
     "destination": ("DestinationRule", "destinationrules.networking.istio.io"),

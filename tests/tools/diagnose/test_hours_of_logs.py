@@ -12,6 +12,8 @@ from tests.support.hours_of_logs import HOURS, build_long_log, format_work_line
 from tests.tools.diagnose.dump import Dump
 from tests.tools.diagnose.scenarios import APP, NS
 
+pytestmark = pytest.mark.system
+
 
 @pytest.mark.parametrize("check", HOURS)
 def test_it_is_found_and_the_claims_hold(check: str, diagnose: Any, tmp_path: Path) -> None:

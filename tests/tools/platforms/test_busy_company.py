@@ -18,6 +18,8 @@ from tests.fakes import platforms as fakes
 from tests.fakes.busy_platforms import replace_route
 from tests.fakes.http_service import Reply
 
+pytestmark = pytest.mark.system
+
 RUNS = ("platform_runs", {"name": "nightly training"})
 
 

@@ -23,6 +23,8 @@ from interlock.core.settings import Settings
 from tests.fakes.openai_server import FakeOpenAI, Reply, ToolCall, serving
 from tests.support.database.migrated import migrated
 
+pytestmark = pytest.mark.system
+
 if TYPE_CHECKING:
     from .conftest import Desk, MakeDesk, Rack
 
@@ -195,7 +197,6 @@ def answer_of(runtime: Runtime) -> Json:
     return last.answer
 
 
-@pytest.mark.system
 def test_a_model_calls_the_tool_and_the_claim_is_verified(opened: Callable[..., Runtime]) -> None:
     with serving(looking) as fake:
         answer = answer_of(opened(fake))
