@@ -131,7 +131,6 @@ def publish_draft(canary, old_texts, new_texts):
         return publish_change(request_draft(world, forge, new_files))
 
 
-@pytest.mark.matrix(keep=4)
 @pytest.mark.sandbox
 @pytest.mark.parametrize("place", REMOVALS)
 def test_a_removal_names_its_files_and_shows_no_value(place, monkeypatch):
@@ -143,7 +142,6 @@ def test_a_removal_names_its_files_and_shows_no_value(place, monkeypatch):
     assert all(path in published_text for path in new_texts)
 
 
-@pytest.mark.matrix(keep=4)
 @pytest.mark.sandbox
 @pytest.mark.parametrize("place", [place for place in REMOVALS if place != "generator"])
 def test_a_replaced_secret_shows_neither_value(place, monkeypatch):
@@ -191,7 +189,6 @@ def test_related_lines_quote_no_neighbouring_value():
             assert "--pool $POOL" in line or "pool = 5" in line, seed
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("seed", range(3))
 def test_an_edit_and_a_draft_post_no_neighbouring_value(seed):
     canary = Canary(seed)

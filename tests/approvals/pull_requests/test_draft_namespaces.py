@@ -155,7 +155,6 @@ def test_a_draft_that_may_reach_another_namespace_waits_for_its_freeze(world, fo
         world.carry_out(change)
 
 
-@pytest.mark.matrix(keep=4)
 @pytest.mark.parametrize("files", CONFINED_TREES.values(), ids=CONFINED_TREES)
 def test_a_confined_draft_meets_no_rule_of_another_namespace(world, forge, files):
     change = request_faster_mode(world, forge, files)

@@ -46,7 +46,6 @@ def test_only_what_leads_to_allowed_hosts_keeps_its_form(text: str, shown: str) 
     assert sanitize_markdown(text, HOSTS) == shown
 
 
-@pytest.mark.matrix(keep=100)
 @settings(deadline=None, max_examples=400)
 @given(texts)
 @example("https://wiki.corp.example<")
@@ -60,7 +59,6 @@ def test_nothing_leads_elsewhere_and_doing_it_twice_changes_nothing(text: str) -
     assert not re.search(r"<[@!#]\w|(?<![\w@])@(?:here|channel|everyone)\b|<(?:img|script|a)[\s>]", shown)
 
 
-@pytest.mark.matrix(keep=100)
 @settings(deadline=None, max_examples=200)
 @given(texts)
 def test_without_allowed_hosts_no_url_is_left(text: str) -> None:
