@@ -1,0 +1,39 @@
+"""Whatever a document's layout, changing only its secret changes nothing that a reader gets."""
+
+import random
+import string
+
+import pytest
+
+from interlock.core.redaction import Redactor
+
+LAYOUTS = [
+    "| Host | NAME | Note |\n| --- | --- | --- |\n| a \\| b | see the vault | x |\n| db-01 | VALUE | kept |\n",
+    "Host | **NAME** (prod)\r\n:--|--:\r\ndb-01 | `VALUE` until May\r\n",
+    "| db-01 | x |\n|---|---|\n| NAME: | VALUE |\n",
+    "| **NAME** | `VALUE` | db-01 |",
+    "- **NAME:** VALUE for db-01",
+    "db-01 **NAME**: `VALUE`",
+    'Host,NAME\n"db-01, old",VALUE\n',
+    "NAME;Host\r\nVALUE;db-01\r\n",
+]
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+@pytest.mark.parametrize("name", ["Password", "API token"])
+def test_the_secret_does_not_show(layout, name):
+    generator = random.Random(layout)
+    secrets = ["Zk8" + "".join(generator.sample(string.ascii_letters + string.digits, 16)) for _ in range(20)]
+    pages = [layout.replace("NAME", name).replace("VALUE", secret) for secret in secrets]
+    (redacted_page,) = {Redactor().clean_text(page) for page in pages}
+    assert "db-01" in redacted_page
+    assert redacted_page.count("<secret") == 1
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+@pytest.mark.parametrize(
+    ("name", "value"), [("Image", "Zk8fJ2mQ9xL4"), ("Password", "required"), ("Secret", "shop-tls")]
+)
+def test_a_harmless_twin_stays(layout, name, value):
+    page = layout.replace("NAME", name).replace("VALUE", value).replace("\r", "")
+    assert Redactor().clean_text(page) == page
