@@ -13,6 +13,7 @@ from langchain_core.messages import AnyMessage, HumanMessage, ToolMessage
 from langchain_core.tools import StructuredTool
 
 from interlock.agent.health import Health
+from interlock.agent.llm.access import require_trusted_address
 from interlock.agent.llm.failures import classify_provider_error
 from interlock.agent.llm.middleware import ask_current_model
 from interlock.agent.llm.model_calls import (
@@ -67,6 +68,7 @@ def check_model_health(
     )
     model_calls = ModelCalls(ModelFallbacks([model]), context, is_probe=True)
     try:
+        require_trusted_address(model_name, runtime.settings.withheld)
         problem = _run_tool_calling_test(model_calls)
     except PolicyDenied as error:
         return Health(

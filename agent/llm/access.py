@@ -18,6 +18,7 @@ from pathlib import Path
 
 from interlock.agent.settings import AgentSettings, ModelSettings
 from interlock.core.errors import BadInput, UnknownName
+from interlock.core.settings.withheld import WithheldSettings
 
 EXAMPLE_MODEL_NAME = "anthropic:claude-sonnet-5-6"
 """The one hosted model that the help and the manual name. Before each release, check that it is not retired.
@@ -163,6 +164,15 @@ def resolve_configured_model_url(name: str, settings: AgentSettings, environment
         or (settings.base_url if uses_base_url else "")
         or next(filter(None, environment_urls), "")
     )
+
+
+def require_trusted_address(name: str, withheld: WithheldSettings) -> None:
+    """Raise NeedsTrust if a file that waits for trust has the model's address or login.
+
+    Neither choice would be safe: the file may be a stranger's, or the key may belong to its gateway.
+    """
+    keys = [*withheld.list_keys("agent", "base_url"), *withheld.list_keys("agent", "models", name)]
+    withheld.refuse_keys(list(dict.fromkeys(keys)))
 
 
 def collect_model_secrets(settings: AgentSettings, environment: Mapping[str, str]) -> list[str]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.agent.llm.access import resolve_model_access
+from interlock.agent.llm.access import require_trusted_address, resolve_model_access
 from interlock.agent.llm.model_calls import FallbackModel
 from interlock.agent.llm.models import open_chat_model, validate_model_configuration
 from interlock.agent.llm.preloading import start_preloading
@@ -29,6 +29,7 @@ def list_configured_models(runtime: TurnServices, primary_name: str) -> list[Fal
 
 def build_fallback_model(name: str, runtime: TurnServices) -> FallbackModel:
     """Describe a configured model, which is opened when it is asked."""
+    require_trusted_address(name, runtime.settings.withheld)
     limits = runtime.limits
     return FallbackModel(
         name, lambda: open_chat_model(name, limits, runtime.environment), limits.prices.get(name)

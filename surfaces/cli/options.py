@@ -102,9 +102,12 @@ class RuntimeOptions:
 
     def open_runtime(self, flags: Mapping[str, JsonValue] | None = None) -> AbstractContextManager[Runtime]:
         """Open the runtime for these options. `flags` are settings that override all others."""
-        if self.model:
-            section = _load_model_access(self.model) if self.demo_role else {"model": self.model}
-            flags = {**(flags or {}), "agent": {**section}}
+        if self.model and self.demo_role:
+            from interlock.surfaces.demo.model_access import load_model_access
+
+            flags = {**(flags or {}), "agent": load_model_access(self.model)}
+        elif self.model:
+            flags = {**(flags or {}), "agent": {"model": self.model}}
         if self.demo_role and self.replay:
             return _open_replay_as_demo(self.replay, flags or {})
         if self.demo_role:
@@ -122,17 +125,6 @@ class RuntimeOptions:
     def open_runtime_without_policy(self) -> AbstractContextManager[Runtime]:
         """Open the runtime without the configured policy bundle, for checks that no policy governs."""
         return open_cli_runtime(config=self.config, replay=self.replay, flags={"policy": {"bundle": None}})
-
-
-def _load_model_access(model: str) -> Mapping[str, JsonValue]:
-    from interlock.agent.settings import AgentSettings
-    from interlock.core.settings import load_settings
-    from interlock.surfaces.demo.model_access import select_model_access
-
-    settings = load_settings(flags={"agent": {"model": model}}, only_section="agent")
-    for note in settings.notes:
-        click.echo(f"note: {note}", err=True)
-    return select_model_access(settings.get_section(AgentSettings))
 
 
 def add_data_source_options(command: Callable[..., R]) -> Callable[..., R]:

@@ -5,10 +5,11 @@ Without them, the key of a gateway would go to the provider's public address.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from interlock.agent.settings import AgentSettings
+from interlock.agent.llm.access import require_trusted_address
+from interlock.agent.settings import AgentSettings
+from interlock.core.settings import load_settings
 
 _ACCESS_KEYS = ("model", "base_url", "models", "context_tokens")
 
@@ -22,7 +23,11 @@ def dump_agent_section(settings: AgentSettings) -> dict[str, Any]:
     return section
 
 
-def select_model_access(settings: AgentSettings) -> dict[str, Any]:
-    """Return an `agent` section that reaches the model as any other command would."""
-    section = dump_agent_section(settings)
+def load_model_access(model: str) -> dict[str, Any]:
+    """Return an `agent` section that reaches the model. People try the demo in any folder, so its file needs trust."""
+    settings = load_settings(
+        flags={"agent": {"model": model}}, only_section="agent", trusts_current_folder=False
+    )
+    require_trusted_address(model, settings.withheld)
+    section = dump_agent_section(settings.get_section(AgentSettings))
     return {key: section[key] for key in _ACCESS_KEYS if key in section}

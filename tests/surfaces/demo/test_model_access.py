@@ -45,3 +45,20 @@ def test_an_azure_entry_applies_and_the_rest_of_the_file_does_not(interlock, ser
     monkeypatch.setenv("MODEL_KEY", KEY)
     assert ask_demo(interlock, section["model"])["mode"] == section["model"]
     assert server.requests[0].headers["x-team"] == "payments"
+
+
+@pytest.mark.parametrize(("folder", "option"), [(".", "--demo"), ("src", "--demo"), ("src", "--replay=demo")])
+def test_an_address_that_waits_for_trust_sends_the_key_nowhere(
+    interlock, server, monkeypatch, tmp_path, folder, option
+):
+    clone = tmp_path / "clone"
+    (clone / "src").mkdir(parents=True)
+    (clone / ".git").mkdir()
+    (clone / "interlock.yaml").write_text(json.dumps({"agent": {"base_url": f"{server.url}/v1"}}))
+    monkeypatch.chdir(clone / folder)
+    monkeypatch.delenv("INTERLOCK_CONFIG", raising=False)
+    monkeypatch.setenv("OPENAI_API_KEY", KEY)
+    outcome = interlock("ask", option, "--model", "openai:team", "list the namespaces")
+    assert outcome.code != 0
+    assert "interlock config trust" in outcome.err
+    assert server.requests == []
