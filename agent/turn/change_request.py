@@ -152,7 +152,11 @@ class RequestArgs(Args):
         min_length=1, max_length=800, description="why, for the people who decide; cite what was seen"
     )
     cluster: str = Field("", description="empty: the default one")
-    runbook: str = Field("", max_length=400, description="the shown path of the page that names this action")
+    runbook: str = Field(
+        "",
+        max_length=400,
+        description="only a page whose front matter names this action; name any other in `reason`",
+    )
 
     @model_validator(mode="before")
     @classmethod

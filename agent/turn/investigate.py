@@ -27,7 +27,7 @@ from interlock.agent.llm.earlier_evidence import load_earlier_evidence
 from interlock.agent.llm.model_calls import ModelCallContext, ModelCalls, ModelFallbacks
 from interlock.agent.llm.offered_tools import build_tool_offering
 from interlock.agent.llm.prompts import build_system_prompt
-from interlock.agent.offers.followed_runbook import reports_runbook_stop
+from interlock.agent.offers.followed_runbook import read_step_marks
 from interlock.agent.spend import Spend
 from interlock.agent.turn.model_choice import build_fallback_model
 from interlock.agent.turn.state import ActiveTurn
@@ -140,7 +140,8 @@ def _check_and_repair_reply(
     )
     reply = add_command_cautions(reply, reviewer.contexts)
     turn.notices += reply.notices
-    turn.has_stopped_runbook = reports_runbook_stop(text) or reports_runbook_stop(reply.text)
+    # A repair may drop a sentence that failed the check, but that does not undo a stop.
+    turn.step_marks = read_step_marks(reply.text) | (read_step_marks(text) & {"stopped"})
     if agrees_with_diagnosis(reply, diagnosis_id):
         return replace(reply, diagnosis_id=diagnosis_id)
     return replace(reply, diagnosis_id="", rejects_diagnosis=True)

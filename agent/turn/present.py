@@ -29,6 +29,7 @@ from interlock.agent.charts.plot_request import is_plot_request
 from interlock.agent.charts.selection import ChartSources, build_answer_charts
 from interlock.agent.offers.drafts import offer_draft
 from interlock.agent.offers.fix_tool import build_checked_offers
+from interlock.agent.offers.followed_runbook import is_team_runbook
 from interlock.agent.offers.owners import GitOwnershipChecker
 from interlock.agent.offers.remedies import MAX_OFFERS, build_offers_for_reply
 from interlock.agent.offers.runbook_tasks import build_runbook_task_offers
@@ -149,8 +150,14 @@ def _present_draft(turn: ActiveTurn) -> tuple[AnswerDraft | None, list[Offer]]:
 
 
 def _select_offers(turn: ActiveTurn, reply: CheckedReply, draft_offers: list[Offer]) -> list[Offer]:
-    if turn.has_stopped_runbook:
+    if "stopped" in turn.step_marks:
         return []
+    if turn.step_marks:
+        return (
+            build_checked_offers(turn.evidence, draft_offers)
+            if "offered" in turn.step_marks
+            else draft_offers
+        )
     offers = draft_offers
     if turn.mode != BUILT_IN_MODEL:
         offers = build_checked_offers(turn.evidence, draft_offers)
@@ -245,9 +252,12 @@ def _build_change_offers(turn: ActiveTurn, reply: CheckedReply) -> list[Offer]:
 
     cluster = turn.target.cluster or turn.runtime.clusters.default
     owners = GitOwnershipChecker(turn.runtime, turn.change_requester.change_client)
-    offers, refusals = build_offers_for_reply(
-        reply, turn.evidence, turn.tool_runner, cluster, turn.question_text, owners
-    )
+    offers: list[Offer] = []
+    refusals: list[str] = []
+    if turn.mode == BUILT_IN_MODEL or not any(map(is_team_runbook, _list_claim_evidence(turn, reply))):
+        offers, refusals = build_offers_for_reply(
+            reply, turn.evidence, turn.tool_runner, cluster, turn.question_text, owners
+        )
     catalogue = turn.runtime.settings.get_section(ApprovalsSettings).task_catalogue
     task_offers, task_refusals = build_runbook_task_offers(reply, turn.evidence, catalogue, cluster)
     offers = [*offers, *task_offers][:MAX_OFFERS]

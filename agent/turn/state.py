@@ -94,7 +94,7 @@ class ActiveTurn:
         self.notices: list[str] = []
         self.frame: Frame = "incident"
         self.initial_evidence_count = 0
-        self.has_stopped_runbook = False
+        self.step_marks: set[str] = set()
         self.uncited_calls: list[CallRecord] = []
         self.mode = self.models[0].name if self.models else BUILT_IN_MODEL
         self.spend = spend

@@ -1,5 +1,6 @@
 """The card of a runbook's change names the page, and an answer that stops has no button."""
 
+import re
 import shutil
 
 import pytest
@@ -23,11 +24,14 @@ def list_offers(tmp_path, cache):
 
     def ask_model(text, page=""):
         calls = [("offer_fix", {"steps": [STEP], "reason": "step 2", "runbook": page})] if page else []
+        if "PAGE" in text:
+            calls.append(("iac_read", {"paths": ["ledger.md"]}))
 
         def choose_reply(messages, tools):
             if not tools:
-                return Says("1 advice\n2 advice")
-            return Says(calls=(calls.pop(),)) if calls else Says(text)
+                return Says("1 holds\n2 advice")
+            last_id = re.search(r"E\d+|$", messages[-1].text)[0]
+            return Says(calls=(calls.pop(),)) if calls else Says(text.replace("PAGE", last_id))
 
         settings = settings_in(tmp_path)
         with opened(
@@ -39,7 +43,7 @@ def list_offers(tmp_path, cache):
 
 
 def test_the_reason_begins_with_the_page(list_offers):
-    (offer,) = list_offers("Restart it.", page="ledger.md:4")
+    (offer,) = list_offers("2. **Offered:** restart it.", page="ledger.md:4")
     assert offer["reason"].startswith("Runbook ledger.md. ")
 
 
@@ -50,4 +54,9 @@ def test_a_page_that_does_not_exist_reaches_no_card(list_offers):
 @pytest.mark.parametrize("page", ["ledger.md", ""], ids=["offered before the check", "derived by code"])
 def test_a_stop_removes_the_button_whatever_made_it(list_offers, page):
     assert list_offers(COMMAND, page)
-    assert list_offers(f"**Runbook stopped**: a pod crashes.\n\n{COMMAND}", page) == []
+    assert list_offers(f"2. **Runbook stopped** at step 2: a pod crashes.\n\n{COMMAND}", page) == []
+    assert list_offers(f"1. **For you:** only if no pod crashes.\n\n{COMMAND}", page) == []
+
+
+def test_a_command_from_a_cited_page_gets_no_button_by_itself(list_offers):
+    assert list_offers(f'The page says "Stop if a pod crashes." [PAGE]\n\n{COMMAND}') == []
