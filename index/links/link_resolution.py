@@ -12,6 +12,7 @@ Guarantee: a link to a restricted page gets the same answer as a link to a page 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import accumulate
@@ -32,6 +33,8 @@ if TYPE_CHECKING:
 
 _MAX_LINKS = 32  # per question, or for all rules that match it equally well
 _MAX_DISPLAYED_LINK_CHARS = 200
+_MAX_FILE_NAME_CHARS = 120
+_WORD_START_PATTERN = re.compile(r"(?<![\w/.-])\w")
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,10 +67,9 @@ class LinkResolver:
 
         If it has no usable link, use the links of the matching alert rules.
         """
-        pages_by_mention = {
-            mention: self._find_pages_for_mention(mention)
-            for mention in list(iter_links_in_query(query))[:_MAX_LINKS]
-        }
+        mentions = list(iter_links_in_query(query))[:_MAX_LINKS]
+        mentions = [self._widen_file_name(query, mention) for mention in mentions]
+        pages_by_mention = {mention: self._find_pages_for_mention(mention) for mention in mentions}
         runbook_mentions = [mention for mention in pages_by_mention if mention.is_runbook]
         links = runbook_mentions or [
             mention for mention, page_numbers in pages_by_mention.items() if len(page_numbers) == 1
@@ -123,6 +125,26 @@ class LinkResolver:
         )
         return ResolvedLinks(query, sections_by_page, unresolved_notes=unresolved_notes)
 
+    def _widen_file_name(self, query: str, mention: LinkMention) -> LinkMention:
+        """Include the words before a file name if an indexed page has that longer name, with spaces."""
+        if mention.is_runbook or "/" in mention.link:
+            return mention
+        first_offset = max(mention.start - _MAX_FILE_NAME_CHARS, 0)
+        for word in _WORD_START_PATTERN.finditer(query, first_offset, mention.start):
+            link = query[word.start() : mention.start] + mention.link
+            address = parse_page_address(link)
+            if (
+                not address.host
+                and not (address.anchor or address.query)
+                and self._find_pages_for_address(address)
+            ):
+                return replace(mention, link=link, start=word.start())
+        return mention
+
+    def _has_compound_name(self, page_number: int) -> bool:
+        name = self.pages[page_number].chunks[0].path.rpartition("/")[2].partition(".")[0]
+        return len(terms.split_lowercase_word_parts(name)) > 1
+
     def _find_pages_for_mention(self, mention: LinkMention) -> Sequence[int]:
         """Return the pages that a link in a question may refer to.
 
@@ -134,7 +156,15 @@ class LinkResolver:
         is_distinctive = (
             mention.is_runbook or link.is_markup_file or name_word_count > (0 if link.is_index else 1)
         )
-        return self._find_pages_for_address(link, min_shared_parts=0 if is_distinctive else 2)
+        page_numbers = self._find_pages_for_address(link)
+        # A site may publish `DiskFull.md` as `diskfull`. A bare file name is no pasted URL.
+        if (
+            is_distinctive
+            or ("/" not in mention.link and not link.is_index)
+            or all(map(self._has_compound_name, page_numbers))
+        ):
+            return page_numbers
+        return self._find_pages_for_address(link, min_shared_parts=2)
 
     def _find_pages_for_address(self, link: PageAddress, min_shared_parts: int = 0) -> Sequence[int]:
         """Return the numbers of the visible pages that match a link best, by URL or else by path.

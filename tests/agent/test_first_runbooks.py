@@ -176,3 +176,11 @@ def test_another_products_procedure_is_not_offered(open_team, model):
     assert "“cassandra”" in answer["brief"]
     assert not any("steps" in part for part in answer["parts"])
     assert "does not mention “Cassandra”" in read_first_request(model, runtime, question)
+
+
+def test_a_name_with_spaces_and_a_published_address_find_their_pages(open_team, model):
+    runtime = open_team({"open/VM Moves.html": "<p>Turn valve1.</p>", "open/DiskQuotaLow.md": "Turn valve2."})
+    for name, step in (('"VM Moves.html"', "valve1"), ("https://docs.example/a/diskquotalow/", "valve2")):
+        request = read_first_request(model, runtime, f"please follow {name}")
+        assert list_steps(request)[0] == step
+        assert "not indexed" not in request
