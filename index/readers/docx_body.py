@@ -90,14 +90,17 @@ class BodyWriter:
             return f"<p>{label}</p>" if label else "<pre></pre>"  # it may be a blank line within code
         # Word translates the id of a style into the user's language, but the style's name stays in English.
         heading = _HEADING_STYLE_PATTERN.fullmatch(properties.get("name", ""))
-        if not heading and list_id == "0" and all(run.is_code for run in visible_runs):
-            return f"<pre>{html}</pre>"
+        # A list item that is one line in a code font may be only a name.
+        is_listing = list_id == "0" or "\n" in html or _CODE_FORMAT_PATTERN.search(properties.get("name", ""))
+        if not heading and is_listing and all(run.is_code for run in visible_runs):
+            code = f"<pre>{html}</pre>"
+            return _wrap_list_item(code, label, level) if label.strip() else code
         html = _INDENTATION_PATTERN.sub(lambda match: "&nbsp;" * len(match[0].expandtabs(4)), html)
         html = html.replace("\n", "<br>")
         if heading:
             return f"<h{heading[1] or 1}>{label} {html}</h{heading[1] or 1}>"
         if list_id != "0":
-            return f'{"<ul>" * (level + 1)}<li data-list-label="{label}">{html}</li>{"</ul>" * (level + 1)}'
+            return _wrap_list_item(html, label, level)
         return f"<p>{html}</p>"
 
     def _iter_runs(self, parent: Element, properties: Properties, text_boxes: list[str]) -> Iterator[Run]:
@@ -113,6 +116,8 @@ class BodyWriter:
                 html = self.render_blocks(child)
                 text_boxes.append(f"<s>{html}</s>" if is_withdrawn else html)
             elif text := _read_text(child):
+                if properties.get("vertAlign") == "superscript" and child.tag == "t":
+                    text = f"^{text}"
                 format_names = f"{properties.get('font')} {properties.get('name')}"
                 yield Run(text, is_withdrawn, is_code=bool(_CODE_FORMAT_PATTERN.search(format_names)))
             elif child.tag == "hyperlink":
@@ -120,6 +125,10 @@ class BodyWriter:
                 yield from _add_link_address(runs, self.link_urls.get(child.get("id", ""), ""))
             elif len(child) and child.tag not in ("pPr", "rPr"):
                 yield from self._iter_runs(child, properties, text_boxes)
+
+
+def _wrap_list_item(html: str, label: str, level: int) -> str:
+    return f'{"<ul>" * (level + 1)}<li data-list-label="{label}">{html}</li>{"</ul>" * (level + 1)}'
 
 
 def _list_shown_children(parent: Element) -> list[Element]:
@@ -142,6 +151,8 @@ def _read_text(element: Element) -> str:
         return element.text or ""
     if element.tag == "docPr" and element.get("descr"):
         return f"[image: {' '.join(element.attrib['descr'].split())}]"
+    if element.tag in ("footnoteReference", "endnoteReference"):
+        return " [a footnote, not read]"
     if element.tag == "sym":
         marks = _WINGDINGS_MARKS if element.get("font") == "Wingdings" else {}
         return marks.get(element.get("char", "")[-2:].upper(), "[symbol]")

@@ -16,7 +16,7 @@ _MAX_STYLE_DEPTH = 20
 _MAX_VALUE_CHARS = 100
 _LIST_TYPE_BY_FORMAT = {"lowerLetter": "a", "upperLetter": "A", "lowerRoman": "i", "upperRoman": "I"}
 _PROPERTY_NAMES = frozenset(
-    {"name", "basedOn", "pStyle", "rStyle", "strike", "dstrike", "vanish", "del", "moveFrom"}
+    {"name", "basedOn", "pStyle", "rStyle", "strike", "dstrike", "vanish", "vertAlign", "del", "moveFrom"}
     | {"numId", "ilvl", "start", "startOverride", "numFmt", "lvlText", "lvlRestart", "isLgl"}
     | {"abstractNumId", "styleLink", "numStyleLink", "gridSpan", "gridBefore", "vMerge", "cellDel"}
 )

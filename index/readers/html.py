@@ -28,6 +28,8 @@ _CODE_BLOCK_TAGS = ("pre", "ac:plain-text-body")
 _LIST_TAGS = ("ol", "ul", "ac:task-list")
 _CELL_TAGS = ("td", "th")
 _STRIKE_TAGS = ("s", "strike")
+_PANEL_TAGS = ("body", "div", "section")
+"""A hidden one may be a tab or a folded warning that a script shows, so it is not withdrawn."""
 _VOID_TAGS = frozenset({"br", "hr", "img", "input", "meta", "link", "col", "wbr", "ac:emoticon"})
 _BLOCK_TAGS = frozenset(
     {*_HEADING_TAGS, *_CODE_BLOCK_TAGS, *_LIST_TAGS, *_CELL_TAGS, "li", "ac:task", "table", "tr", "caption"}
@@ -172,6 +174,7 @@ class _Converter:
         element.is_withdrawn = parent.is_withdrawn or self._is_struck_out(tag)
         self._depths_by_name[tag.name].append(len(self._stack))
         self._stack.append(element)
+        self._add_text(_describe_opening(tag))
         if tag.name in _LIST_TAGS:
             self._write_pending_marker(parent)
             element.list_depth = min(parent.list_depth + 1, _MAX_LIST_DEPTH)
@@ -184,6 +187,8 @@ class _Converter:
             self._language = language[1]
 
     def _is_struck_out(self, tag: Tag) -> bool:
+        if _is_hidden(tag) and tag.name not in _PANEL_TAGS:
+            return True
         if tag.name == "del" or "line-through" in tag.attributes.get("style", "").lower():
             return True
         return any(
@@ -195,15 +200,16 @@ class _Converter:
         """Choose the item's marker. The Office readers pass a finished label as `data-list-label`."""
         list_element = self._stack[self._find_depth(*_LIST_TAGS)]
         label = tag.attributes.get("data-list-label", "")
-        if list_element.tag.name == "ol":
+        if list_element.tag.name == "ol" and not _is_hidden(tag):
             number = parse_count(tag.attributes.get("value", ""), list_element.next_number)
             list_element.next_number = number + 1
             label = format_list_number(number, list_element.tag.attributes.get("type", "")) + "."
         if not _STEP_NUMBER_PATTERN.fullmatch(label):
             label = " ".join(["-", *label.split()])
         self._marker = label + " "
-        if "data-inline-task-id" in tag.attributes:
-            self._marker += _format_checkbox(is_checked="checked" in tag.attributes.get("class", "").split())
+        is_checked = "checked" in tag.attributes.get("class", "").split()
+        if is_checked or "data-inline-task-id" in tag.attributes:
+            self._marker += _format_checkbox(is_checked=is_checked)
 
     def _start_table_part(self, element: _Element) -> None:
         self._write_pending_marker(element)
@@ -303,6 +309,22 @@ class _Converter:
             return TextBlock("text", lines, first_line)
         lines[0] = indent.removesuffix(_INDENT) + self._marker + lines[0].lstrip()
         return TextBlock("step", lines, first_line)
+
+
+def _is_hidden(tag: Tag) -> bool:
+    style = tag.attributes.get("style", "").lower().replace(" ", "")
+    return "hidden" in tag.attributes or "display:none" in style
+
+
+def _describe_opening(tag: Tag) -> str:
+    """Return the text for a meaning that an element has only by its look."""
+    if tag.name == "sup":
+        return "^"
+    if tag.name in _PANEL_TAGS and _is_hidden(tag):
+        return "[a hidden or folded part:] "
+    if tag.name in ("i", "span") and (label := tag.attributes.get("aria-label")):
+        return f" [image: {' '.join(label.split())}] "
+    return ""
 
 
 def _describe_void_element(tag: Tag) -> str:

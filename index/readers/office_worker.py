@@ -24,6 +24,8 @@ from typing import Any
 
 _MAX_UNPACKED_BYTES = 128 * 1024 * 1024
 _MAX_CELLS = 200_000
+_WINGDINGS_MARKS = str.maketrans("ûüýþ¨", "✗✓☒☑☐")
+_CODE_FONT_PATTERN = re.compile(r"courier|consol|menlo|monaco|mono\b", re.IGNORECASE)
 _LIST_TYPE_BY_SCHEME = {"alphaLc": "a", "alphaUc": "A", "romanLc": "i", "romanUc": "I"}
 
 
@@ -48,6 +50,10 @@ def _iter_workbook_html(content: bytes) -> Iterator[str]:
 def _iter_sheet_html(sheet: Any) -> Iterator[str]:
     # `iter_rows` would create every empty cell up to the last formatted one.
     texts = {place: _render_cell(cell) for place, cell in sheet._cells.items() if cell.value is not None}
+    for (row, column), text in texts.items():
+        # A filter hides valid rows too, so they are not struck out.
+        if row in sheet.row_dimensions and sheet.row_dimensions[row].hidden:
+            texts[row, column] = f"{text} [hidden row]"
     rows = sorted({row for row, _ in texts})
     columns = sorted({column for _, column in texts})
     if len(rows) * len(columns) > _MAX_CELLS:
@@ -86,6 +92,10 @@ def _render_cell(cell: Any) -> str:
     elif cell.data_type == "n" and re.fullmatch(r"0+(\.0+)?", cell.number_format):
         decimal_count = len(cell.number_format.partition(".")[2])
         text = f"{cell.value:0{len(cell.number_format)}.{decimal_count}f}"
+    elif cell.data_type == "n" and (unit := re.fullmatch(r'[0#,.]*[0#][\\ ]*"([^"]*)"', cell.number_format)):
+        text = f"{text} {unit[1].strip()}"
+    elif cell.font.name == "Wingdings":
+        text = text.translate(_WINGDINGS_MARKS)
     return _render_text(text, is_struck=cell.font.strike, url=cell.hyperlink and cell.hyperlink.target)
 
 
@@ -98,6 +108,7 @@ def _iter_presentation_html(content: bytes) -> Iterator[str]:
         if title is not None and title.has_text_frame:
             heading += ": " + " ".join(map(_render_paragraph, title.text_frame.paragraphs))
         html = "".join(_iter_shapes_html([shape for shape in slide.shapes if shape != title]))
+        html = html.replace("</pre><pre>", "\n")  # each line of code is a paragraph
         notes = slide.notes_slide.notes_text_frame if slide.has_notes_slide else None
         if notes is not None and notes.text.strip():
             html += "<p>Notes:</p>" + "".join(_iter_text_frame_html(notes))
@@ -128,6 +139,9 @@ def _iter_shapes_html(shapes: list[Any]) -> Iterator[str]:
 def _iter_text_frame_html(frame: Any) -> Iterator[str]:
     counts: dict[tuple[int, str, int], int] = {}
     for paragraph in (paragraph for paragraph in frame.paragraphs if paragraph.text.strip()):
+        if _is_code_paragraph(paragraph):
+            yield f"<pre>{_render_paragraph(paragraph)}</pre>"
+            continue
         level = paragraph.level
         numbering: Any = next(iter(paragraph._p.xpath("./a:pPr/a:buAutoNum")), {})
         scheme = numbering.get("type", "")
@@ -141,6 +155,12 @@ def _iter_text_frame_html(frame: Any) -> Iterator[str]:
         elif level or paragraph._p.xpath("./a:pPr/a:buChar"):
             html = f"<ul><li>{html}</ul>"
         yield f"<div>{'<ul>' * level}{html}</div>"
+
+
+def _is_code_paragraph(paragraph: Any) -> bool:
+    if paragraph._p.xpath("./a:pPr/a:buAutoNum") or not paragraph.runs:
+        return False
+    return all(_CODE_FONT_PATTERN.search(run.font.name or "") for run in paragraph.runs)
 
 
 def _render_paragraph(paragraph: Any) -> str:

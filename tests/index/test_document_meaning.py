@@ -56,6 +56,10 @@ def test_the_lint_reads_the_pages_that_the_search_covers(write, tmp_path, kind):
 @pytest.mark.parametrize(
     ("html", "markdown"),
     [
+        ("<p>10<sup>6</sup> rows</p>", "10^6 rows"),
+        ('<ol><li>a<li style="display: none">b<li>c</ol>', "1. a\n- ~~b~~\n2. c"),
+        ("<div hidden>Back up first.</div>", "[a hidden or folded part:] Back up first."),
+        ('<ul><li class="checked">a <i aria-label="ok"></i></ul>', "- [x] a [image: ok]"),
         ('<p>Safe <img alt="a > b" src=x></p>', "Safe [image: a > b]"),
         ("<ul><li><input type=checkbox checked>a<li><input type=checkbox>b</ul>", "- [x] a\n- [ ] b"),
         ('<ul><li class="checked" data-inline-task-id="1">a</ul>', "- [x] a"),
@@ -154,3 +158,9 @@ def test_typeset_words_are_found_by_typed_words():
     assert extract_search_terms("back\ufb01ll con\xadfig gro\u0308ße") == extract_search_terms(
         "backfill config größe"
     )
+
+
+def test_code_within_a_word_list_keeps_its_fence_and_indentation():
+    properties = '<w:pStyle w:val="Source Code"/><w:numPr><w:numId w:val="7"/></w:numPr>'
+    body = "".join(build_word_paragraph(line, properties) for line in ("metadata:", "  name: x"))
+    assert convert_file("a.docx", build_word_file(body)).text == "```\nmetadata:\n  name: x\n```\n"

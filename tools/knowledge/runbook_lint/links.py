@@ -16,7 +16,7 @@ _INLINE_CODE_PATTERN = compile_linear(r"```+.+?```+|``.+?``|`[^`]*`")
 _INLINE_LINK_PATTERN = compile_linear(
     r"(?:^|[^\\])\[(?:[^\[\]]|\[[^\]]*\])*\]\(\s*<?([^()\s<>]*(?:\([^()\s]*\)[^()\s<>]*)*)>?(?:\s+[\"'(][^)]*)?\s*\)"
 )
-_REFERENCE_LINK_PATTERN = re.compile(r"^ {0,3}\[[^\]]+\]:\s*<?(\S+?)>?(?:\s|$)")
+_REFERENCE_LINK_PATTERN = re.compile(r"^ {0,3}\[(?!\^)[^\]]+\]:\s*<?(\S+?)>?(?:\s|$)")
 _URL_SCHEME_PATTERN = re.compile(r"[a-z][a-z0-9+.-]*:", re.IGNORECASE)
 _EXPLICIT_ANCHOR_PATTERN = compile_linear(r"<[a-z]+[^>]*\b(?:id|name)=[\"']([^\"']+)[\"']|\{#([\w-]+)\}", ignore_case=True)  # fmt: skip
 _SITE_LINK_PREFIXES = ("{{", "{%", "/")
