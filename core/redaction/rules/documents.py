@@ -1,4 +1,4 @@
-"""Finds secrets that a document names by its layout: a table's column, or a formatted label."""
+"""Finds secrets that a document names by its layout: another cell of its table, or a formatted label."""
 
 from __future__ import annotations
 
@@ -22,75 +22,95 @@ _MAX_NAME_CHARS = 60
 _FORMAT_MARKS = b"*_`~\"'"
 _HEADER_RULER_PATTERN = r"\n[ \t]*[|: ]*-[-: ]*\|[-|: ]*\r?\n"
 _LABEL_PATTERN = (
-    rf"(?i)(?:\*\*?|__|\| *[*_`]{{0,3}})((?:\w[\w .-]*)?(?:{SECRET_NAME_STEMS})[a-z]*)"
+    rf"(?i)(?:\*\*?|\b__?|\| *[*_`]{{0,3}})((?:\w[\w .-]*)?(?:{SECRET_NAME_STEMS})[a-z]*)"
     r"(?::?[*_`]{1,3}:? *\||: *\||:[*_]{1,3}|[*_]{1,3} ?:) *((?:[^\s|\\]|\\\S)+)"
 )
+_LABEL_PARAGRAPH_PATTERN = rf"(?im)^[ #*]*([a-z ]*(?:{SECRET_NAME_STEMS})[a-z]*)[:* ]*\n\n *(\S+)$"
 _CELL_PATTERN_BY_DELIMITER = {
     b"|": re.compile(rb"(?:^|\|)((?:[^|\\]|\\.?)*+)"),
     **{mark: re.compile(rb'(?:^|%b)((?:"[^"]*+")*+[^%b]*+)' % (mark, mark)) for mark in (b",", b";", b"\t")},
 }
+_LINE_WITHOUT_CELLS_PATTERN = re.compile(rb"\n[^|\n]*+(?:\n|\Z)")
+_CODE_OR_LOG_PATTERN = re.compile(rb"\A\s*[\[{<]|\A#[ #!]|\d:\d\d")
+_VALUE_SIGN_PATTERN = re.compile(rb"`|\d[^\s\d|,;)]")
+"""Code, or a digit inside a word. A header may have `IPv4` or `2026`."""
+_NAME_STEM_PATTERN = re.compile(SECRET_NAME_STEMS.encode())
 _WORD_PATTERN = re.compile(rb"\S+")
 _REMARK_PATTERN = re.compile(r"\([^()]*\)")
 
 
 def find_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
-    """Find the values under a secret's name in Markdown tables."""
-    rulers = [ruler.span() for ruler in compile_re2_pattern(_HEADER_RULER_PATTERN).finditer(raw)]
-    table_limits = [*(start for start, _ in rulers[1:]), len(raw)]
-    for (ruler_start, ruler_end), limit in zip(rulers, table_limits, strict=False):
-        header = raw[raw.rfind(b"\n", 0, ruler_start) + 1 : ruler_start]
-        yield from _iter_table_secrets(raw, header, b"|", range(ruler_end, limit))
+    """Find the values under or beside a secret's name in Markdown tables."""
+    table_end = 0
+    for ruler in compile_re2_pattern(_HEADER_RULER_PATTERN).finditer(raw):
+        if ruler.start() < table_end:
+            continue
+        table_start = raw.rfind(b"\n", 0, ruler.start()) + 1
+        line_without_cells = _LINE_WITHOUT_CELLS_PATTERN.search(raw, ruler.start())
+        table_end = line_without_cells.start() if line_without_cells else len(raw)
+        yield from _iter_table_secrets(raw[table_start:table_end], b"|", table_start)
 
 
 def find_csv_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
-    """Find the values under a secret's name in a text that begins with a CSV header."""
+    """Find the values under or beside a secret's name in a text that begins with a CSV header."""
     header_end = raw.find(b"\n", 0, _MAX_HEADER_BYTES)
     if header_end < 0:
         return
     header = raw[:header_end]
     delimiter = max((b",", b";", b"\t"), key=header.count)
-    if delimiter in header:
-        yield from _iter_table_secrets(raw, header, delimiter, range(header_end + 1, len(raw)))
+    if delimiter in header and not _CODE_OR_LOG_PATTERN.search(header):
+        yield from _iter_table_secrets(raw, delimiter, 0)
 
 
 def find_labelled_secrets(raw: bytes) -> Iterator[SecretMatch]:
-    """Find the value after a label such as `**Password:**` or `| Password: |`."""
-    for match in compile_re2_pattern(_LABEL_PATTERN).finditer(raw):
-        name = match.group(1).decode(errors="replace")[-_MAX_NAME_CHARS:]
-        yield from _iter_secret_words(name, match.group(2), match.start(2))
+    """Find the value after a label such as `**Password:**`, `| Password: |` or a paragraph `Password`."""
+    for pattern in (_LABEL_PATTERN, _LABEL_PARAGRAPH_PATTERN):
+        for match in compile_re2_pattern(pattern).finditer(raw):
+            name = match.group(1).decode(errors="replace")[-_MAX_NAME_CHARS:]
+            yield from _iter_secret_words(name, match.group(2), match.start(2))
 
 
-def _iter_table_secrets(raw: bytes, header: bytes, delimiter: bytes, body: range) -> Iterator[SecretMatch]:
-    cell_pattern = _CELL_PATTERN_BY_DELIMITER[delimiter]
-    names = [_read_secret_name(cell) for cell in cell_pattern.findall(header)]
-    if not any(names):
-        return
-    row_start = body.start
-    for row in raw[body.start : body.stop].split(b"\n"):
-        if delimiter == b"|" and delimiter not in row:
-            return
-        for name, cell in zip(names, cell_pattern.finditer(row), strict=False):
-            if name:
-                yield from _iter_secret_words(name, cell[1], row_start + cell.start(1))
-        row_start += len(row) + 1
+def _iter_table_secrets(table: bytes, delimiter: bytes, offset: int) -> Iterator[SecretMatch]:
+    """A sheet has no fixed header, so a name holds for the rest of its row, and in a row of words for its column."""
+    name_by_column: dict[int, str] = {}
+    for row_number, row in enumerate(table.split(b"\n")):
+        if name_by_column or _NAME_STEM_PATTERN.search(row.lower()):
+            row_name = ""
+            is_header = row_number == 0 or not _VALUE_SIGN_PATTERN.search(row)
+            for column, cell in enumerate(_CELL_PATTERN_BY_DELIMITER[delimiter].finditer(row)):
+                cell_offset = offset + cell.start(1)
+                if column in name_by_column:
+                    yield from _iter_secret_words(name_by_column[column], cell[1], cell_offset)
+                elif row_name:
+                    yield from _iter_secret_words(row_name, cell[1], cell_offset, is_prose=True)
+                cell_name = _read_secret_name(cell[1])
+                row_name = cell_name or row_name
+                if cell_name and is_header:
+                    name_by_column[column] = cell_name
+        offset += len(row) + 1
 
 
-def _read_secret_name(header_cell: bytes) -> str:
-    """Return a column's name if it names a secret, and otherwise ''."""
-    text = header_cell.decode(errors="replace")
+def _read_secret_name(cell: bytes) -> str:
+    """Return a cell's text if it names a secret, and otherwise ''."""
+    text = cell.decode(errors="replace")
     name = _REMARK_PATTERN.sub("", text).strip(_FORMAT_MARKS.decode() + " \r:\ufeff")
     if len(name) > _MAX_NAME_CHARS or not re.fullmatch(r"[\w ./-]+", name):
         return ""
     return name if rate_secret_likelihood(name) is SecretLikelihood.SURE else ""
 
 
-def _iter_secret_words(name: str, text: bytes, offset: int) -> Iterator[SecretMatch]:
+def _iter_secret_words(
+    name: str, text: bytes, offset: int, *, is_prose: bool = False
+) -> Iterator[SecretMatch]:
     """A cell may hold advice such as `see the vault`, so each word must look like a secret."""
     for word in _WORD_PATTERN.finditer(text):
         bare_word = word[0].strip(_FORMAT_MARKS)
         value = bare_word.decode(errors="replace")
         is_typed_password = (
-            is_password_name(name) and word[0] == text.strip() and any(map(str.isdigit, value))
+            not is_prose
+            and is_password_name(name)
+            and word[0] == text.strip()
+            and any(map(str.isdigit, value))
         )
         if should_redact_value(name, value, quoted=is_typed_password, prose=not is_typed_password):
             start = offset + word.start() + word[0].index(bare_word)
@@ -103,6 +123,6 @@ RULES: tuple[Rule, ...] = (
          "| host | password |\n|---|---|\n| db-01 | see the vault |"),
     Rule("csv-column", "RFC 4180", (b"\n",), find_csv_column_secrets,
          ("pass", "word,host\n", FakeSecret(14), ",db"), "password,host\nrequired,db-01"),
-    Rule("label", "emphasis and cells in Markdown", (b"*", b"__", b"|"), find_labelled_secrets,
+    Rule("label", "emphasis and cells in Markdown", (b"*", b"_", b"|", b"\n\n"), find_labelled_secrets,
          ("**Pass", "word:** ", FakeSecret(14)), "**Password:** ask the team"),
 )  # fmt: skip

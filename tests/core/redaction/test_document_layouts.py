@@ -8,6 +8,12 @@ import pytest
 from interlock.core.redaction import Redactor
 
 LAYOUTS = [
+    "| NAME | IPv4 |\n|---|---|\n| VALUE | db-01 |\n",
+    "| db-01 | prod | staging |\n|---|---|---|\n| NAME | none | VALUE |\n",
+    "| Access list | 2026 |\n|---|---|\n| Host | NAME |\n| db-01 | VALUE |\n",
+    "Access list,\nHost,NAME\ndb-01,VALUE\n",
+    "db-01 _NAME:_ VALUE",
+    "db-01\n\nNAME\n\nVALUE\n",
     "| Host | NAME | Note |\n| --- | --- | --- |\n| a \\| b | see the vault | x |\n| db-01 | VALUE | kept |\n",
     "Host | **NAME** (prod)\r\n:--|--:\r\ndb-01 | `VALUE` until May\r\n",
     "| db-01 | x |\n|---|---|\n| NAME: | VALUE |\n",
@@ -36,4 +42,9 @@ def test_the_secret_does_not_show(layout, name):
 )
 def test_a_harmless_twin_stays(layout, name, value):
     page = layout.replace("NAME", name).replace("VALUE", value).replace("\r", "")
+    assert Redactor().clean_text(page) == page
+
+
+def test_the_keys_below_a_password_stay():
+    page = "| key | value |\n|---|---|\n| `auth.password` | none |\n| `s3.bucket` | logs |\n"
     assert Redactor().clean_text(page) == page
