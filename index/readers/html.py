@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from interlock.index.readers import REFLOW_NOTE, ExtractedText, decode_plain_text, markup
-from interlock.index.readers.html_tokens import Tag, find_strike_selectors, iter_html_tokens
+from interlock.index.readers.html_tokens import Tag, find_class_selectors, iter_html_tokens
 from interlock.index.readers.list_numbers import format_list_number, parse_count
 from interlock.index.readers.markup import Cell, Run, TextBlock
 
@@ -100,7 +100,8 @@ class _Converter:
     def __init__(self, html: str, *, keeps_line_breaks: bool) -> None:
         self._html = html
         self._keeps_line_breaks = keeps_line_breaks
-        self._strike_selectors = find_strike_selectors(html)
+        self._strike_selectors = find_class_selectors(html, "line-through")
+        self._hiding_selectors = find_class_selectors(html, "display:none")
         self._budget = markup.TextBudget()
         self._stack = [_Element(Tag("", {}), [])]
         self._depths_by_name: defaultdict[str, list[int]] = defaultdict(list)
@@ -169,6 +170,9 @@ class _Converter:
         if tag.name in _VOID_TAGS:
             self._add_text(_describe_void_element(tag))
             return
+        # Text for screen readers and folded parts are hidden by a class too, so only steps and rows count.
+        if tag.name in ("li", "tr") and _matches_class(tag, self._hiding_selectors):
+            tag.attributes["hidden"] = ""
         parent = self._stack[-1]
         element = _Element(tag, parent.blocks, list_depth=parent.list_depth)
         element.is_withdrawn = parent.is_withdrawn or self._is_struck_out(tag)
@@ -191,10 +195,7 @@ class _Converter:
             return True
         if tag.name == "del" or "line-through" in tag.attributes.get("style", "").lower():
             return True
-        return any(
-            not self._strike_selectors.isdisjoint((f".{name}", f"{tag.name}.{name}"))
-            for name in tag.attributes.get("class", "").split()
-        )
+        return _matches_class(tag, self._strike_selectors)
 
     def _start_list_item(self, tag: Tag) -> None:
         """Choose the item's marker. The Office readers pass a finished label as `data-list-label`."""
@@ -309,6 +310,11 @@ class _Converter:
             return TextBlock("text", lines, first_line)
         lines[0] = indent.removesuffix(_INDENT) + self._marker + lines[0].lstrip()
         return TextBlock("step", lines, first_line)
+
+
+def _matches_class(tag: Tag, selectors: set[str]) -> bool:
+    class_names = tag.attributes.get("class", "").split()
+    return any(not selectors.isdisjoint((f".{name}", f"{tag.name}.{name}")) for name in class_names)
 
 
 def _is_hidden(tag: Tag) -> bool:

@@ -24,6 +24,7 @@ _TOKEN_PATTERN = re.compile(
     re.IGNORECASE | re.DOTALL | re.ASCII,
 )
 _ATTRIBUTE_PATTERN = re.compile(r"""([\w:-]++)(?:\s*+=\s*+(?:"([^"]*+)"|'([^']*+)'|(\S*+)))?""")
+_CONDITIONAL_RULES_PATTERN = re.compile(r"@media[^{]*+(?:\{(?:[^{}]++|\{[^{}]*+\}?)*+\}?)?")
 _CLASS_SELECTOR_PATTERN = re.compile(r"\w*+\.[\w-]++")
 _OVERLONG_REFERENCE_PATTERN = re.compile(r"&#\d{100,};?")
 
@@ -51,17 +52,17 @@ def iter_html_tokens(html: str) -> Iterator[tuple[int, Tag | str]]:
         line += match[0].count("\n")
 
 
-def find_strike_selectors(html: str) -> set[str]:
-    """Return the selectors `.class` and `tag.class` that the page's own style sheets strike out."""
-    if "line-through" not in html:
+def find_class_selectors(html: str, declaration: str) -> set[str]:
+    """Return the selectors `.class` and `tag.class` whose rules in the page have a declaration, without spaces."""
+    if declaration not in html.replace(" ", ""):
         return set()
     selectors: set[str] = set()
     for match in _TOKEN_PATTERN.finditer(html):
         if (match["hidden"] or "").lower() != "style":
             continue
-        for rule in match["content"].split("}"):
+        for rule in _CONDITIONAL_RULES_PATTERN.sub("", match["content"]).split("}"):
             prelude, _, declarations = rule.rpartition("{")
-            if "line-through" in declarations:
+            if declaration in declarations.replace(" ", ""):
                 selectors.update(map(str.strip, re.split(r"[,;]|\*/|<!--", prelude)))
     return set(filter(_CLASS_SELECTOR_PATTERN.fullmatch, selectors))
 

@@ -163,6 +163,10 @@ def _is_code_paragraph(paragraph: Any) -> bool:
     return all(_CODE_FONT_PATTERN.search(run.font.name or "") for run in paragraph.runs)
 
 
+def _read_run_text(run: Any) -> str:
+    return f"^{run.text}" if run.xpath("./a:rPr[@baseline > 0]") else str(run.text)
+
+
 def _render_paragraph(paragraph: Any) -> str:
     def read_format(run: Any) -> tuple[bool, str]:
         is_struck = bool(run.xpath("./a:rPr[@strike != 'noStrike']"))
@@ -170,7 +174,7 @@ def _render_paragraph(paragraph: Any) -> str:
         return is_struck, link.target_ref if link else ""
 
     return "".join(
-        _render_text("".join(run.text for run in runs).replace("\v", "\n"), is_struck=is_struck, url=url)
+        _render_text("".join(map(_read_run_text, runs)).replace("\v", "\n"), is_struck=is_struck, url=url)
         for (is_struck, url), runs in groupby(paragraph._p.content_children, key=read_format)
     )
 

@@ -58,6 +58,10 @@ def test_the_lint_reads_the_pages_that_the_search_covers(write, tmp_path, kind):
     [
         ("<p>10<sup>6</sup> rows</p>", "10^6 rows"),
         ('<ol><li>a<li style="display: none">b<li>c</ol>', "1. a\n- ~~b~~\n2. c"),
+        (
+            "<style>@media print{.p{display:none}} .o{display: none}</style><ol><li class=o>a<li class=p>b",
+            "- ~~a~~\n1. b",
+        ),
         ("<div hidden>Back up first.</div>", "[a hidden or folded part:] Back up first."),
         ('<ul><li class="checked">a <i aria-label="ok"></i></ul>', "- [x] a [image: ok]"),
         ('<p>Safe <img alt="a > b" src=x></p>', "Safe [image: a > b]"),
