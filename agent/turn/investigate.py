@@ -6,6 +6,7 @@ from collections.abc import Generator, Sequence
 from dataclasses import replace
 
 from interlock.agent.answers.answer import NO_MODEL_TEXT_NOTICE, CheckedReply
+from interlock.agent.answers.markers import wrap_in_evidence_markers
 from interlock.agent.checking import second_reading
 from interlock.agent.checking.agreement import (
     agrees_with_diagnosis,
@@ -165,10 +166,12 @@ def _format_default_namespace_hint(turn: ActiveTurn) -> str:
 def _format_change_updates(change_events: Sequence[ProposalEvent]) -> str:
     """Format the change events since the last answer for the model's prompt.
 
-    Interlock wrote their text, and it is already redacted.
+    Their text is already redacted. It is marked as data, because it quotes approvers and tasks.
     """
     lines = [
         f"- {event.change} is {event.state}: {event.text[:MAX_CHANGE_EVENT_CHARACTERS]}"
         for event in change_events
     ]
-    return "\n\n".join(["What became of the changes since the last answer:", *lines]) if lines else ""
+    if not lines:
+        return ""
+    return wrap_in_evidence_markers("What became of the changes since the last answer", "\n".join(lines))

@@ -12,7 +12,7 @@ from typing import Any
 
 import jsonschema
 import pytest
-from langchain_core.messages import AIMessage, BaseMessage, ToolMessage
+from langchain_core.messages import BaseMessage, ToolMessage
 
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.question.model import Question
@@ -155,7 +155,7 @@ def test_what_became_of_it_comes_into_the_next_turn(opened: Any) -> None:
     seen: list[str] = []
 
     def script(messages: Sequence[BaseMessage], tools: frozenset[str]) -> Says:
-        seen.extend(str(message.text) for message in messages if isinstance(message, AIMessage))
+        seen.append(str(messages[-1].text))
         return asks_once(messages, tools)
 
     with opened(script) as runtime:
@@ -167,7 +167,7 @@ def test_what_became_of_it_comes_into_the_next_turn(opened: Any) -> None:
         runtime.approvals.workflow.submit_decision(cy, change.id, change.digest, "deny", "not today")
         _, told = followed(runtime.ask("and now?", continued=True))
         assert (told[0].change, told[0].state) == (change.id, "DENIED")
-        assert any("What became of the changes" in text and "DENIED" in text for text in seen)
+        assert any("since the last answer\nBEGIN EVIDENCE" in text and "DENIED" in text for text in seen)
         _, told = followed(runtime.ask("and now?", continued=True))
         assert [event.state for event in told] == ["PROPOSED"], "an outcome is told once"
 
