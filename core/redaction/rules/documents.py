@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 
 from interlock.core.redaction.engine import compile_re2_pattern
+from interlock.core.redaction.guards import is_random_looking
 from interlock.core.redaction.model import RANK_CONTEXT, SecretMatch
 from interlock.core.redaction.names import (
     SECRET_NAME_STEMS,
@@ -19,21 +20,21 @@ from interlock.core.redaction.secret_values import should_redact_value
 
 _MAX_HEADER_BYTES = 2_000
 _MAX_NAME_CHARS = 60
+_MIN_BARE_SECRET_CHARS = 8
 _FORMAT_MARKS = b"*_`~\"'"
 _HEADER_RULER_PATTERN = r"\n[ \t]*[|: ]*-[-: ]*\|[-|: ]*\r?\n"
 _LABEL_PATTERN = (
     rf"(?i)(?:\*\*?|\b__?|\| *[*_`]{{0,3}})((?:\w[\w .-]*)?(?:{SECRET_NAME_STEMS})[a-z]*)"
     r"(?::?[*_`]{1,3}:? *\||: *\||:[*_]{1,3}|[*_]{1,3} ?:) *((?:[^\s|\\]|\\\S)+)"
 )
-_LABEL_PARAGRAPH_PATTERN = rf"(?im)^[ #*]*([a-z ]*(?:{SECRET_NAME_STEMS})[a-z]*)[:* ]*\n\n *(\S+)$"
+_LABEL_PARAGRAPH_PATTERN = rf"(?im)^[ #*]*([a-z ]*(?:{SECRET_NAME_STEMS})[a-z]*)[:* ]*\n(?:\n|\n?: ) *(\S+)$"
 _CELL_PATTERN_BY_DELIMITER = {
     b"|": re.compile(rb"(?:^|\|)((?:[^|\\]|\\.?)*+)"),
     **{mark: re.compile(rb'(?:^|%b)((?:"[^"]*+")*+[^%b]*+)' % (mark, mark)) for mark in (b",", b";", b"\t")},
 }
 _LINE_WITHOUT_CELLS_PATTERN = re.compile(rb"\n[^|\n]*+(?:\n|\Z)")
 _CODE_OR_LOG_PATTERN = re.compile(rb"\A\s*[\[{<]|\A#[ #!]|\d:\d\d")
-_VALUE_SIGN_PATTERN = re.compile(rb"`|\d[^\s\d|,;)]")
-"""Code, or a digit inside a word. A header may have `IPv4` or `2026`."""
+_DOTTED_NAME_PATTERN = re.compile(r"[a-z]\w*+(?:\.[a-z]\w*+)++")
 _NAME_STEM_PATTERN = re.compile(SECRET_NAME_STEMS.encode())
 _WORD_PATTERN = re.compile(rb"\S+")
 _REMARK_PATTERN = re.compile(r"\([^()]*\)")
@@ -67,27 +68,42 @@ def find_labelled_secrets(raw: bytes) -> Iterator[SecretMatch]:
     for pattern in (_LABEL_PATTERN, _LABEL_PARAGRAPH_PATTERN):
         for match in compile_re2_pattern(pattern).finditer(raw):
             name = match.group(1).decode(errors="replace")[-_MAX_NAME_CHARS:]
-            yield from _iter_secret_words(name, match.group(2), match.start(2))
+            may_be_step = " " in name.strip()
+            if not may_be_step or _looks_like_bare_secret(match.group(2)):
+                yield from _iter_secret_words(name, match.group(2), match.start(2))
 
 
 def _iter_table_secrets(table: bytes, delimiter: bytes, offset: int) -> Iterator[SecretMatch]:
-    """A sheet has no fixed header, so a name holds for the rest of its row, and in a row of words for its column."""
-    name_by_column: dict[int, str] = {}
+    """A sheet has no fixed header, so any cell may name the rest of its row and of its column.
+
+    Such a cell may also be a step, as `Rotate password` is. It hides only cells that look like nothing but a secret.
+    """
+    header_names: dict[int, str] = {}
+    possible_names: dict[int, str] = {}
     for row_number, row in enumerate(table.split(b"\n")):
-        if name_by_column or _NAME_STEM_PATTERN.search(row.lower()):
+        if possible_names or _NAME_STEM_PATTERN.search(row.lower()):
             row_name = ""
-            is_header = row_number == 0 or not _VALUE_SIGN_PATTERN.search(row)
             for column, cell in enumerate(_CELL_PATTERN_BY_DELIMITER[delimiter].finditer(row)):
-                cell_offset = offset + cell.start(1)
-                if column in name_by_column:
-                    yield from _iter_secret_words(name_by_column[column], cell[1], cell_offset)
-                elif row_name:
-                    yield from _iter_secret_words(row_name, cell[1], cell_offset, is_prose=True)
-                cell_name = _read_secret_name(cell[1])
-                row_name = cell_name or row_name
-                if cell_name and is_header:
-                    name_by_column[column] = cell_name
+                name = header_names.get(column) or possible_names.get(column) or row_name
+                if name and (column in header_names or _looks_like_bare_secret(cell[1])):
+                    yield from _iter_secret_words(name, cell[1], offset + cell.start(1))
+                if cell_name := _read_secret_name(cell[1]):
+                    row_name = possible_names[column] = cell_name
+        if row_number == 0:
+            header_names = dict(possible_names)
         offset += len(row) + 1
+
+
+def _looks_like_bare_secret(text: bytes) -> bool:
+    """Return whether a text is one word that is random, or has capitals, small letters and digits.
+
+    Hosts, tickets, versions and commands are neither.
+    """
+    value = text.strip().strip(_FORMAT_MARKS).decode(errors="replace")
+    if len(value) < _MIN_BARE_SECRET_CHARS or " " in value or _DOTTED_NAME_PATTERN.fullmatch(value):
+        return False
+    has_every_class = all(any(map(is_class, value)) for is_class in (str.isupper, str.islower, str.isdigit))
+    return has_every_class or (value.isalnum() and is_random_looking(value))
 
 
 def _read_secret_name(cell: bytes) -> str:
@@ -99,18 +115,13 @@ def _read_secret_name(cell: bytes) -> str:
     return name if rate_secret_likelihood(name) is SecretLikelihood.SURE else ""
 
 
-def _iter_secret_words(
-    name: str, text: bytes, offset: int, *, is_prose: bool = False
-) -> Iterator[SecretMatch]:
+def _iter_secret_words(name: str, text: bytes, offset: int) -> Iterator[SecretMatch]:
     """A cell may hold advice such as `see the vault`, so each word must look like a secret."""
     for word in _WORD_PATTERN.finditer(text):
         bare_word = word[0].strip(_FORMAT_MARKS)
         value = bare_word.decode(errors="replace")
         is_typed_password = (
-            not is_prose
-            and is_password_name(name)
-            and word[0] == text.strip()
-            and any(map(str.isdigit, value))
+            is_password_name(name) and word[0] == text.strip() and any(map(str.isdigit, value))
         )
         if should_redact_value(name, value, quoted=is_typed_password, prose=not is_typed_password):
             start = offset + word.start() + word[0].index(bare_word)
@@ -123,6 +134,6 @@ RULES: tuple[Rule, ...] = (
          "| host | password |\n|---|---|\n| db-01 | see the vault |"),
     Rule("csv-column", "RFC 4180", (b"\n",), find_csv_column_secrets,
          ("pass", "word,host\n", FakeSecret(14), ",db"), "password,host\nrequired,db-01"),
-    Rule("label", "emphasis and cells in Markdown", (b"*", b"_", b"|", b"\n\n"), find_labelled_secrets,
+    Rule("label", "emphasis and cells in Markdown", (b"*", b"_", b"|", b"\n\n", b"\n: "), find_labelled_secrets,
          ("**Pass", "word:** ", FakeSecret(14)), "**Password:** ask the team"),
 )  # fmt: skip

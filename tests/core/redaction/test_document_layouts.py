@@ -8,6 +8,7 @@ import pytest
 from interlock.core.redaction import Redactor
 
 LAYOUTS = [
+    "db-01\n\nNAME\n:   VALUE\n",
     "| NAME | IPv4 |\n|---|---|\n| VALUE | db-01 |\n",
     "| db-01 | prod | staging |\n|---|---|---|\n| NAME | none | VALUE |\n",
     "| Access list | 2026 |\n|---|---|\n| Host | NAME |\n| db-01 | VALUE |\n",
@@ -47,4 +48,12 @@ def test_a_harmless_twin_stays(layout, name, value):
 
 def test_the_keys_below_a_password_stay():
     page = "| key | value |\n|---|---|\n| `auth.password` | none |\n| `s3.bucket` | logs |\n"
+    assert Redactor().clean_text(page) == page
+
+
+def test_a_step_about_a_password_hides_no_host_ticket_or_command():
+    page = (
+        "| Step | Owner | Host | Ticket |\n|---|---|---|---|\n| Rotate password | sre | pg-prod-01 | OPS-48213 |\n"
+        "| kubectl rollout restart deploy/api-v2 | sre | k8s-eu1 | none |\n\n**Rotate password:** pg-prod-01 first\n"
+    )
     assert Redactor().clean_text(page) == page
