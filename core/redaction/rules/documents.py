@@ -35,6 +35,7 @@ _CELL_PATTERN_BY_DELIMITER = {
 _LINE_WITHOUT_CELLS_PATTERN = re.compile(rb"\n[^|\n]*+(?:\n|\Z)")
 _CODE_OR_LOG_PATTERN = re.compile(rb"\A\s*[\[{<]|\A#[ #!]|\d:\d\d")
 _DOTTED_NAME_PATTERN = re.compile(r"[a-z]\w*+(?:\.[a-z]\w*+)++")
+_SHORT_WORDS_PATTERN = re.compile(r"[a-z]{1,14}\d{0,4}(?:[-/][a-z]{0,14}\d{0,4})+")
 _NAME_STEM_PATTERN = re.compile(SECRET_NAME_STEMS.encode())
 _WORD_PATTERN = re.compile(rb"\S+")
 _REMARK_PATTERN = re.compile(r"\([^()]*\)")
@@ -120,12 +121,21 @@ def _iter_secret_words(name: str, text: bytes, offset: int) -> Iterator[SecretMa
     for word in _WORD_PATTERN.finditer(text):
         bare_word = word[0].strip(_FORMAT_MARKS)
         value = bare_word.decode(errors="replace")
+        if _names_secret_store(name, value):
+            continue
         is_typed_password = (
             is_password_name(name) and word[0] == text.strip() and any(map(str.isdigit, value))
         )
         if should_redact_value(name, value, quoted=is_typed_password, prose=not is_typed_password):
             start = offset + word.start() + word[0].index(bare_word)
             yield SecretMatch(start, start + len(bare_word), infer_secret_kind(name), RANK_CONTEXT)
+
+
+def _names_secret_store(name: str, value: str) -> bool:
+    """Return whether a value is a path in a vault, or the name of a Kubernetes Secret."""
+    if not _SHORT_WORDS_PATTERN.fullmatch(value):
+        return False
+    return "/" in value or name.lower() == "secret"
 
 
 RULES: tuple[Rule, ...] = (

@@ -57,3 +57,8 @@ def test_a_step_about_a_password_hides_no_host_ticket_or_command():
         "| kubectl rollout restart deploy/api-v2 | sre | k8s-eu1 | none |\n\n**Rotate password:** pg-prod-01 first\n"
     )
     assert Redactor().clean_text(page) == page
+
+
+def test_the_place_of_a_secret_stays():
+    page = "|Secret|Password|\n|-|-|\n|wildcard-tls-2026|kv/prod/db2|\n\n**Secret:** `s3-backup-creds`\n"
+    assert Redactor().clean_text(page) == page
