@@ -49,7 +49,8 @@ def runtime(tmp_path_factory):
         ("what is the desired size of the gpu node group right now?", "code does not show what runs"),
         (
             "is the refund-scorer sagemaker endpoint InService?",
-            "did not work out an answer from them. SageMaker is not connected",
+            "did not work out an answer from them: the first does not mention “refund-scorer” and “inservice”. "
+                "SageMaker is not connected",
         ),
         ("what sku does apim have?", "main.tf:10. I did not work out an answer"),
     ],

@@ -31,10 +31,11 @@ def resolved(runtime: Runtime, name: str, namespace: str, fix: str) -> str:
 def test_the_tool_is_offered_and_answers_by_what_the_asker_may_see(product: Any) -> None:
     asked = product(forbid=NO_VAULT)
     asked.ask("did this happen before?")
-    assert "past_incidents" not in asked.heard[0][1]
+    first_tools = asked.heard[0][1]
+    assert "past_incidents" in first_tools
     in_vault = resolved(asked.runtime, "LedgerDown", "vault", "raised the ledger pool")
     asked.ask("did this happen before?", BO)
-    assert "past_incidents" not in asked.heard[0][1]
+    assert asked.heard[0][1] == first_tools, "the list tells nothing of a hidden incident"
 
     resolved(asked.runtime, "CartDown", "shop", "raised the cart limit")
     asked.calls, asked.says = (("past_incidents", {}),), "It was fixed by: raised the cart limit {0}."
