@@ -27,7 +27,10 @@ _LABEL_PATTERN = (
     rf"(?i)(?:\*\*?|\b__?|\| *[*_`]{{0,3}})((?:\w[\w .-]*)?(?:{SECRET_NAME_STEMS})[a-z]*)"
     r"(?::?[*_`]{1,3}:? *\||: *\||:[*_]{1,3}|[*_]{1,3} ?:) *((?:[^\s|\\]|\\\S)+)"
 )
-_LABEL_PARAGRAPH_PATTERN = rf"(?im)^[ #*]*([a-z ]*(?:{SECRET_NAME_STEMS})[a-z]*)[:* ]*\n(?:\n|\n?: ) *(\S+)$"
+_LABEL_PARAGRAPH_PATTERN = (
+    rf"(?im)^[ #*]*([a-z ]*(?:{SECRET_NAME_STEMS})[a-z]*)[:* ]*\n(?:\n|\n?: ) *([^\s.]+\.?[^\s.]*)$"
+)
+"""A word with several dots is a host or a qualified name, as below the field `secret` of an API's schema."""
 _CELL_PATTERN_BY_DELIMITER = {
     b"|": re.compile(rb"(?:^|\|)((?:[^|\\]|\\.?)*+)"),
     **{mark: re.compile(rb'(?:^|%b)((?:"[^"]*+")*+[^%b]*+)' % (mark, mark)) for mark in (b",", b";", b"\t")},
