@@ -150,7 +150,7 @@ def _read_text(element: Element) -> str:
     if element.tag in ("t", "delText"):
         return element.text or ""
     if element.tag == "docPr" and element.get("descr"):
-        return f"[image: {' '.join(element.attrib['descr'].split())}]"
+        return f"[{' '.join(element.attrib['descr'].split())}, image]"
     if element.tag in ("footnoteReference", "endnoteReference"):
         return " [a footnote, not read]"
     if element.tag == "sym":

@@ -329,7 +329,7 @@ def _describe_opening(tag: Tag) -> str:
     if tag.name in _PANEL_TAGS and _is_hidden(tag):
         return "[a hidden or folded part:] "
     if tag.name in ("i", "span") and (label := tag.attributes.get("aria-label")):
-        return f" [image: {' '.join(label.split())}] "
+        return f" [{' '.join(label.split())}, image] "
     return ""
 
 
@@ -341,7 +341,7 @@ def _describe_void_element(tag: Tag) -> str:
     if tag.name == "ac:emoticon":
         return tag.attributes.get("ac:emoji-fallback") or f"({tag.attributes.get('ac:name', '')})"
     if tag.name == "img" and (description := tag.attributes.get("alt") or tag.attributes.get("title")):
-        return f" [image: {' '.join(description.split())}] "
+        return f" [{' '.join(description.split())}, image] "
     return ""
 
 
