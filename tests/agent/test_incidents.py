@@ -65,6 +65,6 @@ def test_the_demo_is_answered(
         answer = answered(runtime.triage(runtime.recorded_alert()))
     assert answer["verdict"]["state"] == "active"
     assert [claim["text"] for claim in answer["claims"] if not claim["verified"]] == []
-    assert {"diagnose", "rollout_history", "iac_search", "runbook_read"} <= {
+    assert {"diagnose", "rollout_history", "iac_search", "runbook_search"} <= {
         e["tool"] for e in answer["evidence"]
     }
