@@ -13,7 +13,7 @@ from pydantic import JsonValue
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.repeated_paths import drop_repeated_paths
 from interlock.core.text.truncation import DEFAULT_MAX_RESULT_BYTES
-from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
+from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
 from interlock.tools.knowledge.included_files import IncludeResolver
 from interlock.tools.knowledge.page import build_line_fields
 from interlock.tools.knowledge.pages import build_hit_excerpt, format_numbered_lines, get_excerpt_path
@@ -116,7 +116,7 @@ def _format_outline(procedure: Procedure, max_entries: int) -> list[str]:
     sections = sorted(procedure.sections, key=lambda section: abs(section.lines.start - procedure.lines.stop))
     entries = []
     for section in sorted(sections[:max_entries], key=lambda section: section.lines.start):
-        title = shorten_with_ellipsis(section.titles[-1], _MAX_TITLE_CHARS)
+        title = truncate_words_with_ellipsis(section.titles[-1], _MAX_TITLE_CHARS)
         entries.append(f"{section.lines.start}-{section.lines[-1]} {title}")
     if omitted_count := len(sections) - len(entries):
         entries.append(f"{omitted_count} more")
