@@ -50,7 +50,7 @@ def runtime(tmp_path_factory):
         (
             "is the refund-scorer sagemaker endpoint InService?",
             "did not work out an answer from them: the first does not mention “refund-scorer” and “inservice”. "
-                "SageMaker is not connected",
+            "SageMaker is not connected",
         ),
         ("what sku does apim have?", "main.tf:10. I did not work out an answer"),
     ],
