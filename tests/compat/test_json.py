@@ -23,6 +23,8 @@ FREE = {"args", "body", "redactions"}
 """Hold whatever names there are."""
 FIRST = {"index-verify": "index-build"}
 """What has to be done before."""
+TEMPORARY_FIELDS = {"cap_delay"}
+"""Present only while a cap counts the executions that the release stored. `test_surface.py` holds these names."""
 NULL = "NoneType"
 
 
@@ -68,7 +70,7 @@ def lost(then: dict[str, set[str]], now: dict[str, set[str]]) -> Iterator[str]:
         if path in now:
             if not (kinds | {NULL}) >= now[path] - {NULL} and kinds != {NULL}:
                 yield f"{path} was {kinds} and is {now[path]}"
-        elif above in now and name != "[]" and now[above] != {NULL}:
+        elif above in now and name not in {"[]", *TEMPORARY_FIELDS} and now[above] != {NULL}:
             yield f"{path} is gone"
 
 
