@@ -152,7 +152,6 @@ def test_a_database_without_a_usable_reply_is_not_read(kind, reply, tmp_path):
         assert not ask_for_good_news(case, sections, tmp_path)
 
 
-@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize("name", [name for name in CASES if name.startswith(("none found/logs", "no drift"))])
 def test_a_remembered_failure_gives_no_good_news_to_the_next_call(name, network, tmp_path):
     case = CASES[name](Stage(network, tmp_path))
