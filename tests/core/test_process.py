@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import os
+import signal
 import sys
-import time
 from pathlib import Path
 
 import pytest
@@ -63,10 +63,11 @@ def test_what_a_program_leaves_behind_holds_nobody_up_and_ends_with_it() -> None
 
 
 def test_a_program_that_left_for_a_session_of_its_own_holds_nobody_up() -> None:
-    began = time.monotonic()
     # It keeps our end of the pipe open, as the connection that ssh leaves behind does.
-    done = run(["setsid", "--fork", "sleep", "10"], seconds=5)
-    assert done.code == 0 and time.monotonic() - began < 5
+    leave_group = r'setsid sh -c "echo \$\$; kill -USR1 $$; exec sleep 3600"'
+    done = run(["sh", "-c", f"trap 'exit 0' USR1; {leave_group} & wait"], seconds=3600)
+    os.kill(int(done.out), signal.SIGKILL)  # raises if it has ended
+    assert done.code == 0
 
 
 def _gone(pid: int) -> bool:

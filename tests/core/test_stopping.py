@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextvars
 import threading
-import time
 
 import pytest
 
@@ -53,10 +52,8 @@ def test_a_thread_that_inherits_the_context_ends_with_it() -> None:
 def test_a_pause_ends_early() -> None:
     stop = Stop()
     threading.Timer(0.05, stop.set).start()
-    started = time.monotonic()
     with pytest.raises(Stopped):
-        stop.wait(30)
-    assert time.monotonic() - started < 10
+        stop.wait(3600)  # longer than any test may take
 
 
 def test_what_waits_is_cut_once_and_only_while_it_waits() -> None:

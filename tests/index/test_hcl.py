@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-import time
+import pytest
 
 from interlock.index.splitting import hcl
+from tests.support.growth import assert_linear_cost
 
 TERRAFORM = """\
 # The web servers.
@@ -69,11 +70,9 @@ def test_an_escaped_quote_and_an_escaped_template_do_not_end_or_open_anything() 
     ]
 
 
-def test_what_would_keep_the_parser_busy_is_split_by_its_braces_instead() -> None:
-    for text in ("a = <<A\n${\n" * 40_000, "\u2028" * 90_000, "x" * 300_000):
-        began = time.process_time()
-        hcl.split_hcl_blocks(text.split("\n"))
-        assert time.process_time() - began < 5
+@pytest.mark.parametrize(("piece", "count"), [("a = <<A\n${\n", 40_000), ("\u2028", 90_000), ("x", 300_000)])
+def test_what_would_keep_the_parser_busy_is_split_by_its_braces_instead(piece: str, count: int) -> None:
+    assert_linear_cost(lambda size: hcl.split_hcl_blocks((piece * size).split("\n")), count)
 
 
 def test_a_line_separator_inside_a_string_changes_no_line() -> None:

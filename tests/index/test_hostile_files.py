@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -13,6 +12,7 @@ from hypothesis import strategies as st
 from evals.corpus import Corpus, build_keyword_index, load_folder_corpus
 from interlock.index import formats
 from interlock.index.readers import decode_plain_text
+from tests.support.growth import assert_linear_cost
 
 NAMES = ["a.md", "a.adoc", "a.html", "a.tf", "a.yaml", "Dockerfile", "a.sh"]
 Covers = Callable[[list[str], list[tuple[int, int]]], None]
@@ -104,25 +104,22 @@ HOSTILE: dict[str, str] = {
 }
 
 
-def measure_indexing_seconds(path: Path, text: str, share: float) -> float:
-    dropped_length = int(len(text) * (1 - share))
-    text = text[: (len(text) - dropped_length) // 2] + text[(len(text) + dropped_length) // 2 :]
-    path.write_text(text, newline="")
-    start = time.process_time()
-    corpus = load_folder_corpus(path.parent, redact=str)
-    build_keyword_index([corpus]).search(text[:5000])
-    return time.process_time() - start
-
-
 @pytest.mark.system
 @pytest.mark.parametrize("kind", HOSTILE)
 @pytest.mark.parametrize("name", NAMES)
-@pytest.mark.parametrize("share", [0.25, pytest.param(1, marks=pytest.mark.prove)])
-def test_a_megabyte_of_one_thing_takes_a_moment(name: str, kind: str, share: float, tmp_path: Path) -> None:
-    seconds = measure_indexing_seconds(tmp_path / name, HOSTILE[kind], share)
-    if seconds >= 2 + 8 * share:
-        # The machine may be slow. Four times the text costs linear code 4 times as much, and quadratic code 16.
-        assert seconds < 8 * measure_indexing_seconds(tmp_path / name, HOSTILE[kind], share / 4)
+@pytest.mark.parametrize("share", [0.1, pytest.param(1, marks=pytest.mark.prove)])
+def test_a_megabyte_of_one_thing_takes_linear_time(
+    name: str, kind: str, share: float, tmp_path: Path
+) -> None:
+    whole_text = HOSTILE[kind]
+
+    def index_text_of_length(length: int) -> None:
+        text = whole_text[: length // 2] + whole_text[-length // 2 :]
+        (tmp_path / name).write_text(text, newline="")
+        corpus = load_folder_corpus(tmp_path, redact=str)
+        build_keyword_index([corpus]).search(text[:5000])
+
+    assert_linear_cost(index_text_of_length, int(len(whole_text) * share))
 
 
 @pytest.mark.parametrize("name", NAMES)

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import time
-
 import pytest
 import yaml
 from hypothesis import given, seed, settings
@@ -12,6 +10,7 @@ from hypothesis import strategies as st
 from interlock.index.links import rules
 from interlock.index.links.address import iter_links_in_query, parse_page_address
 from interlock.index.links.rules import TEMPLATE_PLACEHOLDER, AlertRule
+from tests.support.growth import assert_linear_cost
 
 HELM = """{{- if .Values.rules.create }}
 kind: PrometheusRule
@@ -127,8 +126,9 @@ def test_any_text_is_read_without_an_error(text: str) -> None:
     "piece", [" ", "{{", "- ", "a", ",a: '", ', a: "x', "\n   b", "\n- alert: B", "{{`", "](", "/blob"]
 )
 def test_hostile_text_takes_linear_time(start: str, piece: str) -> None:
-    text = start + piece * (200_000 // len(piece))
-    began = time.process_time()
-    rules.parse_alert_rules(text.split("\n"))
-    assert all(parse_page_address(mention.link) for mention in iter_links_in_query(text))
-    assert time.process_time() - began < 3  # quadratic would be minutes
+    def read_text_of_length(length: int) -> None:
+        text = start + piece * (length // len(piece))
+        rules.parse_alert_rules(text.split("\n"))
+        assert all(parse_page_address(mention.link) for mention in iter_links_in_query(text))
+
+    assert_linear_cost(read_text_of_length, 80_000)

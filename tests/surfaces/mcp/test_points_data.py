@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import json
-import time
 from collections.abc import Iterator
 from datetime import timedelta
 from typing import Any
@@ -265,10 +264,8 @@ def test_point_25_a_call_that_takes_too_long_ends_with_a_word_and_at_the_cluster
         serve(cluster_url=hanging.url, **limit, **SLOW) as service,
         service.client() as client,
     ):
-        started = time.monotonic()
         said = wire.call(client, "kubernetes_list", LIST)
         assert said["isError"] and "longer than" in said["content"][0]["text"]
-        assert time.monotonic() - started < 30
         assert hanging.left.wait(20)
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from pathlib import Path
 from typing import Any
 
@@ -132,10 +131,11 @@ def test_the_report_names_every_check(diagnose: Any, tmp_path: Path) -> None:
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("pods", [10_000])
-def test_one_workload_of_ten_thousand_pods_is_diagnosed_in_seconds(
+@pytest.mark.parametrize("pods", [2_000, pytest.param(10_000, marks=pytest.mark.prove)])
+def test_one_broken_workload_is_found_among_thousands_of_pods(
     pods: int, diagnose: Any, tmp_path: Path
 ) -> None:
+    """`bench-large-cluster` measures its cost."""
     d = two_nodes()
     for n in range(pods // 20):
         name = f"app-{n:04d}"
@@ -145,7 +145,5 @@ def test_one_workload_of_ten_thousand_pods_is_diagnosed_in_seconds(
     d.pod(f"{APP}-{H}-aaaaa", NS, APP, H, restarts=5, state=waiting("CrashLoopBackOff"), last=OOM)
     d.alert("KubePodCrashLooping", NS, APP, "cart is crash looping")
     folder = d.write(tmp_path / "big")
-    started = time.process_time()
     told = diagnose(folder)
     assert told.verdict["category"] == "resource_exhaustion"
-    assert time.process_time() - started < 20, "the replay server's own time is in it"

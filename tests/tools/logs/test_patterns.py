@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import itertools
 import random
-import time
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 from interlock.tools.logs.backend import LogLine
 from interlock.tools.logs.patterns.fingerprint import Fingerprints
 from interlock.tools.logs.patterns.mining import MAX_FINGERPRINTS, LogPattern, mine_log_patterns
+from tests.support.growth import assert_linear_cost
 
 NOW = datetime(2026, 3, 2, 12, tzinfo=UTC)
 
@@ -120,21 +121,24 @@ def test_a_log_that_never_repeats_gets_coarser_patterns_and_loses_no_line() -> N
     assert counts(mine_log_patterns(said)) == patterns
 
 
-def test_lines_made_to_be_slow_take_seconds_at_most() -> None:
+def test_lines_made_to_be_slow_take_linear_time() -> None:
     """A thousand long lines that share almost enough words with each other."""
     source = random.Random(3)
     said = lines(*(" ".join(["w", "w", *source.choices("abcdefgh", k=498)]) for _ in range(1_000)))
-    begun = time.process_time()
-    assert sum(counts(mine_log_patterns(said)).values()) == len(said)
-    assert time.process_time() - begun < 10
+
+    def mine_first_lines(line_count: int) -> None:
+        assert sum(counts(mine_log_patterns(said[:line_count])).values()) == line_count
+
+    assert_linear_cost(mine_first_lines, len(said))
 
 
-def test_a_short_word_made_to_be_slow_takes_no_time() -> None:
-    """Such words are searched by `re`, which could backtrack: 10,000 take a third of a second."""
+def test_a_short_word_made_to_be_slow_takes_linear_time() -> None:
+    """Such words are searched by `re`, which could backtrack."""
     ends = [f"{chr(103 + n // 400 % 20)}{chr(103 + n // 20 % 20)}{chr(103 + n % 20)}" for n in range(3_400)]
-    texts = [begin * (36 // len(begin)) + end for begin in ("a0", "a:", "a0-") for end in ends]
-    masks = Fingerprints()
-    begun = time.process_time()
-    for text in texts:
-        masks.fingerprint_text(text)
-    assert time.process_time() - begun < 3
+
+    def fingerprint_words_of_length(length: int) -> None:
+        masks = Fingerprints()
+        for begin, end in itertools.product(("a0", "a:", "a0-"), ends):
+            masks.fingerprint_text(begin * (length // len(begin)) + end)
+
+    assert_linear_cost(fingerprint_words_of_length, 36)
