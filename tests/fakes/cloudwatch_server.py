@@ -1,7 +1,7 @@
 """CloudWatch Logs on loopback: Insights queries of `fields`, `filter ... like`, `sort` and `limit`.
 
 Every request is checked against the service model that botocore ships, and has to carry a signature of version 4, which is not
-computed again. A query runs for a while: it is `Running` the first time that its results are asked for.
+computed again. The first request for results gets `Running`, which costs the client a pause. Later ones get the rows.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class CloudWatch:
     never_done: bool = False
     asked: list[tuple[str, dict[str, Any]]] = field(default_factory=list)
     _queries: dict[str, list[list[dict[str, str]]] | None] = field(default_factory=dict)
-    _looked: set[str] = field(default_factory=set)
+    _was_polled: bool = False
 
     def add(self, group: str, at: datetime, message: str, **fields: str) -> None:
         """Add an event; `kubernetes__pod_name` is the field kubernetes.pod_name of its JSON."""
@@ -97,9 +97,8 @@ class CloudWatch:
         return {"queryId": query}
 
     def _GetQueryResults(self, queryId: str) -> Any:
-        first = queryId not in self._looked
-        self._looked.add(queryId)
-        done = not (first or self.never_done)
+        done = self._was_polled and not self.never_done
+        self._was_polled = True
         return {
             "status": "Complete" if done else "Running",
             "results": self._queries[queryId] if done else [],
