@@ -3,12 +3,15 @@
 from interlock.core.redaction import Redactor
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.drafts.review.assessment import assess_units_offline
+from tests.support.render_cache import open_render_cache
 
 
 def compare_texts(before, after, **options):
     old_files = {path: text.encode() for path, text in before.items()}
     new_files = {path: text.encode() for path, text in after.items()}
-    return TreeComparison.from_trees(old_files, new_files, Redactor().clean_text, **options)
+    return TreeComparison.from_trees(
+        old_files, new_files, Redactor().clean_text, open_render_cache(), **options
+    )
 
 
 def replace_text(files, old, new):

@@ -4,6 +4,7 @@ from interlock.core.redaction import Redactor
 from interlock.tools.drafts.preview import TreeComparison
 from interlock.tools.rendering.basis.setup import EvaluationSetup
 from interlock.tools.upstream.packages import Package, PackageNotFound, PackageUnavailable
+from tests.support.render_cache import open_render_cache
 
 REMEDY = "add it to upstream.prefixes"
 
@@ -32,7 +33,9 @@ def encode_files(files):
 def compare_trees(before, after, upstream):
     setup = EvaluationSetup(upstream)
     redact = Redactor().clean_text
-    return TreeComparison.from_trees(encode_files(before), encode_files(after), redact, setup=setup)
+    return TreeComparison.from_trees(
+        encode_files(before), encode_files(after), redact, open_render_cache(), setup=setup
+    )
 
 
 def compare_replacement(files, old, new, upstream):

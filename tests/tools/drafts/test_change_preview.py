@@ -7,6 +7,7 @@ import pytest
 from interlock.core.drafts.preview import NOT_A_PLAN
 from interlock.core.redaction import Redactor
 from interlock.tools.drafts.preview import TreeComparison
+from tests.support.render_cache import open_render_cache
 from tests.tools.values.conftest import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -48,7 +49,7 @@ resource "terraform_data" "login" {
 def compare_edit(files, path, old, new):
     before = {name: text.encode() for name, text in files.items()}
     after = before | {path: files.get(path, "").replace(old, new).encode()}
-    return TreeComparison.from_trees(before, after, Redactor().clean_text)
+    return TreeComparison.from_trees(before, after, Redactor().clean_text, open_render_cache())
 
 
 def list_warnings(preview):

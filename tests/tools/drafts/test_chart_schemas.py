@@ -46,6 +46,7 @@ def review_replicas(tmp_path):
     return review_change
 
 
+@pytest.mark.matrix(always={"is_stopped": True})
 @pytest.mark.parametrize(
     "files",
     [build_chart_application("replicas: 2\n"), build_flux_release("{replicas: 2}")],

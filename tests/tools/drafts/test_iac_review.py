@@ -18,6 +18,7 @@ from interlock.surfaces.cli.commands.review import review as review_command
 from interlock.tools.drafts.report import DraftReport
 from interlock.tools.drafts.review.report import ChangeReview
 from tests.fakes.http_service import Reply, served
+from tests.support.database.migrated import migrated
 from tests.support.git_files import commit_files, run_git
 from tests.tools.drafts.conftest import build_edit
 from tests.tools.drafts.review_shop import MANIFESTS, TERRAFORM, write_recording
@@ -60,6 +61,7 @@ RULES_BY_EDIT = {
 @pytest.fixture
 def runtime(tmp_path, repository):
     commit_files(repository, {PATH: MANIFESTS, "cloud/main.tf": TERRAFORM})
+    migrated(tmp_path / "state")
     with opened(tmp_path, write_recording(tmp_path / "cluster.json"), knowledge=[repository]) as runtime:
         yield runtime
 

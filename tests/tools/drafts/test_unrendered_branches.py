@@ -4,6 +4,7 @@ import pytest
 
 from interlock.core.redaction import Redactor
 from interlock.tools.drafts.preview import TreeComparison
+from tests.support.render_cache import open_render_cache
 from tests.tools.values.conftest import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -39,7 +40,9 @@ def build_chart(template="", *, helpers="", values="", tag="v1", files=None):
 
 
 def preview_change(before, after):
-    preview = TreeComparison.from_trees(before, after, Redactor().clean_text).build_preview()
+    preview = TreeComparison.from_trees(
+        before, after, Redactor().clean_text, open_render_cache()
+    ).build_preview()
     assert preview.is_valid
     return preview
 
@@ -73,6 +76,7 @@ HELPERS = (
 )
 
 
+@pytest.mark.matrix(keep=4)
 @pytest.mark.parametrize("case", TEMPLATES_BY_CASE)
 def test_only_a_value_that_a_branch_reads_is_a_gap(case):
     template = TEMPLATES_BY_CASE[case] % PRIVILEGED
@@ -152,6 +156,7 @@ def test_only_chart_metadata_that_a_branch_reads_is_a_gap(expression, gap_count)
 HOSTS = "hosts: [{host: a.example.com, paths: [{path: /, pathType: Prefix}]}]"
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     ("loop", "branch", "gap_count"),
     [
