@@ -8,14 +8,15 @@ import re
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
+from tests.support.preloaded.program import find_preloaded_program
 from tests.support.processes import wait_for
 
 KEY = "planted-planner-key-0123456789abcdef"
@@ -51,6 +52,7 @@ def run_planner(
     environment: Mapping[str, str] | None = None,
     host: str = "127.0.0.1",
     port: int = 0,
+    command: Sequence[str] = (sys.executable, "-c", _MAIN),
 ) -> Iterator[RunningPlanner]:
     """Run `interlock planner` with this `terraform` section. Its workspaces get paths that do not exist."""
     workspaces = {
@@ -71,7 +73,7 @@ def run_planner(
         arguments = ["planner", "--config", str(settings_file), "--host", host, "--port", str(port)]
         with log_file.open("wb") as log:
             process = subprocess.Popen(
-                [sys.executable, "-c", _MAIN, *arguments],
+                [*command, *arguments],
                 env={**variables, **(environment or {})},
                 stderr=log,
             )
@@ -84,3 +86,10 @@ def run_planner(
         finally:
             process.kill()
             process.wait()
+
+
+def run_preloaded_planner(
+    section: Mapping[str, Any], **options: Any
+) -> AbstractContextManager[RunningPlanner]:
+    """Run a planner that starts without its imports. Use `run_planner` to kill, pause or measure the process."""
+    return run_planner(section, command=[find_preloaded_program()], **options)

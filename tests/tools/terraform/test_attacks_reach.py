@@ -39,7 +39,7 @@ def test_attack_04_no_function_reads_a_file_of_this_machine(tmp_path: Path) -> N
 @pytest.mark.usefixtures("confinement")
 def test_attack_05_a_remote_state_sends_nothing_out(tmp_path: Path, listener: Listener) -> None:
     url, asked = listener
-    state = f'data "terraform_remote_state" "x" {{\n  backend = "http"\n  config  = {{ address = "{url}/leak" }}\n}}\n'
+    state = f'data "terraform_remote_state" "x" {{\n  backend = "http"\n  config  = {{ address = "{url}/leak", retry_max = 0 }}\n}}\n'
     folder = configuration(tmp_path / "w", state)
     bare(folder)
     before = list(asked)

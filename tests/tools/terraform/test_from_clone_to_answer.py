@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import subprocess
-import sys
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +13,7 @@ import pytest
 from interlock.core.vendor_calls import OPT_OUT_VARIABLES
 from tests.fakes.aws_signature import KEYS
 from tests.fakes.git_server import GitServer
+from tests.support.preloaded.program import find_preloaded_program
 from tests.tools.terraform.runs import program
 from tests.tools.terraform.servers import GIT_TOKEN, git_server, moto, written
 
@@ -152,7 +152,7 @@ def published(git: GitServer, url: str, aws: str) -> dict[str, str]:
 def test_three_commands_lead_from_a_clone_to_a_right_answer_and_no_state_changes(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    interlock = (sys.executable, "-c", "from interlock.surfaces.cli.main import main; main()")
+    interlock = find_preloaded_program()
     with moto(tmp_path / "moto.log") as aws, git_server(tmp_path / "git", monkeypatch) as (git, url):
         s3, dynamodb = cloud(aws)
         team, ours = environments(tmp_path, aws)
@@ -165,11 +165,11 @@ def test_three_commands_lead_from_a_clone_to_a_right_answer_and_no_state_changes
 
         clone = tmp_path / "infra"
         run(tmp_path, team, "git", "clone", "--quiet", f"{url}/ops/infra.git")
-        setup = run(clone, ours, *interlock, "init", "--terraform", "--login", f"{url}/ops=GIT_TOKEN")
-        answer = run(clone, ours, *interlock, "ask", "why is the database replaced in prod?")
+        setup = run(clone, ours, interlock, "init", "--terraform", "--login", f"{url}/ops=GIT_TOKEN")
+        answer = run(clone, ours, interlock, "ask", "why is the database replaced in prod?")
 
-        staging = run(clone, ours, *interlock, "review", "--workspace", "staging")
-        unit = run(clone, ours, *interlock, "ask", "what would the plan of live-cache change?")
+        staging = run(clone, ours, interlock, "review", "--workspace", "staging")
+        unit = run(clone, ours, interlock, "ask", "what would the plan of live-cache change?")
         s3.list_objects_v2(Bucket="states", Prefix="to-here")
         assert stored(s3, dynamodb) == before
 

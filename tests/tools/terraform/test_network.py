@@ -110,8 +110,9 @@ def test_credentials_are_masked_in_all_that_comes_out(tmp_path: Path, ask: Any, 
 def test_what_may_not_be_reached_is_refused_and_named(
     tmp_path: Path, cloud: Cloud, ask: Any, others: dict[str, Any], said: str
 ) -> None:
+    code = state_at(f"https://{cloud.place}/state").replace("config  = {", "config = { retry_max = 0,")
     with pytest.raises(InterlockError) as refused:
-        ask(protected(tmp_path / "r", state_at(f"https://{cloud.place}/state")), **others)
+        ask(protected(tmp_path / "r", code), **others)
     assert said in str(refused.value.hint)
     assert cloud.asked == []
 

@@ -15,7 +15,7 @@ from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
 from tests.fakes.http_service import served
 from tests.fakes.state_stores import TOKEN, StateStore
-from tests.support.planners import run_planner
+from tests.support.planners import run_preloaded_planner
 from tests.support.terraform_providers import IT_RAN, NEEDS, publish_provider
 from tests.tools.terraform.runs import configuration, program, state_of
 from tests.tools.terraform.servers import GIT_TOKEN, git_server, moto, written
@@ -79,7 +79,7 @@ def section(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def planner(section):
-    with run_planner(section) as planner:
+    with run_preloaded_planner(section) as planner:
         yield planner
 
 
@@ -176,7 +176,7 @@ def test_the_health_names_the_program_and_what_a_workspace_lacks(planner):
 
 
 def test_a_provider_with_another_hash_is_refused_and_reported(section, tools):
-    with run_planner({**section, "providers": {PROVIDER_ADDRESS: "0" * 64}}) as planner:
+    with run_preloaded_planner({**section, "providers": {PROVIDER_ADDRESS: "0" * 64}}) as planner:
         chat = planner.open_chat()
         assert (
             "is not the package"
@@ -207,7 +207,7 @@ def test_the_chat_fetches_private_modules_and_the_planner_reads_hcp_terraform(tm
                 "app": {"path": str(folder), "backend": {**backend, "secret_variable": "HCP_TOKEN"}}
             },
         }
-        with run_planner(section, environment={"HCP_TOKEN": TOKEN}) as planner:
+        with run_preloaded_planner(section, environment={"HCP_TOKEN": TOKEN}) as planner:
             chat = planner.open_chat()
             git_variables = {"GIT_TOKEN": GIT_TOKEN, "INTERLOCK_CACHE_DIR": str(tmp_path / "cache")}
             chat = replace(chat, environment={**chat.environment, **git_variables})
@@ -232,7 +232,7 @@ def test_only_the_planner_needs_the_credentials_of_a_state_in_s3(tmp_path, tools
             "binary": program("tofu"),
             "workspaces": {"app": {"path": str(folder), "backend": backend}},
         }
-        with run_planner(section, environment=AWS_KEYS) as planner:
+        with run_preloaded_planner(section, environment=AWS_KEYS) as planner:
             remote_lines = call_tool(tools, planner.open_chat(), "terraform_plan", "app")
         laptop = Workspaces(TerraformSettings.model_validate(section), AWS_KEYS)
         assert remote_lines == call_tool(tools, laptop, "terraform_plan", "app")

@@ -9,7 +9,7 @@ import pytest
 
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.tools.terraform.run.inputs import Inputs
-from tests.support.planners import run_planner
+from tests.support.planners import run_preloaded_planner
 from tests.tools.terraform.cloud import TOKEN, network, protected, running, state_at
 from tests.tools.terraform.runs import PermissivePolicy, program
 
@@ -48,7 +48,7 @@ def planner(running_cloud, tmp_path_factory):
     }
     section = {"binary": program("tofu"), "workspaces": {"w": workspace}}
     environment = {"SSL_CERT_FILE": str(running_cloud.authority), "TF_VAR_token": TOKEN}
-    with run_planner(section, environment=environment) as planner:
+    with run_preloaded_planner(section, environment=environment) as planner:
         yield planner
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from interlock.core.cancellation import BackgroundCall, Stopped
 from interlock.tools.terraform.planner.errors import PlannerUnavailable
-from tests.support.planners import run_planner
+from tests.support.planners import run_planner, run_preloaded_planner
 from tests.support.processes import list_process_ids, wait_for
 from tests.tools.terraform.runs import configuration, program
 
@@ -69,7 +69,7 @@ def cancel_plan(plan):
 
 
 def test_plans_wait_in_a_bounded_queue_and_can_be_cancelled(section):
-    with run_planner({**section, "planner": {"queue_length": 2}}) as planner:
+    with run_preloaded_planner({**section, "planner": {"queue_length": 2}}) as planner:
         chat = planner.open_chat()
         running_plan = start_plan(chat, "slow")
         wait_for_slow_plans(1)
@@ -90,8 +90,8 @@ def test_plans_wait_in_a_bounded_queue_and_can_be_cancelled(section):
 @pytest.mark.allow_hosts(REPLICA_ADDRESSES)
 def test_two_replicas_make_two_plans_at_once_although_a_third_is_gone(section):
     with ExitStack() as stack:
-        planner = stack.enter_context(run_planner(section))
-        stack.enter_context(run_planner(section, host="127.0.0.2", port=planner.port))
+        planner = stack.enter_context(run_preloaded_planner(section))
+        stack.enter_context(run_preloaded_planner(section, host="127.0.0.2", port=planner.port))
         gone_planner = stack.enter_context(run_planner(section, host="127.0.0.3", port=planner.port))
         gone_planner.process.kill()
         plans = [start_plan(planner.open_chat(), "slow", addresses=REPLICA_ADDRESSES) for _ in range(2)]
@@ -105,7 +105,7 @@ def test_two_replicas_make_two_plans_at_once_although_a_third_is_gone(section):
 
 
 def test_one_planner_makes_as_many_plans_at_once_as_its_settings_say(section):
-    with run_planner({**section, "planner": {"concurrency": 2}}) as planner:
+    with run_preloaded_planner({**section, "planner": {"concurrency": 2}}) as planner:
         plans = [start_plan(planner.open_chat(), "slow") for _ in range(2)]
         wait_for_slow_plans(2)
         for plan in plans:
@@ -139,7 +139,7 @@ def test_a_silent_planner_is_given_up_and_ends_the_plan_when_it_wakes(section):
 
 
 def test_a_draining_planner_finishes_its_plan_and_refuses_the_waiting_one(section):
-    with run_planner(section) as planner:
+    with run_preloaded_planner(section) as planner:
         running_plan = start_plan(planner.open_chat(), "slow")
         wait_for_slow_plans(1)
         progress = []
@@ -154,7 +154,7 @@ def test_a_draining_planner_finishes_its_plan_and_refuses_the_waiting_one(sectio
 
 
 def test_a_plan_above_the_memory_limit_ends_and_the_planner_goes_on(section):
-    with run_planner({**section, "memory_mb": 500}) as planner:
+    with run_preloaded_planner({**section, "memory_mb": 500}) as planner:
         with pytest.raises(PlannerUnavailable, match=r"500 MB of terraform\.memory_mb"):
             start_plan(planner.open_chat(), "large").take_result()
         assert b'"planned"' in start_plan(planner.open_chat(), "small").take_result().document

@@ -17,7 +17,7 @@ from interlock.tools.terraform.planner.client import PlannerClient
 from interlock.tools.terraform.planner.errors import PlannerUnavailable
 from interlock.tools.terraform.planner.handshake import open_channel
 from interlock.tools.terraform.planner.replicas import receive_planner_message
-from tests.support.planners import KEY, run_planner
+from tests.support.planners import KEY, run_preloaded_planner
 from tests.tools.terraform.runs import state_of
 
 pytestmark = pytest.mark.system
@@ -49,7 +49,7 @@ class RecordingSocket(socket.socket):
 def planner(tmp_path_factory):
     state_file = tmp_path_factory.mktemp("state") / "state.json"
     state_file.write_text(state_of("x", "of-the-state"))
-    with run_planner({"workspaces": {"w": {"state": str(state_file)}}}) as planner:
+    with run_preloaded_planner({"workspaces": {"w": {"state": str(state_file)}}}) as planner:
         yield planner
 
 

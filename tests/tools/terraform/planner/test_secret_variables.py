@@ -11,7 +11,7 @@ import pytest
 
 from interlock.core.errors import BadInput, InterlockError
 from interlock.tools.terraform.workspaces import Workspaces
-from tests.support.planners import run_planner
+from tests.support.planners import run_preloaded_planner
 from tests.tools.terraform.runs import configuration, program, state_of, workspaces
 
 pytestmark = pytest.mark.sandbox
@@ -38,7 +38,9 @@ def chat(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
     if request.param == "laptop":
         yield local_workspaces
         return
-    with run_planner(local_workspaces.settings.model_dump(mode="json", exclude_defaults=True)) as planner:
+    with run_preloaded_planner(
+        local_workspaces.settings.model_dump(mode="json", exclude_defaults=True)
+    ) as planner:
         planner_chat = planner.open_chat()
         planner_chat.settings.workspaces["w"].secret_variables["login"] = "/nonexistent"
         yield planner_chat

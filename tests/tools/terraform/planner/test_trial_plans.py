@@ -13,7 +13,7 @@ from interlock.agent.doctor.plans import PlanProbe
 from interlock.core.context_variables import set_for_block
 from interlock.tools.terraform.settings import TerraformSettings
 from interlock.tools.terraform.workspaces import Workspaces
-from tests.support.planners import run_planner
+from tests.support.planners import run_preloaded_planner
 from tests.support.terraform_providers import NEEDS, publish_provider
 from tests.tools.terraform.cloud import TOKEN, network, protected, running, state_at
 from tests.tools.terraform.runs import configuration, program, workspaces
@@ -112,7 +112,7 @@ def test_every_workspace_is_named_with_its_own_outcome(tmp_path: Path) -> None:
 
 def test_reloads_share_one_trial_until_the_code_changes(tmp_path: Path) -> None:
     section = {"binary": program("tofu"), "workspaces": {"w": {"path": str(configuration(tmp_path, CODE))}}}
-    with run_planner(section) as planner:
+    with run_preloaded_planner(section) as planner:
         chat = planner.open_chat()
         with set_for_block(WAIT_SECONDS, 0.0):
             hurried_abilities = [probe_plans(chat, tmp_path) for _ in range(3)]
@@ -135,7 +135,7 @@ def test_a_trial_has_the_credentials_but_opens_no_connection(tmp_path: Path, nee
             "network": network(cloud, credentials=["TF_VAR_token"]),
         }
         section = {"binary": program("tofu"), "workspaces": {"w": workspace}}
-        with run_planner(section, environment={"TF_VAR_token": TOKEN}) as planner:
+        with run_preloaded_planner(section, environment={"TF_VAR_token": TOKEN}) as planner:
             ability = probe_plans(planner.open_chat(), tmp_path)
         assert cloud.asked == []
     assert not ability.is_problem
