@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import json
 import os
 import shutil
@@ -13,6 +14,7 @@ import threading
 import time
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 import httpx
@@ -123,14 +125,30 @@ def run_redis(*options):
         yield server
 
 
+def _build_mysql_command(data_folder):
+    program = find_program("mysql", "mysqld")
+    argv = [program, "--no-defaults", f"--datadir={data_folder}", "--innodb-redo-log-capacity=8M"]
+    argv += ["--innodb-buffer-pool-size=16M", "--skip-log-bin", "--innodb-flush-log-at-trx-commit=0"]
+    argv += ["--user=root"] if os.geteuid() == 0 else []
+    return argv
+
+
+@cache
+def _initialize_mysql_data():
+    """Return a data folder to copy, because initializing one takes seconds."""
+    data_folder = tempfile.mkdtemp(prefix="interlock-mysql-")
+    atexit.register(shutil.rmtree, data_folder, ignore_errors=True)
+    subprocess.run(
+        [*_build_mysql_command(data_folder), "--initialize-insecure"], capture_output=True, check=True
+    )
+    return data_folder
+
+
 @contextmanager
 def run_mysql(*options):
-    program = find_program("mysql", "mysqld")
     with _new_server() as server:
-        argv = [program, "--no-defaults", f"--datadir={server.folder}/data", "--innodb-redo-log-capacity=8M"]
-        argv += ["--innodb-buffer-pool-size=16M", "--skip-log-bin", "--innodb-flush-log-at-trx-commit=0"]
-        argv += ["--user=root"] if os.geteuid() == 0 else []
-        subprocess.run([*argv, "--initialize-insecure"], capture_output=True, check=True)
+        shutil.copytree(_initialize_mysql_data(), server.folder / "data")
+        argv = _build_mysql_command(server.folder / "data")
         argv += [
             f"--port={server.port}",
             "--bind-address=127.0.0.1",
