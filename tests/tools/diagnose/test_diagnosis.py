@@ -11,6 +11,7 @@ from tests.tools.diagnose.dump import Dump, waiting
 from tests.tools.diagnose.scenarios import APP, NS, SCENARIOS, H, two_nodes
 
 OOM = {"terminated": {"exitCode": 137, "reason": "OOMKilled"}}
+ACTIVE_SCENARIOS = [name for name, (_, expected) in SCENARIOS.items() if expected.state == "active"]
 
 
 def test_the_demo_leads_from_the_alert_to_the_line_of_code(diagnose: Any, repo_root: Path) -> None:
@@ -32,16 +33,16 @@ def test_the_demo_leads_from_the_alert_to_the_line_of_code(diagnose: Any, repo_r
     assert not told.unverified()
 
 
+@pytest.mark.matrix(keep=8)
 @pytest.mark.system
-def test_every_root_is_held_by_evidence_that_is_not_the_report_itself(diagnose: Any, tmp_path: Path) -> None:
-    bare = []
-    for name, (build, expected) in SCENARIOS.items():
-        if expected.state == "active":
-            told = diagnose(build().write(tmp_path / name))
-            causes = [c for c in told.data["claims"] if c["role"] == "cause"]
-            if not any(c["evidence"] and "self" not in c["evidence"] for c in causes):
-                bare.append(f"{name}: {[c['text'] for c in causes]}")
-    assert not bare, "\n".join(bare)
+@pytest.mark.parametrize("name", ACTIVE_SCENARIOS)
+def test_every_root_is_held_by_evidence_that_is_not_the_report_itself(
+    name: str, diagnose: Any, tmp_path: Path
+) -> None:
+    build_dump, _ = SCENARIOS[name]
+    diagnosis = diagnose(build_dump().write(tmp_path / name))
+    causes = [claim for claim in diagnosis.data["claims"] if claim["role"] == "cause"]
+    assert any(cause["evidence"] and "self" not in cause["evidence"] for cause in causes), causes
 
 
 def test_independent_faults_are_two_chains_and_neither_names_the_other(diagnose: Any, tmp_path: Path) -> None:
@@ -69,15 +70,15 @@ def test_only_a_change_before_the_fault_is_its_cause(
     assert ("changed" in told.roots[0]) is blamed
 
 
+@pytest.mark.matrix(keep=7)
 @pytest.mark.system
-def test_one_fault_is_one_chain_however_many_readings_it_has(diagnose: Any, tmp_path: Path) -> None:
-    several = {}
-    for name, (build, expected) in SCENARIOS.items():
-        if expected.state == "active" and name != "two_independent_faults":
-            told = diagnose(build().write(tmp_path / name))
-            if len(told.data["chains"]) != 1:
-                several[name] = told.roots
-    assert not several, several
+@pytest.mark.parametrize("name", [name for name in ACTIVE_SCENARIOS if name != "two_independent_faults"])
+def test_one_fault_is_one_chain_however_many_readings_it_has(
+    name: str, diagnose: Any, tmp_path: Path
+) -> None:
+    build_dump, _ = SCENARIOS[name]
+    diagnosis = diagnose(build_dump().write(tmp_path / name))
+    assert len(diagnosis.data["chains"]) == 1, diagnosis.roots
 
 
 def test_nothing_recorded_is_said_and_never_called_healthy(diagnose: Any, tmp_path: Path) -> None:

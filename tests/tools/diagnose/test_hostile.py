@@ -29,7 +29,7 @@ def torn(value: Any, chance: random.Random) -> Any:
     return [torn(item, chance) for item in value] if isinstance(value, list) else value
 
 
-@pytest.mark.matrix(keep=6)
+@pytest.mark.matrix(keep=3)
 @pytest.mark.system
 @pytest.mark.parametrize("seed", range(30))
 def test_no_torn_recording_ends_in_an_error(seed: int, diagnose: Any, tmp_path: Path) -> None:

@@ -33,6 +33,7 @@ def problems(diagnose: Diagnose, tmp_path_factory: pytest.TempPathFactory) -> Pr
     return run
 
 
+@pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize(("recording", "key"), [("kelpwharf", "SEND_EVERY"), ("oakprompt", "MAX_STEPS")])
 def test_a_bad_value_is_the_cause_and_no_rollback_is_advised(
     diagnose: Diagnose, repo_root: Path, tmp_path: Path, recording: str, key: str
@@ -161,6 +162,7 @@ def build_failing_calls(failure: str, later_lines: list[str], *, period: float =
     return app(Dump()).log(NS, POD, *sorted(lines, reverse=True))
 
 
+@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize(
     ("later_lines", "is_noise"),
     [

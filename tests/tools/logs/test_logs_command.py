@@ -7,7 +7,6 @@ import os
 import signal
 import socket
 import subprocess
-import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -16,6 +15,7 @@ import pytest
 
 from interlock.surfaces.cli.main import run_cli
 from tests.fakes.loki_server import Loki
+from tests.support.preloaded.program import find_preloaded_program
 from tests.tools.logs.conftest import minutes_ago, nanoseconds
 
 Serve = Callable[[Any], str]
@@ -116,7 +116,7 @@ def test_ctrl_c_does_not_wait_for_silent_stores(command: list[str], tmp_path: Pa
         silent.settimeout(60)
         store = {"kind": "loki", "url": f"http://127.0.0.1:{silent.getsockname()[1]}"}
         (tmp_path / "interlock.yaml").write_text(json.dumps({"logs": {"sources": {"a": store, "b": store}}}))
-        words = [Path(sys.executable).parent / "interlock", *command, "--config", "interlock.yaml"]
+        words = [find_preloaded_program(), *command, "--config", "interlock.yaml"]
         own = os.environ | {"INTERLOCK_STATE_DIR": str(tmp_path), "KUBECONFIG": str(tmp_path / "none")}
         asked = subprocess.Popen(words, cwd=tmp_path, env=own, stderr=subprocess.DEVNULL)
         try:
@@ -132,7 +132,7 @@ def test_ctrl_c_does_not_wait_for_silent_stores(command: list[str], tmp_path: Pa
 def test_follow_begins_with_the_newest_lines_and_goes_on_from_there(loki: Loki, settings: Path) -> None:
     for number in range(3):
         loki.push(nanoseconds(minutes_ago(0.3 - number / 10)), f"just now {number}", pod="api-9")
-    words = [Path(sys.executable).parent / "interlock", "logs", "api", "--config", settings, "-f"]
+    words = [find_preloaded_program(), "logs", "api", "--config", settings, "-f"]
     with subprocess.Popen([*words, "--limit", "1"], stdout=subprocess.PIPE, text=True) as shown:
         try:
             assert shown.stdout
@@ -145,8 +145,7 @@ def test_follow_begins_with_the_newest_lines_and_goes_on_from_there(loki: Loki, 
 
 @pytest.mark.system
 def test_follow_prints_each_new_line_once_until_it_is_interrupted(loki: Loki, settings: Path) -> None:
-    interlock = Path(sys.executable).parent / "interlock"
-    arguments = [interlock, "logs", "api", "--config", settings, "--follow"]
+    arguments = [find_preloaded_program(), "logs", "api", "--config", settings, "--follow"]
     with subprocess.Popen(
         arguments,
         stdout=subprocess.PIPE,

@@ -9,7 +9,6 @@ import json
 import os
 import signal
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from datetime import timedelta
@@ -26,6 +25,7 @@ from interlock.core.errors import BadInput
 from interlock.tools.logs.backend import LogQuery
 from interlock.tools.logs.settings import LogsSettings
 from interlock.tools.logs.sources import LogSources
+from tests.support.preloaded.program import find_preloaded_program
 from tests.tools.logs import real_servers
 from tests.tools.logs.conftest import Open, minutes_ago, nanoseconds
 from tests.tools.logs.shelves import ElasticShelf, LokiShelf, Serve, Shelf, VictoriaShelf, Written, sent
@@ -131,6 +131,7 @@ def test_no_value_of_a_question_gets_out_of_its_place(shelf: Shelf, product: Ope
             assert text.startswith("0 log lines") or (field == "text" and SLOW not in text), (field, odd)
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.system
 def test_every_line_comes_once_however_many_have_one_time(shelf: Shelf) -> None:
     """12,000 lines are more than any store gives at once, and 2,500 of one instant more than a page of ours."""
@@ -155,11 +156,12 @@ def test_lines_of_one_time_stay_in_their_order(shelf: Shelf, product: Open) -> N
     assert str(found.data["text"]).split("\n") == trace  # type: ignore[index, call-overload]
 
 
+@pytest.mark.matrix(keep=1)
 @pytest.mark.system
 def test_follow_prints_what_comes_in(shelf: Shelf, tmp_path: Path) -> None:
     shelf.write([Written(minutes_ago(0.2), "before")])
     (tmp_path / "interlock.yaml").write_text(json.dumps({"logs": {"sources": {"prod": shelf.settings}}}))
-    words = [Path(sys.executable).parent / "interlock", "logs", "api", "--config", "interlock.yaml", "-f"]
+    words = [find_preloaded_program(), "logs", "api", "--config", "interlock.yaml", "-f"]
     own = {"PYTHONUNBUFFERED": "1", "INTERLOCK_STATE_DIR": str(tmp_path), "KUBECONFIG": str(tmp_path / "no")}
     with subprocess.Popen(
         words, cwd=tmp_path, env=os.environ | own, stdout=subprocess.PIPE, text=True

@@ -91,7 +91,7 @@ def list_host_values(evaluation):
     return {(setting.subject.split()[1], setting.key): setting.value for setting in evaluation.settings}
 
 
-@pytest.mark.matrix
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize("seed", range(4))
 @pytest.mark.parametrize("name", ["hosts", "hosts.yml"])
 def test_every_value_agrees_with_ansible(tmp_path, seed, name):

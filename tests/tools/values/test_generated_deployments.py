@@ -11,7 +11,7 @@ pytestmark = pytest.mark.system
 FIRST_SEED = 100_000
 
 
-@pytest.mark.matrix(keep=4)
+@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + 2 * len(KINDS)), ids=get_kind)
 def test_each_value_is_equal_or_unknown_and_the_tools_agree(seed):
     outcome = check_case(seed, asks_tools=seed < FIRST_SEED + len(KINDS))
@@ -30,6 +30,7 @@ def test_the_comparison_notices_a_wrong_a_missing_and_an_invented_field():
     assert outcome.counts["value wrong"] == 3
 
 
+@pytest.mark.matrix(keep=0)
 @pytest.mark.parametrize(
     "seed",
     [

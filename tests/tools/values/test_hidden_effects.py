@@ -273,6 +273,7 @@ def list_refusals(files, changes):
     return list_rendered_refusals(comparison)
 
 
+@pytest.mark.matrix(always={"hook": "pre-upgrade"})
 @pytest.mark.parametrize(("hook", "is_refused"), [("pre-upgrade", True), ("test", False)])
 @pytest.mark.parametrize(
     "obstacle",
@@ -359,6 +360,7 @@ def test_a_chart_that_loses_its_last_release_is_not_deployed_anew():
     assert {effect.deployer for effect in preview.effects} == {"helmfile"}
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     "expression", [".Values.replicas | int", "add1 .Values.replicas", "(atoi .Values.replicas)"]
 )
