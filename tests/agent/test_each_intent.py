@@ -147,7 +147,7 @@ ANSWERS = {
 }  # fmt: skip
 
 
-@pytest.mark.matrix(keep=22)
+@pytest.mark.matrix(keep=11)
 @pytest.mark.parametrize(
     ("questions", "held"),
     [

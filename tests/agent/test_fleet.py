@@ -155,14 +155,15 @@ def test_a_question_about_health_without_a_cluster_goes_to_all_that_it_can_mean(
     assert len(target.candidates) == (3 if "prod" in question else 12)
 
 
-def test_a_named_cluster_replaces_the_default_of_a_channel_for_the_whole_thread(runtime):
+def test_a_named_cluster_replaces_the_default_of_a_channel_for_the_whole_thread(tmp_path, named_clusters):
     def ask_in_channel(text, conversation):
         question = Question(text, ANA, conversation, cluster="prod-eu", is_cluster_default=True)
         return ask(runtime, question)["brief"]
 
-    assert "killed for memory" not in ask_in_channel("why is checkout failing?", "first-thread")
-    assert "killed for memory" in ask_in_channel("why is checkout failing in prod-us?", "second-thread")
-    assert "killed for memory" in ask_in_channel("what is wrong with checkout?", "second-thread")
+    with open_fleet(tmp_path, named_clusters, ("prod-eu", "prod-us")) as runtime:
+        assert "killed for memory" not in ask_in_channel("why is checkout failing?", "first-thread")
+        assert "killed for memory" in ask_in_channel("why is checkout failing in prod-us?", "second-thread")
+        assert "killed for memory" in ask_in_channel("what is wrong with checkout?", "second-thread")
 
 
 def test_a_workload_is_diagnosed_where_it_fails(runtime):
@@ -310,6 +311,7 @@ def build_reassuring_model(requests):
     return lambda: ScriptedModel(script=script)
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     ("question", "expected_texts"),
     [

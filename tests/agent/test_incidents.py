@@ -12,6 +12,7 @@ import yaml
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
+from tests.support.database.migrated import migrated
 
 pytestmark = pytest.mark.system
 
@@ -26,7 +27,7 @@ NAMES = (
 )
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix(keep=1)
 @pytest.mark.shared
 @pytest.mark.parametrize("name", NAMES)
 def test_a_public_incident_is_answered(
@@ -38,7 +39,7 @@ def test_a_public_incident_is_answered(
         Settings({}),
         principal=Principal(id="local:ana"),
         replay=folder,
-        state_dir=tmp_path / "state",
+        state_dir=migrated(tmp_path / "state"),
         cache_dir=tmp_path / "cache",
         environment={},
     ) as runtime:
@@ -58,7 +59,7 @@ def test_the_demo_is_answered(
         Settings({}),
         principal=Principal(id="local:ana"),
         replay=repo_root / "replay" / "incidents" / "demo",
-        state_dir=tmp_path / "state",
+        state_dir=migrated(tmp_path / "state"),
         cache_dir=tmp_path / "cache",
         environment={},
     ) as runtime:

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Sequence
+from functools import cache
 from pathlib import Path
 
+import numpy as np
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -34,13 +37,25 @@ KNOWN = (
 FORMS = [target for target in load_match_targets() if isinstance(target, QuestionTemplate)]
 
 
+class CachingEmbedder:
+    """Runs the real model once for each list of texts, since the example questions cost it seconds."""
+
+    def __init__(self, embedder: LocalEmbedder) -> None:
+        self.id = embedder.id
+        self.dimensions = embedder.dimensions
+        self._embed_once = cache(embedder.embed)
+
+    def embed(self, texts: Sequence[str]) -> np.ndarray:
+        return self._embed_once(tuple(texts))
+
+
 @pytest.fixture(scope="module")
 def meaning(tmp_path_factory: pytest.TempPathFactory) -> SemanticMatcher:
     """Likeness by the real model."""
     found = open_local_embedder(resolve_cache_dir(os.environ))
     if not isinstance(found, LocalEmbedder):
         pytest.skip("not run: the local embedding model is not set up")
-    return SemanticMatcher(found, tmp_path_factory.mktemp("vectors"))
+    return SemanticMatcher(CachingEmbedder(found), tmp_path_factory.mktemp("vectors"))
 
 
 @pytest.mark.parametrize("form", FORMS, ids=lambda form: form.canonical_wording)
@@ -129,15 +144,13 @@ def test_what_is_like_nothing_is_left_alone(text: str, meaning: SemanticMatcher)
 
 @pytest.mark.system
 def test_example_vectors_are_computed_once(meaning: SemanticMatcher, tmp_path: Path) -> None:
-    found = open_local_embedder(resolve_cache_dir(os.environ))
-    assert isinstance(found, LocalEmbedder)
-    first = SemanticMatcher(found, tmp_path).match_question("which pods are up", KNOWN)
+    first = SemanticMatcher(meaning.embedder, tmp_path).match_question("which pods are up", KNOWN)
     (file,) = tmp_path.rglob("*.npy")
     before = file.stat().st_mtime_ns
-    assert SemanticMatcher(found, tmp_path).match_question("which pods are up", KNOWN) == first
+    assert SemanticMatcher(meaning.embedder, tmp_path).match_question("which pods are up", KNOWN) == first
     assert file.stat().st_mtime_ns == before
     file.write_bytes(b"cut short")
-    assert SemanticMatcher(found, tmp_path).match_question("which pods are up", KNOWN) == first
+    assert SemanticMatcher(meaning.embedder, tmp_path).match_question("which pods are up", KNOWN) == first
 
 
 def test_words_of_trouble_ask_for_a_diagnosis_unless_a_list_is_asked_for() -> None:

@@ -35,6 +35,7 @@ def test_an_unknown_name_is_refused_with_the_nearest(tmp_path: Path) -> None:
     assert refused.exit_code == 2 and "did you mean questions?" in refused.output
 
 
+@pytest.mark.matrix(keep=0)
 @pytest.mark.system
 def test_every_entry_has_its_target(repo_root: Path) -> None:
     subprocess.run([sys.executable, "-m", "tests.support.eval_targets"], cwd=repo_root, check=True)

@@ -17,6 +17,7 @@ KEPT = ("q017", "q024", "q060", "q074", "q076", "q090", "q105", "q119", "q174", 
 """Those that what is learned of everyday questions would lead elsewhere."""
 
 
+@pytest.mark.matrix(keep=0)
 @pytest.mark.system
 def test_requests_in_other_words_keep_their_answer(repo_root: Path, tmp_path: Path) -> None:
     if isinstance(model := open_local_embedder(), MissingLocalModel):

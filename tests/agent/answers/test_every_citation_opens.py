@@ -22,6 +22,7 @@ from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent
 from interlock.core.settings import Settings
+from tests.support.database.migrated import migrated
 
 pytestmark = pytest.mark.system
 
@@ -74,7 +75,7 @@ def opened(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Runtime]:
         Settings({}),
         principal=ANA,
         replay=request.param,
-        state_dir=tmp_path / "state",
+        state_dir=migrated(tmp_path / "state"),
         cache_dir=tmp_path / "cache",
         environment={},
     ) as runtime:
@@ -94,12 +95,13 @@ def _checked(runtime: Runtime) -> int:
     return len(verified)
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize("opened", OURS, indirect=True, ids=lambda path: path.name)
 def test_every_citation_opens_to_what_the_claim_says(opened: Runtime) -> None:
     assert _checked(opened) >= 5
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix(keep=1)
 @pytest.mark.shared
 @pytest.mark.parametrize("number", PUBLIC)
 def test_every_citation_of_a_public_incident_opens(number: str, shared_dir: Path, tmp_path: Path) -> None:
@@ -108,14 +110,14 @@ def test_every_citation_of_a_public_incident_opens(number: str, shared_dir: Path
         Settings({}),
         principal=ANA,
         replay=folder,
-        state_dir=tmp_path / "s",
+        state_dir=migrated(tmp_path / "s"),
         cache_dir=tmp_path / "c",
         environment={},
     ) as runtime:
         assert _checked(runtime) >= 2
 
 
-@pytest.mark.matrix(keep=1)
+@pytest.mark.matrix(keep=0)
 @pytest.mark.parametrize("opened", OURS, indirect=True, ids=lambda path: path.name)
 def test_corrupted_answers_are_all_rejected(opened: Runtime) -> None:
     from interlock.agent.citations import CitedText

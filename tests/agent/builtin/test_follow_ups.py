@@ -8,6 +8,14 @@ from tests.repository.manual.suggestion_setups import Setup, open_recording_runt
 
 NEEDS_MODEL = "needs a language model"
 CONVERSATIONS = {
+    "demo": {
+        "why does feature-store fail?": "killed for memory",
+        "how sure are you?": "revision 2",
+        "how much money did we lose?": NEEDS_MODEL,
+        "is there a runbook for this?": "pod-oom-killed.md",
+        "thanks": "You are welcome",
+        "since when?": "02:49",
+    },
     "--demo": {
         "why are all payments in wisteria declined?": "payments-declined.md",
         "how many payments failed so far?": "96 of 99",
@@ -38,17 +46,10 @@ CONVERSATIONS = {
         "is there a runbook for this?": "I found no runbook for this incident",
         "is it fixed?": "It is not over",
     },
-    "demo": {
-        "why does feature-store fail?": "killed for memory",
-        "how sure are you?": "revision 2",
-        "how much money did we lose?": NEEDS_MODEL,
-        "is there a runbook for this?": "pod-oom-killed.md",
-        "thanks": "You are welcome",
-        "since when?": "02:49",
-    },
 }
 
 
+@pytest.mark.matrix(keep=1)
 @pytest.mark.system
 @pytest.mark.parametrize("recording", CONVERSATIONS)
 def test_a_conversation_keeps_its_incident(tmp_path, cleanup, recording):

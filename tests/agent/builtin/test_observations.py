@@ -10,6 +10,7 @@ from interlock.core.identity import local_principal
 from interlock.core.settings import Settings
 from interlock.surfaces.cli.commands.ask import ask
 from interlock.surfaces.cli.options import open_replay_folder
+from tests.support.database.migrated import migrated
 
 pytestmark = pytest.mark.system
 QUESTION = "why are all payments in wisteria declined?"
@@ -23,7 +24,7 @@ def open_conversation(tmp_path, cleanup):
                 Settings({"approvals": {"enabled": True, "solo": True}}),
                 principal=local_principal(),
                 replay=cleanup.enter_context(open_replay_folder(name)),
-                state_dir=tmp_path / "state",
+                state_dir=migrated(tmp_path / "state"),
                 cache_dir=tmp_path / "cache",
                 environment={},
             )
@@ -33,6 +34,7 @@ def open_conversation(tmp_path, cleanup):
     return open_recording
 
 
+@pytest.mark.matrix(keep=0)
 def test_the_difference_comes_first_and_follow_ups_keep_the_suspect(open_conversation):
     ask_question = open_conversation("issuer_declines")
     assert ask_question(QUESTION)["brief"].startswith("94 % of payments in arcades-api have been declined")

@@ -16,6 +16,7 @@ from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.messaging.events import AnswerEvent, ToolStarted
 from interlock.core.settings import Settings
+from tests.support.database.migrated import migrated
 
 pytestmark = [pytest.mark.system, pytest.mark.xdist_group("builtin-sixty-questions")]
 
@@ -32,6 +33,7 @@ def test_all_sixty_are_answered_right(tmp_path: Path) -> None:
     assert [(item.id, item.why) for item in scored if item.outcome != "right"] == []
 
 
+@pytest.mark.matrix(keep=0)
 def test_other_words_are_understood(tmp_path: Path) -> None:
     scored = run(tmp_path, questions(HERE / "paraphrases.yaml"))
     outcomes = {item.id: item.outcome for item in scored}
@@ -75,6 +77,7 @@ def test_a_changed_cluster_makes_the_old_answers_wrong(replay: Path, tmp_path: P
         assert {item.outcome for item in score(runtime, other, asked, expected(other))} == {"wrong"}
 
 
+@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     "ask",
     [
@@ -91,6 +94,7 @@ def test_a_count_takes_one_call(ask: str, replay: Path, tmp_path: Path) -> None:
     assert sum(isinstance(event, ToolStarted) for event in events) == 1
 
 
+@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize(
     "ask",
     [
@@ -126,7 +130,7 @@ def _opened(replay: Path, folder: Path) -> AbstractContextManager[Runtime]:
         Settings({}),
         principal=Principal(id="local:test"),
         replay=replay,
-        state_dir=folder / "state",
+        state_dir=migrated(folder / "state"),
         cache_dir=folder / "cache",
         environment={},
     )

@@ -118,6 +118,7 @@ spec.template.spec.containers[{name}].resources.limits.memory: {old}Mi -> {new}M
 CASES = st.one_of(pods(), tables(), logs(), events())
 
 
+@pytest.mark.matrix(keep=100)
 @pytest.mark.system
 @settings(deadline=None, max_examples=150)
 @given(CASES)

@@ -21,6 +21,7 @@ from interlock.surfaces.answers import render_short_answer
 from interlock.surfaces.http.pages.chat.answer_text import AnswerTextRenderer
 from interlock.surfaces.http.pages.chat.prose import render_markdown_html
 from interlock.surfaces.slack.rich_text import build_markdown_blocks
+from tests.support.database.migrated import migrated
 
 pytestmark = pytest.mark.system
 LOSS_BY_COMMAND = {
@@ -89,7 +90,7 @@ def ask_two_clusters(tmp_path, cleanup):
         with open_runtime(
             Settings({"clusters": {"named": clusters, "default": "production"}}),
             principal=Principal("local:tester"),
-            state_dir=tmp_path / "state",
+            state_dir=migrated(tmp_path / "state"),
             cache_dir=tmp_path / "cache",
             environment={},
             knowledge=knowledge,

@@ -6,7 +6,6 @@ import json
 import os
 import pty
 import subprocess
-import sys
 import threading
 from collections.abc import Iterator
 from contextlib import suppress
@@ -20,6 +19,8 @@ from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import running_slack
 from tests.support.browser.chromium import Browser
 from tests.support.browser.served import serving as serving_pages
+from tests.support.database.migrated import migrated
+from tests.support.preloaded.program import find_preloaded_program
 from tests.surfaces.slack.conftest import Served, furnished, served_at
 
 pytestmark = pytest.mark.system
@@ -86,13 +87,13 @@ def assert_unchanged(text: str) -> None:
 def test_in_a_terminal(model: Model, shop: Path, tmp_path: Path) -> None:
     (tmp_path / "interlock.yaml").write_text(json.dumps(model.settings))
     places = {
-        "INTERLOCK_STATE_DIR": str(tmp_path / "s"),
+        "INTERLOCK_STATE_DIR": str(migrated(tmp_path / "s")),
         "INTERLOCK_CACHE_DIR": str(tmp_path / "c"),
         "TERM": "xterm",
     }
     ours, theirs = pty.openpty()
     command = [
-        Path(sys.executable).with_name("interlock"),
+        find_preloaded_program(),
         "ask",
         "--config=interlock.yaml",
         f"--replay={shop}",

@@ -31,6 +31,7 @@ every_provider = pytest.mark.parametrize(
 )
 
 
+@pytest.mark.matrix("provider")
 @every_provider
 def test_a_question_with_tools_streams_and_takes_a_follow_up(provider: str, opened: Open) -> None:
     price = {"input": 10, "cached_input": 1, "output": 100}
@@ -72,6 +73,7 @@ FAULTS = (
 )
 
 
+@pytest.mark.matrix("provider")
 @every_provider
 def test_the_doctor_makes_a_round_trip_and_names_each_failure(provider: str, opened: Open) -> None:
     from interlock.agent.doctor.model_probe import check_model_health

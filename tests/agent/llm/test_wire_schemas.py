@@ -54,6 +54,7 @@ def describe_meaning(schema, path=""):
     return meaning
 
 
+@pytest.mark.matrix(keep=3)
 @pytest.mark.system
 @pytest.mark.parametrize(
     "provider",
