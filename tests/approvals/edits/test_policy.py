@@ -4,7 +4,7 @@ from contextlib import closing
 from types import SimpleNamespace
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import given, seed, settings
 from hypothesis import strategies as st
 
 from interlock.approvals.clusters.connector import ClusterConnection
@@ -138,10 +138,12 @@ def can_run_with_two_approvals(gate, action, args):
     return unmet_requirements(get_proposal_approval_requirements(proposal, policy), approvers) is None
 
 
+@pytest.mark.matrix
 @pytest.mark.system
+@pytest.mark.parametrize("policy_seed", range(4))
 @pytest.mark.parametrize(("action", "kind", "own_args", "fields"), EQUIVALENTS)
 def test_what_a_policy_refuses_as_a_named_action_it_refuses_as_an_edit_and_as_a_step(
-    gate, action, kind, own_args, fields
+    gate, action, kind, own_args, fields, policy_seed
 ):
     gate.use_shop(Shop())
     if action.endswith("-resume"):
@@ -160,7 +162,8 @@ def test_what_a_policy_refuses_as_a_named_action_it_refuses_as_an_edit_and_as_a_
     assert all(can_run_with_two_approvals(gate, *request) for request in (named_request, *other_forms))
     refusing_policies = []
 
-    @settings(max_examples=20, deadline=None)
+    @seed(policy_seed)
+    @settings(max_examples=6, deadline=None)
     @given(st.data())
     def compare_forms(data):
         policy = draw_policy(data, action)

@@ -14,6 +14,9 @@ from interlock.core.identity import Principal
 from interlock.core.messaging.outbox import Outbox
 from tests.approvals.gate.world import HEADER, RULES, World
 
+# A test that depends on the database has a marker of its own, which keeps both.
+pytestmark = pytest.mark.matrix("store_kind", always={"store_kind": "sqlite"})
+
 ARGS = {"cluster": "prod", "namespace": "shop", "kind": "Deployment", "name": "web", "replicas": 2}
 
 
@@ -151,6 +154,7 @@ def test_a_secret_that_a_change_would_replace_is_on_no_card_record_or_message(wo
     assert held["example.com/key"] == secret
 
 
+@pytest.mark.matrix
 def test_a_character_that_nobody_sees_is_seen_on_the_card(world: World) -> None:
     given = {"cluster": "prod", "namespace": "shop", "kind": "Deployment", "name": "web"}
     args = {**given, "annotations": {"example.com/note": "safe\u202e\u200bevil"}}
@@ -196,6 +200,7 @@ def test_a_change_by_hand_is_allowed_only_where_readable_rules_say_so(world: Wor
     assert not allows("prod")
 
 
+@pytest.mark.matrix
 def test_a_hidden_change_does_not_push_a_visible_one_off_the_list(world: World) -> None:
     visible_change = world.scale("ana")
     world.clock.at += timedelta(seconds=1)

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import gc
 import json
+import multiprocessing
 import subprocess
 import sys
 import threading
 from collections import Counter
 from collections.abc import Callable, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
+from multiprocessing.queues import SimpleQueue
+from multiprocessing.synchronize import Barrier
 from pathlib import Path
 from typing import Any
 
@@ -164,41 +168,27 @@ def test_ten_processes_on_postgresql_make_an_approved_change_once(postgres_url: 
     store = open_store(postgres_url)
     world = crowded(store, tmp_path)
     change = world.scale("ana")
-    processes = [
-        subprocess.Popen(
-            [sys.executable, "-m", __name__, postgres_url, str(tmp_path), change.id, str(n)],
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            text=True,
-            cwd=Path(__file__).parents[3],
-        )
-        for n in range(EXECUTORS)
-    ]
-    for each in processes:
-        assert each.stdout is not None
-        assert each.stdout.readline() == "ready\n"
-    for each in processes:
-        assert each.stdin is not None
-        each.stdin.write("go\n")
-        each.stdin.flush()
-    said = [json.loads(each.communicate(timeout=120)[0].splitlines()[-1]) for each in processes]
-    assert [each.returncode for each in processes] == [0] * EXECUTORS
-    assert world.state(change) == "SUCCEEDED", said
-    assert [each["written"] for each in said if each["written"]] == [[change.digest]]
+    command = [sys.executable, "-m", __name__, postgres_url, str(tmp_path), change.id]
+    output = subprocess.check_output(command, cwd=Path(__file__).parents[3])
+    exit_codes, reports = json.loads(output)
+    assert exit_codes == [0] * EXECUTORS
+    assert len(reports) == EXECUTORS
+    assert world.state(change) == "SUCCEEDED", reports
+    assert [report["written"] for report in reports if report["written"]] == [[change.digest]]
     assert claims_of(store, change) == (1, 1)
-    votes = Counter(came for each in said for came in each["votes"])
+    votes = Counter(vote for report in reports for vote in report["votes"])
     assert votes["done"] == 5
     assert set(votes) <= {"done", "TransitionNotAllowed"}, votes
     assert world.audit.verify().intact
     store.close()
 
 
-def process(url: str, folder: Path, id: str, number: int) -> None:
+def decide_and_execute(
+    url: str, folder: Path, id: str, number: int, start: Barrier, reports: SimpleQueue
+) -> None:
     """One of ten processes: two people decide, then it executes what may be executed."""
     world = crowded(open_store(url), folder)
-    sys.stdout.write("ready\n")
-    sys.stdout.flush()
-    sys.stdin.readline()
+    start.wait()
     change, votes = world.change_client.get_redacted_change(id), []
     for name in CROWD[2 * number : 2 * number + 2]:
         try:
@@ -209,8 +199,31 @@ def process(url: str, folder: Path, id: str, number: int) -> None:
     while world.state(change) in ("PROPOSED", "APPROVED", "CLAIMED"):
         with suppress(TransitionNotAllowed, RetryLater, PolicyDenied):
             world.executor.execute_change(id)
-    sys.stdout.write(json.dumps({"written": world.board.written, "votes": votes}) + "\n")
+    reports.put({"written": world.board.written, "votes": votes})
+
+
+def race_processes(url: str, folder: Path, id: str) -> None:
+    """Print the exit codes and the reports of ten processes. They are forks, so the imports are paid for once."""
+    with closing(open_store(url)) as store:
+        crowded(store, folder).rules()  # loads the database driver and the policy engine
+    context = multiprocessing.get_context("fork")
+    start = context.Barrier(EXECUTORS, timeout=120)
+    report_queue = context.SimpleQueue()
+    processes = [
+        context.Process(target=decide_and_execute, args=(url, folder, id, number, start, report_queue))
+        for number in range(EXECUTORS)
+    ]
+    gc.freeze()
+    for process in processes:
+        process.start()
+    for process in processes:
+        process.join(120)
+        process.kill()
+    reports = []
+    while not report_queue.empty():
+        reports.append(report_queue.get())
+    json.dump([[process.exitcode for process in processes], reports], sys.stdout)
 
 
 if __name__ == "__main__":
-    process(sys.argv[1], Path(sys.argv[2]), sys.argv[3], int(sys.argv[4]))
+    race_processes(sys.argv[1], Path(sys.argv[2]), sys.argv[3])

@@ -18,6 +18,9 @@ from interlock.core.policy.halt import HaltedPolicy, insert_halt
 from interlock.core.store.tables import change as change_rows
 from tests.approvals.gate.world import HEADER, PEOPLE, World
 
+# A test that depends on the database has a marker of its own, which keeps both.
+pytestmark = pytest.mark.matrix("store_kind", always={"store_kind": "sqlite"})
+
 
 def test_a_request_that_makes_no_sense_is_denied_with_the_reason(world: World) -> None:
     change = world.scale("ana", replicas=3)
@@ -87,6 +90,7 @@ def test_whoever_was_taken_for_somebody_else_when_they_approved_has_one_vote_all
     assert world.say("cho", change).state == "APPROVED"
 
 
+@pytest.mark.matrix
 def test_nobody_decides_twice(world: World) -> None:
     world.changes(rules=[{"name": "two", "quorum": 2}])
     change = world.scale("ana")
@@ -222,6 +226,7 @@ def test_a_halt_that_the_sweep_has_not_seen_stops_decisions_and_executions_all_t
     assert world.change_client.get_redacted_change(approved.id).note == "waits: changes are halted: odd"
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("unseen", ["\u200b", "\ufeff\u2060", "\x00", "\x1b[31m"])
 def test_a_halt_for_a_reason_that_nobody_can_see_is_refused_and_lifts_none(world: World, unseen: str) -> None:
     world.change_client.halt_all_changes(world.who("ana"), "odd requests at night")
@@ -242,6 +247,7 @@ def test_a_halt_without_a_reason_in_the_database_is_a_halt(world: World) -> None
         world.scale("ana")
 
 
+@pytest.mark.matrix
 def test_who_resumes_lifts_no_halt_that_they_have_not_seen(world: World) -> None:
     world.scale("ana")
     world.change_client.halt_all_changes(world.who("ana"), "odd")
@@ -257,6 +263,7 @@ def test_who_resumes_lifts_no_halt_that_they_have_not_seen(world: World) -> None
     assert world.change_client.read_halt_reason() == "odd again"
 
 
+@pytest.mark.matrix
 def test_rows_that_make_no_sense_hide_nothing_from_a_halt(world: World) -> None:
     approved = world.approved("ana", "ben")
     row = {
