@@ -7,7 +7,6 @@ import json
 import os
 import shutil
 import sqlite3
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, closing
 from dataclasses import dataclass
@@ -21,6 +20,7 @@ from interlock.core.store.compression import decompress_evidence
 from tests.compat.release import ISSUER, KUBE, RELEASES, fixtures, serving, write_keys
 from tests.fakes.changing_kube import ChangingKube, changing_kube
 from tests.fakes.identity_provider import running_provider
+from tests.support.preloaded.program import find_preloaded_program
 from tests.surfaces.cli.conftest import interlock  # noqa: F401  a fixture
 
 
@@ -42,8 +42,7 @@ class Upgraded:
 
     def served(self) -> AbstractContextManager[httpx.Client]:
         """Today's service, as somebody who asks it."""
-        program = [sys.executable, "-c", "from interlock.surfaces.cli.main import main; main()"]
-        return serving(program, self.folder, os.environ)
+        return serving([find_preloaded_program()], self.folder, os.environ)
 
     def stored(self, table: str) -> list[dict[str, Any]]:
         """The rows of a table as the release named it, in their order."""

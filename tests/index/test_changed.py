@@ -56,6 +56,7 @@ def fresh(files: dict[str, list[str]]) -> Index:
     return Index.from_counted_chunks(counted(every), vectors=embedded(every), embedder=Spelling())
 
 
+@pytest.mark.matrix(keep=25)
 @pytest.mark.system
 @settings(deadline=None, max_examples=60)
 @given(CHANGE, st.lists(CHANGE, max_size=5))

@@ -41,6 +41,7 @@ def ranks(evidence: RankingFeatures) -> np.ndarray:
     return (scores[None, :] > scores[:, None]).sum(1)
 
 
+@pytest.mark.matrix(keep=100)
 @pytest.mark.system
 @settings(deadline=None, max_examples=300)
 @given(evidences(), st.data())

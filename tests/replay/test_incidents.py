@@ -40,7 +40,7 @@ def shell(folder: Path, tmp_path: Path) -> Iterator[Shell]:
         assert server.problems == []
 
 
-@pytest.mark.matrix(keep=2)
+@pytest.mark.matrix(keep=1)
 @pytest.mark.system
 def test_everything_recorded_can_be_listed_and_described(shell: Shell) -> None:
     names = shell("api-resources --verbs=list -o name").out.split()

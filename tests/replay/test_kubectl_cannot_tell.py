@@ -11,6 +11,7 @@ import pytest
 
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
+from tests.fakes.recorded_trees import pod, thing, write_tree
 from tests.fakes.same_answers import at_rest, dump_tree, kubeconfig_for, kubectl, load_objects
 from tests.support.cluster.binaries import Programs
 from tests.support.cluster.harness import KubeCluster
@@ -145,11 +146,11 @@ def both(kube_cluster: KubeCluster, tmp_path_factory: pytest.TempPathFactory) ->
 
 def _write_logs(cluster: KubeCluster, namespace: str) -> None:
     for name, text in LOGS.items():
-        pod, _, file = name.partition("/")
-        cluster.write_log(namespace, pod, file.partition(".")[0], text, previous=".previous" in file)
+        pod_name, _, file = name.partition("/")
+        cluster.write_log(namespace, pod_name, file.partition(".")[0], text, previous=".previous" in file)
 
 
-@pytest.mark.matrix(keep=23)
+@pytest.mark.matrix(keep=0)
 @pytest.mark.parametrize("line", INVOCATIONS.strip().splitlines())
 def test_kubectl_prints_the_same_from_a_replay_as_from_the_real_server(both: Both, line: str) -> None:
     args = [_filled(arg, both.values) for arg in _arguments(line)]
@@ -202,8 +203,27 @@ debug running -n $A --image=registry.test/d:1 --target=app
 MANIFEST = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {mode: slow}\n"
 
 
+@pytest.fixture(scope="module")
+def small_replay(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    """Return the kubeconfig of a replay with the targets of `WRITES`. A refusal needs no real server to compare with."""
+    labels = {"app": "web"}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web", "image": "web:1"}]}}
+    deployment_spec = {"replicas": 1, "selector": {"matchLabels": labels}, "template": template}
+    service_spec = {"selector": labels, "ports": [{"port": 80}]}
+    objects_by_file = {
+        "nodes.json": [thing("Node", "worker-1"), thing("Node", "n1", spec={"unschedulable": True})],
+        "shop/pods.json": [pod("running")],
+        "shop/configmaps.json": [thing("ConfigMap", "settings", "shop", data={"mode": "fast"})],
+        "shop/services.json": [thing("Service", "web", "shop", spec=service_spec)],
+        "shop/deployments.apps.json": [thing("Deployment", "web", "shop", "apps/v1", spec=deployment_spec)],
+    }
+    folder = write_tree(tmp_path_factory.mktemp("small"), objects_by_file)
+    with create_replay_server(Replay.load(folder)) as server:
+        yield kubeconfig_for(server.url, folder / "replay.kubeconfig")
+
+
 @pytest.mark.parametrize("line", WRITES.strip().splitlines())
-def test_kubectl_is_refused_every_write_with_a_status(both: Both, line: str) -> None:
-    args = [_filled(arg, both.values) for arg in line.split(" ")]
-    said = kubectl(both.replay, *args, stdin=MANIFEST)
+def test_kubectl_is_refused_every_write_with_a_status(small_replay: Path, line: str) -> None:
+    args = [_filled(arg, {"A": "shop", "N": "n1"}) for arg in line.split(" ")]
+    said = kubectl(small_replay, *args, stdin=MANIFEST)
     assert "a replay is read-only" in said.err  # kubectl 1.32 leaves `cordon` with exit code 0 on any error

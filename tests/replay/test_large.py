@@ -7,6 +7,7 @@ import resource
 from collections.abc import Iterator
 from pathlib import Path
 
+import httpx
 import pytest
 
 from interlock.replay.manifest import Replay
@@ -62,12 +63,25 @@ def test_a_selection_of_ten_thousand_is_right(large: tuple[ReplayServer, Path]) 
     assert set(said.out.split()) == expected
 
 
+def count_pods_by_page(server: ReplayServer) -> int:
+    """List whole pods in the pages that kubectl asks for. kubectl itself needs seconds to decode them."""
+    pod_count = 0
+    query = {"limit": "500"}
+    with httpx.Client(base_url=server.url, trust_env=False, timeout=60) as client:
+        while True:
+            page = client.get("/api/v1/pods", params=query).raise_for_status().json()
+            pod_count += len(page["items"])
+            if not page["metadata"].get("continue"):
+                return pod_count
+            query["continue"] = page["metadata"]["continue"]
+
+
 @pytest.mark.system
 def test_memory_stays_in_proportion_to_the_recording(large: tuple[ReplayServer, Path]) -> None:
     # Of this test alone: what else ran in this process before has its own peak.
     before = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024
     size = sum(path.stat().st_size for path in large[0].state.dump.folder.glob("*/pods.json"))
-    kubectl(large[1], "get", "pods", "-A", "-o", "name")
+    assert count_pods_by_page(large[0]) == PODS
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024
     assert size > 30_000_000
     grown = peak - before

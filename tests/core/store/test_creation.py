@@ -3,7 +3,6 @@
 import os
 import secrets
 import subprocess
-import sys
 from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -18,6 +17,7 @@ from interlock.core.store.creation import create_database
 from interlock.core.store.roles import Role
 from tests.support.database.postgres import NotHere, running
 from tests.support.lanes import missing
+from tests.support.preloaded.program import find_preloaded_program
 
 pytestmark = [pytest.mark.system, pytest.mark.xdist_group("database-creation")]
 ADMIN = Role("dbadmin", "'0123' #admin")
@@ -68,7 +68,7 @@ def run_migration(owner_url, state_dir, **variables):
         "INTERLOCK_STORE__CHAT_URL": f"postgresql://{owner_url.username}_chat:made-up@{address}",
         "INTERLOCK_STORE__APPROVALS_URL": f"postgresql://{owner_url.username}_approvals:made-up@{address}",
     }
-    command = [Path(sys.executable).with_name("interlock"), "store", "migrate", "--roles", "--admin=dbadmin"]
+    command = [find_preloaded_program(), "store", "migrate", "--roles", "--admin=dbadmin"]
     return subprocess.run(
         command,
         env=environment | variables,

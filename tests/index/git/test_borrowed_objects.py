@@ -9,6 +9,7 @@ from interlock.core.errors import InterlockError
 from tests.support.git_files import commit_files, run_git
 
 
+@pytest.mark.matrix
 @pytest.mark.usefixtures("confinement")
 @pytest.mark.parametrize("has_own_commit", [False, True])
 @pytest.mark.parametrize("option", ["--shared", "--reference=origin"])

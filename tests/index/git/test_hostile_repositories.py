@@ -50,6 +50,7 @@ def trap(tmp_path: Path) -> dict[str, Path]:
     return places
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("attempt", ATTEMPTS)
 def test_nothing_of_a_repository_is_run(
     attempt: str, repo: Repo, trap: dict[str, Path], tmp_path: Path
@@ -134,6 +135,7 @@ def test_a_configuration_that_is_a_link_is_refused(repo: Repo, tmp_path: Path) -
         repository_of(repo.path)
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("path", ["../out", ".git/hooks/x", "a/../../b", ".GIT/config"])
 def test_a_tree_whose_paths_lead_out_is_not_laid_out(path: str, repo: Repo, tmp_path: Path) -> None:
     blob = repo.git("hash-object", "-w", "--stdin-paths", check=False) or ""
