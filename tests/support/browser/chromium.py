@@ -8,6 +8,7 @@ from __future__ import annotations
 import itertools
 import json
 import os
+import selectors
 import shutil
 import signal
 import subprocess
@@ -22,6 +23,17 @@ import websocket
 
 PROGRAMS = ("chromium", "chromium-browser", "google-chrome")
 SECONDS = 60.0
+_POLL_SECONDS = 0.02
+_UNUSED_FEATURES = (
+    "InitialWebUI",
+    "PreloadTopChromeWebUI",
+    "SpareRendererForSitePerProcess",
+    "WebUIOmniboxAimPopup",
+    "WebUIOmniboxFullPopup",
+    "WebUIOmniboxPopup",
+    "WebUIReloadButton",
+)
+"""Chromium renders parts of its own toolbar as web pages, even if headless. That takes 1.5 CPU seconds a window."""
 _KEYS = {
     "Tab": {"key": "Tab", "code": "Tab", "windowsVirtualKeyCode": 9},
     "Escape": {"key": "Escape", "code": "Escape", "windowsVirtualKeyCode": 27},
@@ -97,6 +109,7 @@ class Tab:
             assert time.monotonic() < end, (
                 f"{expression} does not come: {self.text()[:2000]} {self.complaints}"
             )
+            self.browser.wait_for_event(_POLL_SECONDS)
         return value
 
     def script(self, expression: str) -> Any:
@@ -159,6 +172,13 @@ class Browser:
         while not holds():
             self._next()
 
+    def wait_for_event(self, max_seconds: float) -> None:
+        """Wait until the browser sends an event, or the time is over."""
+        with selectors.DefaultSelector() as selector:
+            selector.register(self._socket, selectors.EVENT_READ)
+            if selector.select(max_seconds):
+                self._next()
+
     def close_tabs(self) -> None:
         """Close every page, with the cookies of its person."""
         for context in {tab.person for tab in self._tabs.values()}:
@@ -218,7 +238,8 @@ def _arguments(folder: Path) -> list[str]:
     port = ["--remote-debugging-port=0", f"--user-data-dir={folder}"]
     # The flags above do not cover every service of the browser, so it may resolve no other host.
     resolver_rules = "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"
-    return ["--headless=new", *sandbox, *quiet, *own, resolver_rules, *port, "about:blank"]
+    disabled_features = f"--disable-features={','.join(_UNUSED_FEATURES)}"
+    return ["--headless=new", *sandbox, *quiet, *own, disabled_features, resolver_rules, *port, "about:blank"]
 
 
 def _address(file: Path, process: subprocess.Popen[bytes]) -> str:

@@ -21,6 +21,7 @@ from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
 from interlock.surfaces.service.server import build_service_uvicorn_config
 from tests.fakes.identity_provider import Provider
+from tests.support.database.migrated import migrated
 
 
 def free_port() -> int:
@@ -41,7 +42,7 @@ def serving(
         Settings(sections),
         principal=Principal("local:tester"),
         replay=replay,
-        state_dir=folder / "state",
+        state_dir=migrated(folder / "state"),
         cache_dir=folder / "cache",
         environment={},
     ) as runtime:

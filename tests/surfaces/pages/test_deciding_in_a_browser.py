@@ -100,6 +100,7 @@ def test_what_has_expired_is_decided_no_more(house: Any, person: Person) -> None
     bo.open(page)
     bo.tab_to("Your reason (saved in the audit log)")
     bo.type("in time, I thought")
+    cy.until(f"Date.now() > {change.expires_at.timestamp() * 1000}")
     until(cy, page, "EXPIRED")
     bo.tab_to(f"Approve {change.digest[:12]}")
     bo.submit()
