@@ -5,9 +5,8 @@ from __future__ import annotations
 import json
 import os
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -24,6 +23,8 @@ from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import Slack, running_slack
 from tests.fakes.slack_workspace import TEAM
 from tests.support.database.migrated import migrated
+from tests.support.preloaded.program import find_preloaded_program
+from tests.surfaces.slack.http_events import route_http_events
 
 DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"
 PEOPLE = {"person:ana": [f"slack:{TEAM}/UANA", "oidc:ana"], "person:bo": ["bo@example.com"]}
@@ -65,9 +66,15 @@ def cache(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def served_at(
     workspace: Slack, state: Path, cache: Path, **more: Any
 ) -> Iterator[tuple[SlackService, Runtime]]:
-    """The service on a `replay` (the demo); `model` makes the chat model that answers, `folders` are searched too."""
+    """The service on a `replay` (the demo); `model` makes the chat model that answers, `folders` are searched too.
+
+    Events come through Socket Mode, unless `over_http` is set.
+    """
     model, folders, replay = more.pop("model", None), more.pop("folders", ()), more.pop("replay", DEMO)
     calendar = more.pop("calendar", None)
+    if more.pop("over_http", False):
+        http_settings = {"app_token": None, "signing_secret": workspace.installed.signing_secret}
+        more["slack"] = {**http_settings, **more.get("slack", {})}
     with open_runtime(
         Settings(settings_for(workspace, **more)),
         principal=Principal("local:tester"),
@@ -81,7 +88,8 @@ def served_at(
         service = open_slack_service(runtime, calendar) if calendar else open_slack_service(runtime)
         service.start()
         try:
-            yield service, runtime
+            with nullcontext() if service.listener else route_http_events(workspace, service.app):
+                yield service, runtime
         finally:
             service.shut_down()
 
@@ -136,9 +144,12 @@ def served(cache: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Se
 
 @contextmanager
 def program(
-    slack: Slack, folder: Path, *words: str, replay: str = "demo", **sections: Any
+    slack: Slack, folder: Path, *words: str, replay: str = "demo", executable: str = "", **sections: Any
 ) -> Iterator[subprocess.Popen[str]]:
-    """A real process of ours that answers in Slack, of a recorded incident or of what the settings name."""
+    """A real process of ours that answers in Slack, of a recorded incident or of what the settings name.
+
+    It runs the preloaded program, unless `executable` names another.
+    """
     app = slack.app
     assert app
     reach = {"bot_token": app.bot_token, "app_token": app.app_token, "api_url": slack.api_url}
@@ -146,12 +157,8 @@ def program(
     settings = {"slack": reach, "identity": {"people": people}, **sections}
     (folder / "interlock.yaml").write_text(json.dumps(settings))
     own = {k: v for k, v in os.environ.items() if not k.startswith("INTERLOCK_")}
-    environment = own | {"HOME": str(folder), "INTERLOCK_STATE_DIR": str(folder / "state")}
-    command = [
-        str(Path(sys.executable).with_name("interlock")),
-        *words,
-        *(["--replay", replay] if replay else []),
-    ]
+    environment = own | {"HOME": str(folder), "INTERLOCK_STATE_DIR": str(migrated(folder / "state"))}
+    command = [executable or find_preloaded_program(), *words, *(["--replay", replay] if replay else [])]
     with subprocess.Popen(command, cwd=folder, env=environment, stderr=subprocess.PIPE, text=True) as process:
         assert process.stderr
         assert process.stderr.readline()  # it says that it listens

@@ -6,7 +6,6 @@ import json
 import os
 import signal
 import subprocess
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -17,6 +16,7 @@ import pytest
 from tests.fakes.http_service import Reply, served
 from tests.fakes.slack_server import Slack
 from tests.support.database.migrated import migrated
+from tests.support.preloaded.program import find_preloaded_program
 from tests.surfaces.slack.conftest import settings_for
 
 pytestmark = pytest.mark.system
@@ -28,17 +28,13 @@ def starting(slack: Slack, folder: Path, **own: str) -> Iterator[subprocess.Pope
     (folder / "interlock.yaml").write_text(json.dumps(settings_for(slack, slack=own)))
     environment = {name: value for name, value in os.environ.items() if not name.startswith("INTERLOCK_")}
     environment |= {"HOME": str(folder), "INTERLOCK_STATE_DIR": str(migrated(folder / "state"))}
-    words = [str(Path(sys.executable).with_name("interlock")), "slack", "--replay", "demo"]
+    words = [find_preloaded_program(), "slack", "--replay", "demo"]
     with subprocess.Popen(words, cwd=folder, env=environment, stderr=subprocess.PIPE, text=True) as process:
         try:
             slack.until(lambda: any(method == "apps.connections.open" for method, _ in slack.calls), 120)
             yield process
         finally:
-            if process.poll() is None:
-                lists = Path(f"/proc/{process.pid}/task").glob("*/children")
-                for pid in (*(int(each) for one in lists for each in one.read_text().split()), process.pid):
-                    with suppress(ProcessLookupError):
-                        os.kill(pid, signal.SIGKILL)
+            process.kill()
 
 
 def last_words(process: subprocess.Popen[str]) -> str:

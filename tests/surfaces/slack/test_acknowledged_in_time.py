@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
+import sys
 from pathlib import Path
 
 import pytest
@@ -32,7 +33,10 @@ def listeners_of(parent: int) -> list[int]:
 def test_a_message_is_acknowledged_while_the_process_that_answers_stands_still(
     slack: Slack, tmp_path: Path
 ) -> None:
-    with program(slack, tmp_path, "slack") as process:
+    installed_program = str(
+        Path(sys.executable).with_name("interlock")
+    )  # the preloaded one cannot forward SIGSTOP
+    with program(slack, tmp_path, "slack", executable=installed_program) as process:
         process.send_signal(signal.SIGSTOP)
         try:
             asked = slack.say("UANA", "COPS", "<@U0BOT> why does checkout fail?")

@@ -57,6 +57,7 @@ def test_one_card_is_posted_and_the_one_that_lives_rewrites_it(
         (card,) = slack.until(lambda: [m for m in slack.thread("COPS", root) if "PROPOSED" in shown(m)], 60)
         slack.until(lambda: [m for m in slack.messages if m["channel"] == "DUBO"], 60)
         one.kill()
+        one.communicate()  # the preloaded command ends a moment after its program
         bo = ResolvedPrincipal(Principal("person:bo"), known=True, alias="oidc:bo")
         approvals.workflow.submit_decision(
             Approver(bo, datetime.now(UTC), "", "web"), change.id, change.digest, "deny", "not now"

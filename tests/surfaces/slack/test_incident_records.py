@@ -108,6 +108,7 @@ def open_channel(slack, serving, tmp_path):
         policy = bundle(tmp_path / "policy", extra=TRIAGE_READS + SERVICES_SEND + rules)
         with serving(
             **CHANNEL,
+            over_http=True,
             model=lambda: ScriptedModel(script=write_reply),
             policy={"bundle": str(policy)},
             approvals={"enabled": True, "url": PAGE},

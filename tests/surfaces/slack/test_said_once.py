@@ -4,12 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 from langchain_core.messages import BaseMessage
+from sqlalchemy import update
 
 from evals.scripted import Says, ScriptedModel
+from interlock.core.clock import SystemClock, format_stored_time
+from interlock.core.store import open_default_sqlite_store
+from interlock.core.store.tables import inbox
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import Slack
 from tests.fakes.small_cluster import SmallCluster
@@ -103,17 +108,29 @@ def answers(slack: Slack, channel: str, root: str) -> list[str]:
     return [text for m in slack.thread(channel, root) if "[Stop]" not in (text := shown(m))]
 
 
+def expire_leases(state_dir: Path) -> None:
+    """Move the end of each lease to now, as if its half minute had passed."""
+    lease_end = format_stored_time(SystemClock().now())
+    with closing(open_default_sqlite_store(state_dir)) as store, store.write() as connection:
+        connection.execute(
+            update(inbox).where(inbox.c.leased_until.is_not(None)).values(leased_until=lease_end)
+        )
+
+
 @pytest.mark.system
 def test_a_killed_process_leaves_its_question_to_the_next(slack: Slack, tmp_path: Path) -> None:
     with program(slack, tmp_path, "slack") as first:
         asked = slack.say("UANA", "COPS", "<@U0BOT> why does checkout fail?")
         slack.until(lambda: slack.thread("COPS", asked), 60)  # acknowledged, and at work
         first.kill()
+        first.communicate()
+    expire_leases(tmp_path / "state")
     with program(slack, tmp_path, "slack"):
         slack.until(lambda: [text for text in answers(slack, "COPS", asked) if "Next:" in text], 120)
         slack.until(lambda: len(slack.thread("COPS", asked)) == 1)
 
 
+@pytest.mark.matrix(keep=0)
 def test_of_two_services_on_one_database_the_other_finishes_what_a_killed_one_began(
     slack: Slack, postgres_url: str, tmp_path: Path
 ) -> None:

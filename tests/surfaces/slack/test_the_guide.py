@@ -7,16 +7,15 @@ import os
 import re
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import running_slack
+from tests.support.preloaded.program import find_preloaded_program
 
 GUIDE = (Path(__file__).resolve().parents[3] / "docs/connect/slack.md").read_text()
-INTERLOCK = str(Path(sys.executable).with_name("interlock"))
 
 
 @pytest.mark.system
@@ -28,7 +27,7 @@ def test_eight_steps_lead_from_nothing_to_the_first_answer(tmp_path: Path) -> No
     environment = own | {"HOME": str(tmp_path), "INTERLOCK_STATE_DIR": str(tmp_path / "state")}
 
     def run(command: str) -> subprocess.CompletedProcess[str]:
-        words = [INTERLOCK, *command.split()[1:]]
+        words = [find_preloaded_program(), *command.split()[1:]]
         return subprocess.run(
             words, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False
         )
@@ -47,7 +46,7 @@ def test_eight_steps_lead_from_nothing_to_the_first_answer(tmp_path: Path) -> No
         assert [line for line in found.split("\n") if "slack" in line and not line.startswith("ok")] == [
             "warn slack: in no channel yet; direct messages work"
         ]
-        words = [INTERLOCK, *commands[6][0].split()[1:]]
+        words = [find_preloaded_program(), *commands[6][0].split()[1:]]
         with subprocess.Popen(
             words, cwd=tmp_path, env=environment, stderr=subprocess.PIPE, text=True
         ) as served:

@@ -65,7 +65,10 @@ def watching(slack: Slack, serving: Serving, kube: ChangingKube) -> Any:
     @contextmanager
     def start(replay: Path | None = None, **more: Any) -> Iterator[Watching]:
         clusters = {} if replay else {"clusters": {"named": {"toy": {"url": kube.url}}}}
-        with serving(replay=replay, calendar=calendar, **clusters, **more) as (service, runtime):
+        with serving(replay=replay, calendar=calendar, over_http=True, **clusters, **more) as (
+            service,
+            runtime,
+        ):
             yield Watching(slack, service, runtime, calendar)
 
     return start
