@@ -304,6 +304,7 @@ def edit_value(value, data):
 
 
 @pytest.mark.system
+@pytest.mark.matrix(keep=100)
 @settings(max_examples=400)
 @given(spec=VALUES, data=st.data())
 def test_two_edits_with_different_results_have_different_cards_and_slack_texts(change, spec, data):

@@ -15,6 +15,8 @@ from typing import Any
 
 import pytest
 
+from tests.support.preloaded.program import find_preloaded_program
+
 Interlock = Callable[..., Any]
 
 
@@ -150,7 +152,7 @@ def test_ctrl_c_during_a_question_leaves_a_record_that_verifies(
     interlock: Interlock, tmp_path: Path, repo_root: Path
 ) -> None:
     command = [
-        str(Path(sys.executable).with_name("interlock")),
+        find_preloaded_program(),
         "ask",
         "--replay",
         str(repo_root / "replay/incidents/demo"),

@@ -21,6 +21,7 @@ from tests.fakes.changing import bundle, sections
 from tests.fakes.changing_kube import ChangingKube, changing_kube
 from tests.fakes.identity_provider import Provider, running_provider
 from tests.support.browser.served import free_port
+from tests.support.preloaded.program import find_preloaded_program
 
 SERVE = (
     "import sys, json, atexit\n"
@@ -167,13 +168,7 @@ def test_ctrl_c_in_the_middle_of_a_write_waits_for_its_answer_and_keeps_the_outc
     monkeypatch.setenv("LOGNAME", "ana")
     (tmp_path / "interlock.yaml").write_text(yaml.safe_dump(sections(kube.url, None, solo=True)))
     change = json.loads(interlock(*ASKED).out)
-    argv = [
-        sys.executable,
-        "-c",
-        "from interlock.surfaces.cli.main import main; main()",
-        "approve",
-        change["id"],
-    ]
+    argv = [find_preloaded_program(), "approve", change["id"]]
     argv += ["--digest", change["digest"], "--reason", "mine"]
     kube.answers.clear()
     with subprocess.Popen(

@@ -10,22 +10,16 @@ from pathlib import Path
 
 import pytest
 
-SERVE = (
-    str(Path(sys.executable).with_name("interlock")),
-    "serve",
-    "--replay",
-    "demo",
-    "--port",
-    "0",
-    "--open",
-)
+from tests.support.preloaded.program import find_preloaded_program
+
+SERVE = ("serve", "--replay", "demo", "--port", "0", "--open")
 
 
-def said_by(tmp_path: Path, *before: str, **environment: str) -> str:
+def said_by(tmp_path: Path, *launcher: str, **environment: str) -> str:
     """What the service says until a browser has the address, or nobody; interrupted at once, it ends."""
     plain = {k: v for k, v in os.environ.items() if k not in ("DISPLAY", "WAYLAND_DISPLAY", "BROWSER")}
     own = {"INTERLOCK_STATE_DIR": str(tmp_path), **environment}
-    words = (*before, *SERVE)
+    words = (*launcher, *SERVE)
     with subprocess.Popen(words, stderr=subprocess.PIPE, text=True, env={**plain, **own}) as serving:
         assert serving.stderr is not None
         lines = []
@@ -40,12 +34,17 @@ def said_by(tmp_path: Path, *before: str, **environment: str) -> str:
 
 @pytest.mark.system
 def test_without_a_window_the_address_is_printed(tmp_path: Path) -> None:
-    assert "the chat is at http://localhost:" in said_by(tmp_path)
+    assert "the chat is at http://localhost:" in said_by(tmp_path, find_preloaded_program())
 
 
 @pytest.mark.system
 def test_a_service_in_the_background_of_a_script_can_be_interrupted_too(tmp_path: Path) -> None:
-    assert "the chat is at" in said_by(tmp_path, "sh", "-c", 'trap "" INT; exec "$@"', "sh")
+    installed_program = str(
+        Path(sys.executable).with_name("interlock")
+    )  # only it inherits the ignored signal
+    assert "the chat is at" in said_by(
+        tmp_path, "sh", "-c", 'trap "" INT; exec "$@"', "sh", installed_program
+    )
 
 
 @pytest.mark.system
@@ -54,7 +53,7 @@ def test_a_browser_gets_the_address_and_one_for_terminals_does_not(tmp_path: Pat
     program = tmp_path / "browser"
     program.write_text('#!/bin/sh\necho "opened $1" >&2\n')
     program.chmod(0o755)
-    opened = said_by(tmp_path, DISPLAY=":99", BROWSER=f"{program} %s &")
+    opened = said_by(tmp_path, find_preloaded_program(), DISPLAY=":99", BROWSER=f"{program} %s &")
     assert "opened http://localhost:" in opened
-    refused = said_by(tmp_path, DISPLAY=":99", BROWSER=f"{program} %s")
+    refused = said_by(tmp_path, find_preloaded_program(), DISPLAY=":99", BROWSER=f"{program} %s")
     assert "no browser window can be opened here" in refused

@@ -3,25 +3,18 @@
 import os
 import re
 import subprocess
-import sys
-from pathlib import Path
 
 import httpx
 import pytest
+
+from tests.support.preloaded.program import find_preloaded_program
 
 pytestmark = pytest.mark.system
 
 
 @pytest.fixture
 def demo_client(tmp_path, recording):
-    command = [
-        Path(sys.executable).with_name("interlock"),
-        "serve",
-        "--demo",
-        "--replay",
-        recording,
-        "--port=0",
-    ]
+    command = [find_preloaded_program(), "serve", "--demo", "--replay", recording, "--port=0"]
     environment = {**os.environ, "XDG_CACHE_HOME": str(tmp_path)}
     with subprocess.Popen(
         command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True

@@ -4,8 +4,6 @@ import json
 import os
 import shlex
 import subprocess
-import sys
-from pathlib import Path
 
 import pytest
 
@@ -14,6 +12,7 @@ from interlock.surfaces.demo.runtime import open_demo_runtime
 from interlock.surfaces.demo.wording import RECORDING_NOTICE, list_approval_arguments
 from interlock.surfaces.http.demo_roles import _find_page_of_role
 from tests.support.demo import QUESTION
+from tests.support.preloaded.program import find_preloaded_program
 
 pytestmark = pytest.mark.system
 
@@ -26,7 +25,7 @@ def test_a_request_names_the_recording_and_the_command_that_approves(interlock):
 
 
 def test_a_piped_plan_is_refused(interlock):
-    command = [Path(sys.executable).with_name("interlock"), "review", "--demo"]
+    command = [find_preloaded_program(), "review", "--demo"]
     result = subprocess.run(command, input="{}", capture_output=True, text=True, check=False)
     assert (result.returncode, "name nothing else" in result.stderr) == (2, True)
 

@@ -4,6 +4,8 @@ import json
 import os
 import re
 import shlex
+import shutil
+import subprocess
 
 import pytest
 
@@ -12,13 +14,37 @@ from interlock.surfaces.demo.alerts import triage_recorded_alert
 from interlock.surfaces.demo.runtime import open_demo_runtime
 from interlock.surfaces.http.pages.chat.current_problems import CurrentProblemsCache
 from tests.support.demo import QUESTION, has_recovered, list_changes
+from tests.support.preloaded.program import find_preloaded_program
+from tests.surfaces.cli.conftest import Done
+from tests.surfaces.demo.conftest import decide_demo_change, request_demo_change
 
 pytestmark = pytest.mark.system
 
 
+@pytest.fixture(scope="module")
+def fixed_demo(tmp_path_factory):
+    """Request and approve the fix once. Return the state folder and the result of the approval."""
+    home = tmp_path_factory.mktemp("fixed-demo")
+    environment = {"PATH": os.environ["PATH"], "HOME": str(home), "INTERLOCK_STATE_DIR": str(home / "state")}
+
+    def run_command(*arguments):
+        command = [find_preloaded_program(), *arguments]
+        process = subprocess.run(
+            command, cwd=home, env=environment, input="", capture_output=True, text=True, check=False
+        )
+        assert "Traceback" not in process.stderr
+        return Done(process.returncode, process.stdout, process.stderr)
+
+    fix = request_demo_change(run_command, "rollout-undo", "acquirer", "revision=1")
+    return home / "state", decide_demo_change(run_command, "approve", fix)
+
+
 @pytest.fixture
-def fix_approval(request_change, decide):
-    return decide("approve", request_change("rollout-undo", "acquirer", "revision=1"))
+def fix_approval(interlock, fixed_demo):
+    """Give the test its own copy of the fixed demo, and return the result of the approval."""
+    state_dir, approval = fixed_demo
+    shutil.copytree(state_dir, os.environ["INTERLOCK_STATE_DIR"])
+    return approval
 
 
 def test_a_rollback_that_was_requested_by_hand_is_measured(fix_approval):
@@ -65,6 +91,7 @@ def test_after_the_recovery_the_answer_says_when_the_trouble_ended(interlock, fi
     assert all(claim["verified"] for claim in answer["claims"])
 
 
+@pytest.mark.matrix(keep=0)
 def test_asked_whether_the_fix_worked_the_conversation_gives_the_measured_end(interlock, decide):
     interlock("ask", "--demo", QUESTION)
     decide("approve", list_changes(interlock)[0])
@@ -83,6 +110,7 @@ def count_firing_incidents():
         return len(IncidentClient(runtime).incidents.list(states=["firing"]))
 
 
+@pytest.mark.matrix(keep=0)
 def test_the_alert_fires_whenever_the_recording_of_the_incident_applies(request_change, decide):
     fix = request_change("rollout-undo", "acquirer", "revision=1")
     with open_demo_runtime(environment=os.environ) as runtime:

@@ -5,8 +5,6 @@ import os
 import shlex
 import shutil
 import subprocess
-import sys
-from pathlib import Path
 
 import anyio
 import pytest
@@ -17,6 +15,7 @@ from interlock.surfaces.cli.demo import OTHER_COMMANDS
 from interlock.surfaces.demo.folder import DemoFolder
 from tests.fakes import openai_server
 from tests.support.demo import QUESTION, has_recovered, list_changes
+from tests.support.preloaded.program import find_preloaded_program
 
 pytestmark = pytest.mark.system
 
@@ -39,6 +38,7 @@ def test_a_denied_fix_shows_no_recovery(interlock, decide):
     ],
     ids=lambda arguments: arguments[0],
 )
+@pytest.mark.matrix(keep=1)
 def test_a_useless_change_is_written_and_shows_no_recovery(interlock, request_change, decide, useless_change):
     approval = decide("approve", request_change(*useless_change))
     assert "no recovery is shown" in approval.out
@@ -122,7 +122,7 @@ def test_without_a_sandbox_the_demo_says_why_it_cites_no_commit(tmp_path):
     (tmp_path / "git").symlink_to(shutil.which("git"))
     environment = {**os.environ, "PATH": str(tmp_path), "INTERLOCK_STATE_DIR": str(tmp_path / "state")}
     environment["INTERLOCK_LANDLOCK_MAX_VERSION"] = "0"
-    command = [Path(sys.executable).with_name("interlock"), "ask", "--demo", QUESTION]
+    command = [find_preloaded_program(), "ask", "--demo", QUESTION]
     output = subprocess.run(command, env=environment, capture_output=True, text=True, check=True).stdout
     assert "No commit can be cited" in output
     assert "approve --demo" in output
@@ -138,7 +138,7 @@ def test_a_language_model_gets_the_demos_evidence(interlock, monkeypatch):
 
 
 def test_a_change_that_an_ide_requests_is_approved_in_the_terminal(interlock, decide, tmp_path):
-    program = str(Path(sys.executable).with_name("interlock"))
+    program = find_preloaded_program()
     server = StdioServerParameters(command=program, args=["mcp", "--demo"], env=dict(os.environ))
     target = {
         "cluster": "demo",

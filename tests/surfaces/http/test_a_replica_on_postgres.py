@@ -7,12 +7,10 @@ import os
 import secrets
 import signal
 import subprocess
-import sys
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
 import httpx
@@ -23,9 +21,9 @@ from interlock.core.errors import StoreFailed
 from interlock.core.store import open_store
 from tests.fakes.http_service import Reply, Request, served
 from tests.support.database.postgres import Postgres
+from tests.support.preloaded.program import find_preloaded_program
 
 pytestmark = pytest.mark.system
-PROGRAM = str(Path(sys.executable).parent / "interlock")
 LONGEST_ID = "c" * 64
 
 
@@ -84,7 +82,7 @@ def installation(postgres: Postgres, tmp_path_factory: pytest.TempPathFactory) -
     }
     owning = {f"INTERLOCK_STORE__{role.upper()}_URL": urls[role] for role in ("chat", "approvals")}
     owning |= {**environment, "INTERLOCK_STORE_URL": urls["owner"]}
-    argv = [PROGRAM, "store", "migrate", "--roles", "--wait", "30"]
+    argv = [find_preloaded_program(), "store", "migrate", "--roles", "--wait", "30"]
     both = [subprocess.Popen(argv, env=owning, cwd=folder, stdout=subprocess.DEVNULL) for _ in range(2)]
     assert [each.wait(120) for each in both] == [0, 0]
     return Installation(urls, environment)
@@ -100,7 +98,7 @@ def replica(installation: Installation) -> Iterator[tuple[subprocess.Popen[str],
             "INTERLOCK_AGENT__MODELS": json.dumps({"openai:m": {"url": f"{url}/v1"}}),
             "INTERLOCK_SERVE__LOG_FORMAT": "json",
         }
-        argv = [PROGRAM, "serve", "--replay", "demo", "--port", "0"]
+        argv = [find_preloaded_program(), "serve", "--replay", "demo", "--port", "0"]
         with subprocess.Popen(
             argv, env=environment, cwd=environment["HOME"], stderr=subprocess.PIPE, text=True
         ) as process:
@@ -159,7 +157,7 @@ def test_no_answered_turn_is_lost_to_a_restart_of_the_database_or_to_sigterm(
         "INTERLOCK_STATE_DIR": f"{installation.environment['HOME']}/other",
     }
     verified = subprocess.run(
-        [PROGRAM, "audit", "verify", "--json"],
+        [find_preloaded_program(), "audit", "verify", "--json"],
         env=elsewhere,
         cwd=elsewhere["HOME"],
         capture_output=True,

@@ -34,6 +34,7 @@ from interlock.surfaces.service.app import create_app
 from interlock.surfaces.service.server import build_service_uvicorn_config
 from tests.fakes.identity_provider import Provider, running_provider
 from tests.fakes.kube_api import KubeApi, serve_kube_api
+from tests.support.preloaded.program import find_preloaded_program
 
 DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"
 ERAS = ("legacy", "2026-07-28")
@@ -150,8 +151,9 @@ def kube() -> Iterator[tuple[KubeApi, str]]:
 class Speak:
     """Speaks MCP to a server by the SDK's client: one function, from connecting to leaving."""
 
-    def __init__(self, home: Path) -> None:
+    def __init__(self, home: Path, executable: str = "") -> None:
         self._home = home
+        self._executable = executable
 
     def http(
         self,
@@ -194,7 +196,7 @@ class Speak:
         """How the child is started."""
         places = {"INTERLOCK_STATE_DIR": str(self._home / "s"), "INTERLOCK_CACHE_DIR": str(self._home / "c")}
         return StdioServerParameters(
-            command=str(Path(sys.executable).with_name("interlock")),
+            command=self._executable or find_preloaded_program(),
             args=["mcp", *(arguments or ("--replay", "demo"))],
             env={**os.environ, **places, **environment},
             cwd=self._home,
@@ -203,8 +205,14 @@ class Speak:
 
 @pytest.fixture
 def speak(tmp_path: Path) -> Speak:
-    """The SDK's client."""
+    """The SDK's client. Its child is the preloaded program."""
     return Speak(tmp_path)
+
+
+@pytest.fixture
+def installed_client(tmp_path: Path) -> Speak:
+    """The SDK's client with the installed program, for tests whose subject is the process."""
+    return Speak(tmp_path, str(Path(sys.executable).with_name("interlock")))
 
 
 HEADERS = {"accept": "application/json, text/event-stream", "content-type": "application/json"}

@@ -72,7 +72,7 @@ def test_point_18_what_cannot_be_a_name_is_refused_before_anything_is_asked(tool
 
 @pytest.mark.system
 def test_point_19_the_list_is_the_same_for_every_caller_era_and_process(
-    serve: Any, speak: Any, wire: Any
+    serve: Any, speak: Any, installed_client: Any, wire: Any
 ) -> None:
     async def told(client: Any) -> Any:
         listed = await client.list_tools()
@@ -84,7 +84,7 @@ def test_point_19_the_list_is_the_same_for_every_caller_era_and_process(
             speak.http(service.mcp, told, token=service.token(f"person:{n}", "read")) for n in ("ana", "bo")
         ]
         seen.append(speak.http(service.mcp, told, token=service.token("person:cy", "request")))
-    seen.append(speak.stdio(told, PYTHONHASHSEED="1"))
+    seen.append(installed_client.stdio(told, PYTHONHASHSEED="1"))
     assert all(one == seen[0] for one in seen)
     assert all(json.dumps(one) == json.dumps(seen[1]) for one in seen[1:]), "to the byte, within one era"
     assert json.dumps(speak.stdio(told, era="legacy")) == json.dumps(seen[0])

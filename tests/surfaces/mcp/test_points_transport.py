@@ -81,8 +81,8 @@ def test_point_03_what_is_not_said_rightly_is_refused_by_its_code(serve: Any, wi
 
 
 @pytest.mark.system
-def test_point_04_standard_output_holds_json_rpc_and_nothing_else(speak: Any, wire: Any) -> None:
-    started = speak.child()
+def test_point_04_standard_output_holds_json_rpc_and_nothing_else(installed_client: Any, wire: Any) -> None:
+    started = installed_client.child()
     lines = [
         json.loads(wire.initialize()["content"]),
         {"jsonrpc": "2.0", "method": "notifications/initialized"},
@@ -149,8 +149,8 @@ def test_point_04_what_code_prints_by_mistake_does_not_reach_the_client(tmp_path
 
 
 @pytest.mark.system
-def test_ctrl_c_ends_it_although_no_line_comes(speak: Any, wire: Any) -> None:
-    started = speak.child()
+def test_ctrl_c_ends_it_although_no_line_comes(installed_client: Any, wire: Any) -> None:
+    started = installed_client.child()
     ran = subprocess.Popen(
         [started.command, *started.args],
         env=started.env,

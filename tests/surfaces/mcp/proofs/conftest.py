@@ -16,6 +16,7 @@ import pytest
 from evals.bench.node import installed, node
 from interlock.core.errors import NotFound
 from tests.support.lanes import missing
+from tests.support.preloaded.program import find_preloaded_program
 from tests.surfaces.mcp.proofs.suite import LOCKED
 
 START_SECONDS = 180.0
@@ -39,7 +40,7 @@ def official_suite() -> None:
 @pytest.fixture(scope="module")
 def production(official_suite: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """`interlock serve`, as anybody starts it: the URL of its MCP endpoint."""
-    command = [str(Path(sys.executable).with_name("interlock")), "serve", "--replay", "demo"]
+    command = [find_preloaded_program(), "serve", "--replay", "demo"]
     with served(command, tmp_path_factory.mktemp("production"), CHANGES) as url:
         yield url
 
