@@ -1,12 +1,35 @@
-"""Starts the `interlock` program. It imports nothing beforehand, so that Ctrl-C is clean from the first moment."""
+"""Starts and ends the `interlock` program.
 
+It imports nothing beforehand, so that Ctrl-C is clean from the first moment.
+"""
+
+import atexit
+import os
 import sys
 
 EXIT_INTERRUPTED = 130
 
 
 def launch_program() -> None:
-    """Import the command line and run it."""
+    """Import the command line, run it and exit."""
+    exit_code: object = None
+
+    def exit_without_teardown() -> None:
+        """Skip Python's teardown. It kills the threads of abandoned reads, which aborts a native library."""
+        if isinstance(exit_code, int):
+            for stream in filter(None, (sys.stdout, sys.stderr)):
+                stream.flush()
+            os._exit(exit_code)
+
+    atexit.register(exit_without_teardown)  # the first handler runs last
+    try:
+        _run_command_line()
+    except SystemExit as request:
+        exit_code = request.code
+        raise
+
+
+def _run_command_line() -> None:
     try:
         from interlock.surfaces.cli.main import main
 

@@ -1,4 +1,4 @@
-"""Ctrl-C is clean while the program still loads its code."""
+"""Ctrl-C is clean while the program still loads its code, and so is its exit."""
 
 import subprocess
 import sys
@@ -17,6 +17,19 @@ def interrupt_import(event, arguments):
         signal.raise_signal(signal.SIGINT)
 sys.addaudithook(interrupt_import)
 start_program()
+"""
+PRINT_AT_EXIT_AND_AT_TEARDOWN = """
+import atexit, os, sys
+from interlock.surfaces.cli.startup.launch import launch_program
+class Leftover:
+    def __del__(self, write=os.write):
+        write(1, b"torn down")
+leftover = Leftover()
+def register_handler(event, arguments):
+    if event == "import" and arguments[0] == "click":
+        atexit.register(sys.stdout.write, "handled")
+sys.addaudithook(register_handler)
+launch_program()
 """
 
 
@@ -39,3 +52,10 @@ def test_an_interrupt_is_found_inside_the_error_that_wraps_it():
         type("Table", (), {"column": InterruptedField()})
     assert is_caused_by_interrupt(raised.value)
     assert not is_caused_by_interrupt(RuntimeError())
+
+
+@pytest.mark.system
+def test_the_program_runs_its_exit_handlers_and_flushes_but_skips_the_teardown(tmp_path):
+    command = [sys.executable, "-c", PRINT_AT_EXIT_AND_AT_TEARDOWN, "no-such-command"]
+    process = subprocess.run(command, cwd=tmp_path, env={}, capture_output=True, text=True, check=False)
+    assert (process.returncode, process.stdout) == (2, "handled")
