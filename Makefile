@@ -13,6 +13,8 @@ INSTALL := $(if $(UV),$(UV) pip install --python $(BIN)/python,$(PIP) install --
 EDITABLE := $(PIP) install -q --no-compile --no-deps --no-build-isolation -e .
 IMAGE_EXTRAS := anthropic aws azure bedrock kafka mysql ollama openai otel postgres rabbitmq redis slack
 PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/pytest --dist loadgroup
+# A test that hangs prints its stacks and ends the run, instead of using up the time of CI.
+STOP_HANGS := -o faulthandler_timeout=600 -o faulthandler_exit_on_timeout=true --max-worker-restart=0
 # Packages are installed without bytecode and compiled at their first use. Many container images forbid keeping it, and
 # every start would then take twice as long.
 unexport PYTHONDONTWRITEBYTECODE
@@ -27,11 +29,11 @@ demo: $(VENV)/base.done embedder ## Set up, then start the demo anew: no cluster
 	@$(BIN)/interlock ask --reset-demo 'why are all payments in wisteria declined?'
 
 test: $(VENV)/dev.done embedder ## The quick tests: no root, no servers, nothing installed outside .venv and the cache
-	$(PYTEST) -n $(or $(WORKERS),auto) -m 'not system and not prove'
+	$(PYTEST) $(STOP_HANGS) -n $(or $(WORKERS),auto) -m 'not system and not prove'
 
 # Three workers, also on two cores: these tests often wait for a server or a child process.
 test-system: test-deps test-servers ## The tests with real servers, a browser and the sandbox; installs what they need
-	$(PYTEST) -n $(or $(WORKERS),3) -m 'system and not prove'
+	$(PYTEST) $(STOP_HANGS) -n $(or $(WORKERS),3) -m 'system and not prove'
 
 test-random: $(VENV)/dev.done embedder ## The property tests with new inputs and twenty times the examples
 	$(PYTEST) -n $(or $(WORKERS),auto) --random-search $(or $(FACTOR),20)

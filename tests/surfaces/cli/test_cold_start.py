@@ -22,7 +22,7 @@ def hold_import(event, arguments):
         first_read.set()
     if event == "import" and arguments[0] == "langchain_core":
         if threading.current_thread().name == "preload":
-            first_read.wait()
+            first_read.wait(120)
         sys.stderr.write(f"LangChain loads in {threading.current_thread().name}")
 sys.addaudithook(hold_import)
 """
@@ -31,8 +31,12 @@ import signal, sys, threading
 signal.signal(signal.SIGINT, signal.default_int_handler)
 def interrupt_import(event, arguments):
     if event == "import" and arguments[0] == "langchain_core":
-        signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
-        threading.main_thread().join()
+        main_thread = threading.main_thread()
+        # Python ignores an interrupt in some callbacks, so it comes while the question waits for this thread.
+        while sys._current_frames()[main_thread.ident].f_code.co_name != "finish":
+            main_thread.join(0.01)
+        signal.pthread_kill(main_thread.ident, signal.SIGINT)
+        main_thread.join()
 sys.addaudithook(interrupt_import)
 """
 MODULES_THAT_A_LOOKUP_DOES_NOT_NEED = {
