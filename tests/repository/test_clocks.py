@@ -29,7 +29,7 @@ def test_no_test_reads_the_clock_on_import(repo_root: Path) -> None:
     found = [
         f"{path.relative_to(repo_root)}:{call.lineno}"
         for path in sorted((repo_root / "tests").rglob("*.py"))
-        if "node_modules" not in path.parts
+        if "node_modules" not in path.parts and any(f"{clock}(" in path.read_text() for clock in CLOCKS)
         for call in clock_readings(ast.parse(path.read_bytes()))
     ]
     assert found == [], "read the clock inside the test or in a fixture"

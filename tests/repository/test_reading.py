@@ -96,7 +96,10 @@ def reads(tree: ast.AST) -> Iterator[ast.Call]:
 def test_no_room_that_takes_files_of_users_reads_text_in_its_own_way(repo_root: Path) -> None:
     found: dict[str, list[int]] = {}
     for file in sorted(path for room in ROOMS for path in (repo_root / room).rglob("*.py")):
-        if lines := [call.lineno for call in reads(ast.parse(file.read_text(encoding="utf-8")))]:
+        source = file.read_text(encoding="utf-8")
+        if not any(f"{name}(" in source for name in READS):
+            continue  # parsing every file takes seconds
+        if lines := [call.lineno for call in reads(ast.parse(source))]:
             found[file.relative_to(repo_root).as_posix()] = lines
     others = {path: lines for path, lines in found.items() if not path.startswith(tuple(OTHER))}
     assert others == {}, "use interlock.core.formats.text_file.read_text_file"

@@ -108,7 +108,8 @@ def test_the_demo_runs_from_the_wheel_from_the_alert_to_the_audit_record(
 
 
 @pytest.mark.sandbox
-@pytest.mark.parametrize("width", [1366, 390])
+@pytest.mark.matrix(keep=1)
+@pytest.mark.parametrize("width", [390, 1366])
 def test_the_demo_runs_from_the_wheel_in_a_browser(interlock, demo_environment, browser, tmp_path, width):
     fact_by_step = {
         "alert": "PaymentsDeclined",

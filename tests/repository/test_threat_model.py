@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import ast
 import re
 from pathlib import Path
 
 import pytest
+
+TEST_NAME_PATTERN = re.compile(r"(?m)^ *(?:async )?def (test_\w+)\(")
 
 
 @pytest.fixture(scope="module")
@@ -16,10 +17,7 @@ def page(repo_root: Path) -> str:
 
 def found_in(*files: Path) -> set[str]:
     """The names of the tests in these files."""
-    kinds = (ast.FunctionDef, ast.AsyncFunctionDef)
-    trees = [ast.parse(file.read_text()) for file in files]
-    found = {node.name for tree in trees for node in ast.walk(tree) if isinstance(node, kinds)}
-    return {name for name in found if name.startswith("test_")}
+    return {name for file in files for name in TEST_NAME_PATTERN.findall(file.read_text())}
 
 
 def named_in(text: str) -> set[str]:

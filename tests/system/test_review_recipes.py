@@ -14,6 +14,7 @@ import yaml
 from tests.fakes.comment_server import TOKEN, CommentServer
 from tests.fakes.http_service import served
 from tests.support.git_files import commit_files, run_git
+from tests.support.preloaded.program import find_preloaded_program
 from tests.tools.drafts.review_shop import MANIFESTS
 
 pytestmark = pytest.mark.system
@@ -36,7 +37,7 @@ def list_jenkins_steps():
 
 def build_job_environment(folder, url):
     return {
-        "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+        "PATH": f"{Path(find_preloaded_program()).parent}:{Path(sys.executable).parent}:{os.environ['PATH']}",
         "HOME": str(folder),
         "TMPDIR": str(folder),
         "ORT_DISABLE_TELEMETRY": "1",

@@ -7,7 +7,6 @@ import json
 import re
 import shlex
 import subprocess
-import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
@@ -17,6 +16,7 @@ import pytest
 import yaml
 
 from tests.support.cluster.plugin import own_cluster
+from tests.support.preloaded.program import find_preloaded_program
 from tests.surfaces.cli.conftest import interlock
 
 __all__ = ["interlock"]
@@ -69,7 +69,7 @@ def requested_edit(interlock, cluster, solo_setup):
 
 @contextmanager
 def serve_pages():
-    command = [Path(sys.executable).with_name("interlock"), "serve", "--port=0"]
+    command = [find_preloaded_program(), "serve", "--port=0"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as server:
         try:
             ready_line = next(line for line in server.stdout if "listening on" in line)

@@ -2,12 +2,11 @@
 
 import json
 import subprocess
-import sys
-from pathlib import Path
 
 import pytest
 
 from tests.fakes.package_server import PackageServer, pack_chart
+from tests.support.preloaded.program import find_preloaded_program
 from tests.tools.values.conftest import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -44,7 +43,7 @@ def test_only_the_prefixes_of_the_base_are_fetched(tmp_path, monkeypatch, is_lis
         upstream = {"prefixes": ["charts.test"], "mirror": server.url}
         commit_version("1.0.0", upstream if is_listed_in_base else {"mirror": server.url})
         commit_version("2.0.0", upstream)
-        command = [str(Path(sys.executable).with_name("interlock")), "review", "HEAD~1..HEAD"]
+        command = [find_preloaded_program(), "review", "HEAD~1..HEAD"]
         review = subprocess.run(command, cwd=clone, capture_output=True, text=True, check=False)
     assert ('"slow" → "fast"' in review.stdout) == is_listed_in_base, review.stdout + review.stderr
     assert ("upstream.prefixes" in review.stdout) != is_listed_in_base

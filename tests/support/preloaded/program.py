@@ -21,6 +21,11 @@ from pathlib import Path
 
 _FOLDER = Path(__file__).parent
 _START_LOCK = threading.Lock()
+_SERVER_VARIABLES = {
+    "OPENBLAS_NUM_THREADS": "1",
+    "PATH": os.defpath,
+    "PYTHONPATH": os.environ.get("PYTHONPATH", ""),  # the proofs of guards name their changed code there
+}
 
 
 def find_preloaded_program() -> str:
@@ -39,7 +44,7 @@ def _start_server() -> str:
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,  # the forks keep Python's stream objects, which must not expect a file
         cwd=folder,
-        env={"PATH": os.defpath, "HOME": str(folder), "OPENBLAS_NUM_THREADS": "1"},
+        env={**_SERVER_VARIABLES, "HOME": str(folder)},
         start_new_session=True,
     )
     atexit.register(_stop_server, server, folder)
