@@ -22,10 +22,10 @@ from interlock.core.errors import InterlockError, find_similar_names
 from interlock.core.extensions.extras import build_missing_extra_error
 from interlock.surfaces.cli.command_groups import summarize_command, write_command_groups
 from interlock.surfaces.cli.options import is_interactive_terminal
-from interlock.surfaces.cli.startup.launch import EXIT_INTERRUPTED
 from interlock.surfaces.cli.startup.tuning import tune_process
 
 ENTRY_POINT_GROUP = "interlock.commands"
+EXIT_INTERRUPTED = 130
 _CHAT_OPTIONS = frozenset(
     {
         "--demo",

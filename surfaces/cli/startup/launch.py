@@ -7,7 +7,7 @@ import atexit
 import os
 import sys
 
-EXIT_INTERRUPTED = 130
+_EXIT_INTERRUPTED = 130
 
 
 def launch_program() -> None:
@@ -38,7 +38,7 @@ def _run_command_line() -> None:
         if not is_caused_by_interrupt(error):
             raise
         sys.stderr.write("error: interrupted\n")
-        sys.exit(EXIT_INTERRUPTED)
+        sys.exit(_EXIT_INTERRUPTED)
 
 
 def is_caused_by_interrupt(error: BaseException) -> bool:
