@@ -25,6 +25,7 @@ from interlock.core.messaging.events import (
 )
 from interlock.core.text.invisible_chars import escape_control_chars, escape_invisible_chars
 from interlock.surfaces.answers import CORRECTION_HINT, render_full_answer, render_short_answer
+from interlock.surfaces.cli.interrupts import stop_work_on_interrupt
 from interlock.surfaces.cli.live_status import LiveStatus
 from interlock.surfaces.cli.startup.first_status import can_show_live_status
 
@@ -53,10 +54,11 @@ def show_progress_until_answer(
     events: Iterable[Event], *, lists_steps: bool = True
 ) -> Mapping[str, JsonValue]:
     """Show the progress in `events` and return the answer. Raises InterlockError if they end without one."""
-    if not can_show_live_status():
-        return _collect_answer(events, _print_progress_event if lists_steps else lambda _: None)
-    with LiveStatus() as status:
-        return _collect_answer(events, status.show_event)
+    with stop_work_on_interrupt():
+        if not can_show_live_status():
+            return _collect_answer(events, _print_progress_event if lists_steps else lambda _: None)
+        with LiveStatus() as status:
+            return _collect_answer(events, status.show_event)
 
 
 def _collect_answer(events: Iterable[Event], show_event: Callable[[Event], None]) -> Mapping[str, JsonValue]:

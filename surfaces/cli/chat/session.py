@@ -6,7 +6,7 @@ A fix is only requested here. People approve it elsewhere, after signing in.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, suppress
 
 import click
 
@@ -18,7 +18,7 @@ from interlock.agent.runtime import Runtime
 from interlock.agent.settings import BUILT_IN_MODEL
 from interlock.agent.turn.capabilities import is_help_request
 from interlock.agent.turn.progress_feed import stream_events_from_thread
-from interlock.core.cancellation import Stop, raise_if_stopped, use_stop_signal
+from interlock.core.cancellation import raise_if_stopped
 from interlock.core.errors import BadInput, InterlockError, NotServed, StoreFailed, find_similar_names
 from interlock.core.messaging.events import Event
 from interlock.core.store.conversations import generate_conversation_id
@@ -32,6 +32,7 @@ from interlock.surfaces.cli.chat.model_choice import (
     validate_model_name,
 )
 from interlock.surfaces.cli.evidence_view import parse_evidence_request, print_evidence
+from interlock.surfaces.cli.interrupts import stop_work_on_interrupt
 from interlock.surfaces.cli.notes import prompt_for_note
 from interlock.surfaces.cli.offers import request_and_print_offer
 from interlock.surfaces.cli.piped_input import MAX_INPUT_BYTES
@@ -175,7 +176,7 @@ class ChatSession:
 
         validate_model_name(self._runtime, name)
         print_wrapped(f"Testing {name} with two short calls…", dim=True)
-        with _stop_work_on_interrupt():
+        with stop_work_on_interrupt():
             list(stream_events_from_thread(run_test))
 
     def _ask_question(self, text: str, pasted_texts: Sequence[str] = ()) -> None:
@@ -192,8 +193,7 @@ class ChatSession:
             quotes=quotes,
             model=self._chosen_model,
         )
-        with _stop_work_on_interrupt():
-            answer = parse_stored_answer(show_progress_until_answer(self._stream_events(question)))
+        answer = parse_stored_answer(show_progress_until_answer(self._stream_events(question)))
         self._answers = [*self._answers[-_MAX_KEPT_ANSWERS:], answer]
         self._last_turn_number = self._find_turn_number_of_offers(answer)
         self._print_last_answer(full=False)
@@ -273,14 +273,3 @@ class ChatSession:
                 "there is no answer yet", hint="ask a question first, for example: what is broken?"
             )
         return self._answers[-1]
-
-
-@contextmanager
-def _stop_work_on_interrupt() -> Iterator[None]:
-    stop = Stop()
-    try:
-        with use_stop_signal(stop):
-            yield
-    except KeyboardInterrupt:
-        stop.set()
-        raise
