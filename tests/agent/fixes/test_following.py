@@ -127,7 +127,6 @@ def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
     assert "scale ledger-api to 3" in note.text
 
 
-@pytest.mark.matrix(keep=0)
 def test_a_note_is_proposed_once_for_each_fault(runtime: Runtime) -> None:
     time = FollowUpClock(runtime)
     turn_counts = []

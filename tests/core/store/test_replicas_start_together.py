@@ -68,7 +68,6 @@ def check(stores: list[Store]) -> None:
         store.close()
 
 
-@pytest.mark.matrix(keep=1)
 @pytest.mark.system
 def test_replicas_that_start_on_one_empty_database_all_start(store_url: str) -> None:
     check(opened_together(store_url))

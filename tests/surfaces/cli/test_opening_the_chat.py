@@ -39,9 +39,8 @@ def test_without_a_window_the_address_is_printed(tmp_path: Path) -> None:
 
 @pytest.mark.system
 def test_a_service_in_the_background_of_a_script_can_be_interrupted_too(tmp_path: Path) -> None:
-    installed_program = str(
-        Path(sys.executable).with_name("interlock")
-    )  # only it inherits the ignored signal
+    # The preloaded program does not inherit the ignored signal.
+    installed_program = str(Path(sys.executable).with_name("interlock"))
     assert "the chat is at" in said_by(
         tmp_path, "sh", "-c", 'trap "" INT; exec "$@"', "sh", installed_program
     )

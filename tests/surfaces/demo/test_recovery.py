@@ -110,7 +110,6 @@ def count_firing_incidents():
         return len(IncidentClient(runtime).incidents.list(states=["firing"]))
 
 
-@pytest.mark.matrix(keep=0)
 def test_the_alert_fires_whenever_the_recording_of_the_incident_applies(request_change, decide):
     fix = request_change("rollout-undo", "acquirer", "revision=1")
     with open_demo_runtime(environment=os.environ) as runtime:

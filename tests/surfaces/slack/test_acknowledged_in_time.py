@@ -33,9 +33,8 @@ def listeners_of(parent: int) -> list[int]:
 def test_a_message_is_acknowledged_while_the_process_that_answers_stands_still(
     slack: Slack, tmp_path: Path
 ) -> None:
-    installed_program = str(
-        Path(sys.executable).with_name("interlock")
-    )  # the preloaded one cannot forward SIGSTOP
+    # The preloaded program cannot forward SIGSTOP.
+    installed_program = str(Path(sys.executable).with_name("interlock"))
     with program(slack, tmp_path, "slack", executable=installed_program) as process:
         process.send_signal(signal.SIGSTOP)
         try:

@@ -180,7 +180,6 @@ def build_steady_shop(statuses, template='level=info msg="request done" status={
     return cluster
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     "options",
     [

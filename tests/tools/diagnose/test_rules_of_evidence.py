@@ -162,7 +162,6 @@ def build_failing_calls(failure: str, later_lines: list[str], *, period: float =
     return app(Dump()).log(NS, POD, *sorted(lines, reverse=True))
 
 
-@pytest.mark.matrix(keep=3)
 @pytest.mark.parametrize(
     ("later_lines", "is_noise"),
     [

@@ -76,7 +76,6 @@ HELPERS = (
 )
 
 
-@pytest.mark.matrix(keep=4)
 @pytest.mark.parametrize("case", TEMPLATES_BY_CASE)
 def test_only_a_value_that_a_branch_reads_is_a_gap(case):
     template = TEMPLATES_BY_CASE[case] % PRIVILEGED
@@ -156,7 +155,6 @@ def test_only_chart_metadata_that_a_branch_reads_is_a_gap(expression, gap_count)
 HOSTS = "hosts: [{host: a.example.com, paths: [{path: /, pathType: Prefix}]}]"
 
 
-@pytest.mark.matrix(keep=2)
 @pytest.mark.parametrize(
     ("loop", "branch", "gap_count"),
     [
