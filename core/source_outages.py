@@ -12,10 +12,11 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
+from threading import TIMEOUT_MAX, RLock
 from typing import TypeVar
 
 from interlock.core.cancellation import BackgroundCall, raise_if_stopped
@@ -49,6 +50,19 @@ def limit_source_wait(read_seconds: float, total_seconds: float = math.inf) -> A
     """Give each read inside the block `read_seconds`, and all `total_seconds`. An outer limit stays in force."""
     deadline = _SHORT_DEADLINE.get() or _ShortDeadline(read_seconds, time.monotonic() + total_seconds)
     return set_for_block(_SHORT_DEADLINE, deadline)
+
+
+@contextmanager
+def hold_lock_within_deadline(lock: RLock, subject: str) -> Iterator[None]:
+    """Hold a lock. Raises MissedDeadline if the total time of `limit_source_wait` passes during the wait."""
+    deadline = _SHORT_DEADLINE.get()
+    remaining_seconds = deadline.ends_at - time.monotonic() if deadline else math.inf
+    if not lock.acquire(timeout=min(max(remaining_seconds, 0), TIMEOUT_MAX)):
+        raise MissedDeadline(f"{subject} was still busy", hint="see agent.context_seconds")
+    try:
+        yield
+    finally:
+        lock.release()
 
 
 class OutageTracker:

@@ -59,6 +59,8 @@ class FirstRunbookSearch:
         try:
             evidence = self._wait_for_evidence(self._search)
         except InterlockError as error:
+            if isinstance(error, MissedDeadline):
+                self._turn.limit_messages.append(NOT_READY_MESSAGE)
             emit(ToolFinished(call=_CALL_ID, tool=_TOOL, error=error.message))
             return ["The runbooks were not searched."]
         turn = self._turn
@@ -104,7 +106,6 @@ class FirstRunbookSearch:
         while not search.wait(_POLL_SECONDS):
             raise_if_stopped()
             if time.monotonic() > self._deadline:
-                self._turn.limit_messages.append(NOT_READY_MESSAGE)
                 raise MissedDeadline(NOT_READY_MESSAGE)
         return search.take_result()
 

@@ -143,7 +143,8 @@ def test_an_unused_search_adds_no_limit(open_team, model):
 
 
 def test_a_busy_index_does_not_hold_up_an_incident(open_team):
-    runtime = open_team({PATH: PAGE}, has_cluster=True, context_seconds=0.2)
+    """The time is enough for the diagnosis to reach its search of the code, which needs the index too."""
+    runtime = open_team({PATH: PAGE}, has_cluster=True, context_seconds=4)
     with runtime.knowledge._shared_state.lock:
         answer = ask_question(runtime, "why is the ledger failing?")
     assert answer["mode"] == "openai:test"

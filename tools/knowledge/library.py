@@ -14,7 +14,7 @@ from __future__ import annotations
 import hashlib
 import threading
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import AbstractContextManager, suppress
 from copy import copy
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.policy.egress import Origins, can_send_to_provider
+from interlock.core.source_outages import hold_lock_within_deadline
 from interlock.tools.knowledge.access import MayRead, build_source_access_predicate
 from interlock.tools.knowledge.cited_pages import CitedPageAccess
 from interlock.tools.knowledge.folders import KnowledgeSource, validate_source_reader_isolation
@@ -240,7 +241,7 @@ class KnowledgeBase:
         use_embeddings = self._may_embed()
         view = self._pin_layout()
         visible_paths = [str(folder.path) for folder in view.folders]
-        with self._shared_state.lock:
+        with self._hold_index_lock():
             indexed_library = self._refresh_search_index(view._layout)
             index = indexed_library.index if use_embeddings else indexed_library.index.copy_without_embedder()
         if chroma := self._shared_state.chroma:
@@ -272,7 +273,7 @@ class KnowledgeBase:
         """Warnings about files that were not read, or were read only in part."""
         view = self._pin_layout()
         visible_paths = [str(folder.path) for folder in view._list_visible_sources()]
-        with self._shared_state.lock:
+        with self._hold_index_lock():
             return self._open_search_index(view._layout).list_folder_warnings(visible_paths)
 
     def page(self, path: str) -> Page:
@@ -369,7 +370,7 @@ class KnowledgeBase:
             CodeFolder(source.path, source.include, source.exclude, source.commit, source.is_public)
             for source in view._list_visible_sources()
         )
-        with self._shared_state.lock:
+        with self._hold_index_lock():
             if code_folders not in trackers:
                 options = self.means
                 opened_code = CodeTracker(
@@ -466,6 +467,10 @@ class KnowledgeBase:
         self.release_cache()
         if self.means.team is not None:
             self.means.team.close()
+
+    def _hold_index_lock(self) -> AbstractContextManager[None]:
+        """A first build holds the lock for minutes, and the first reads of a question must not wait for it."""
+        return hold_lock_within_deadline(self._shared_state.lock, "the index")
 
     def _refresh_search_index(self, layout: SourceLayout, *, scan_folders: bool | None = None) -> Opened:
         """Return the layout's index. That of an earlier commit stays as it is, for the views that still use it."""
