@@ -15,7 +15,7 @@ import pytest
 
 from interlock.core.store import open_default_sqlite_store
 from tests.compat.conftest import Upgraded, read_release_database
-from tests.compat.release import COMMANDS, RELEASES, TEXT, replies
+from tests.compat.release import COMMANDS, RELEASES, TEMPORARY_FIELDS, TEXT, replies
 
 pytestmark = pytest.mark.system
 
@@ -23,8 +23,6 @@ FREE = {"args", "body", "redactions"}
 """Hold whatever names there are."""
 FIRST = {"index-verify": "index-build"}
 """What has to be done before."""
-TEMPORARY_FIELDS = {"cap_delay"}
-"""Present only while a cap counts the executions that the release stored. `test_surface.py` holds these names."""
 NULL = "NoneType"
 
 

@@ -23,6 +23,7 @@ from interlock.core.store import open_configured_store
 from interlock.surfaces.answers import render_full_answer
 from interlock.tools.relations import ClusterRelations
 from tests.compat.conftest import Upgraded, read_evidence_content
+from tests.compat.release import TEMPORARY_FIELDS
 
 pytestmark = pytest.mark.system
 
@@ -31,7 +32,7 @@ def holds(now: Any, then: Any) -> bool:
     """Whether everything that was said then is still said; fields may have come."""
     if isinstance(then, dict):
         return isinstance(now, dict) and all(
-            key in now and holds(now[key], each) for key, each in then.items()
+            key in now and holds(now[key], each) for key, each in then.items() if key not in TEMPORARY_FIELDS
         )
     if isinstance(then, list):
         return isinstance(now, list) and len(now) == len(then) and all(map(holds, now, then))
