@@ -1,6 +1,6 @@
 """Starts and ends the `interlock` program.
 
-It imports nothing beforehand, so that Ctrl-C is clean from the first moment.
+It imports almost nothing beforehand, so that Ctrl-C is clean while the command line loads.
 """
 
 import atexit
@@ -15,7 +15,7 @@ def launch_program() -> None:
     exit_code: object = None
 
     def exit_without_teardown() -> None:
-        """Skip Python's teardown. It kills the threads of abandoned reads, which aborts a native library."""
+        """Skip Python's teardown. It kills the threads of abandoned reads, which can abort the process."""
         if isinstance(exit_code, int):
             for stream in filter(None, (sys.stdout, sys.stderr)):
                 stream.flush()
