@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from interlock.core.http.rate_limits import get_shared_rate_limiter
 from interlock.core.vendor_calls import disable_vendor_calls
 
 # Collection creates millions of objects that stay. With the default threshold, the collector walks them again and again.
@@ -44,6 +45,12 @@ def pytest_collection_finish() -> None:
     gc.freeze()
     gc.set_threshold(100_000, 50)
     atexit.register(gc.freeze)  # Python would otherwise scan every object several times at exit.
+
+
+@pytest.fixture(autouse=True)
+def forget_rate_limits() -> None:
+    """A test's server can get the port of an earlier test's, whose pause the process would remember."""
+    get_shared_rate_limiter.cache_clear()
 
 
 @pytest.fixture
