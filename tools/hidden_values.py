@@ -30,9 +30,10 @@ from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import format_count
 from interlock.tools.tool import ArgumentUse, Context
 
+HIDDEN_SIGN = "\ufffc"
 _EXACT_SEARCH_USES = ("text", "regex", "filter", "redacted")
 _REGEX_SIGN_PATTERN = re.compile(r"[\\*\[(|]")
-_ESCAPED_ADDRESS_SIGN_PATTERN = re.compile(r"\\([.+@-])|\[([.+@])\]")
+_ESCAPED_ADDRESS_SIGN_PATTERN = re.compile(r"\\([.+@-])|\[([.+@ A-Za-z])\]")
 _REGEX_OPERAND_PATTERN = re.compile(r"""~ *(?:"(?:[^"\\]|\\.)*"|`[^`]*`|'[^']*')""")
 """The string after a regular expression's operator in LogQL, LogsQL and PromQL."""
 _SECRET_HINT = "search for its name, or for other text on the same line"  # noqa: S105 - advice
@@ -82,9 +83,7 @@ class HiddenValues:
 
     def list_spellings(self, pattern: str, *, is_regex: bool = False) -> list[str]:
         """List a search text with its personal values as markers and as themselves. Redacted text can have either."""
-        plain_pattern = pattern
-        if is_regex:
-            plain_pattern = _ESCAPED_ADDRESS_SIGN_PATTERN.sub(lambda sign: sign[1] or sign[2], pattern)
+        plain_pattern = _unescape_address_signs(pattern) if is_regex else pattern
         marked_pattern = self.mark_personal_values(plain_pattern)
         spellings = [pattern, self._insert_typed_values(pattern, is_regex=is_regex)]
         if marked_pattern != plain_pattern:
@@ -130,6 +129,35 @@ class HiddenValues:
             return any(spelling in line.casefold() for spelling in spellings)
 
         return lambda line: has_spelling(line) and has_spelling(hide_secrets(line))
+
+    def build_marker_mask(self, *search_texts: str) -> Callable[[str], str]:
+        """Return a function that prepares redacted text for a search by these texts or regular expressions.
+
+        An address that the asker typed takes its marker's place. Any other marker becomes `HIDDEN_SIGN`, so that
+        its own letters and digits match nothing. What it shows of a card or of a connection string stays.
+        """
+        known_values = {
+            marker: normalize_personal_value(value)
+            for search_text in search_texts
+            for marker, value in self.redactor.iter_personal_values(_unescape_address_signs(search_text))
+        }
+
+        def mask_marker(marker: re.Match[str]) -> str:
+            if marker[0] in known_values:
+                return omit_visible_host(known_values[marker[0]], marker)
+            label, _, address = marker[0][1:-1].partition(" ")
+            if label.startswith("card:"):
+                return HIDDEN_SIGN + label.partition("#")[0][-4:] + HIDDEN_SIGN
+            shown_target = address.partition(" ")[2]
+            return f"{HIDDEN_SIGN}{shown_target}{HIDDEN_SIGN}" if shown_target else HIDDEN_SIGN
+
+        return lambda text: MARKER_TEXT_PATTERN.sub(mask_marker, text) if "<" in text else text
+
+    def normalize_search_text(self, text: str) -> str:
+        """Spell the addresses and IBANs in a search text as `build_marker_mask` does."""
+        for _, value in self.redactor.iter_personal_values(text):
+            text = text.replace(value, normalize_personal_value(value))
+        return text
 
     def expand_regex(self, pattern: str) -> str:
         """Return a regular expression that matches all spellings of `pattern`."""
@@ -224,7 +252,7 @@ class HiddenValues:
 
 
 def get_hidden_values(context: Context) -> HiddenValues:
-    return context.get_backend(HiddenValues) or HiddenValues(Redactor())
+    return context.redaction.hidden_values
 
 
 def omit_visible_host(value: str, marker: re.Match[str]) -> str:
@@ -234,6 +262,10 @@ def omit_visible_host(value: str, marker: re.Match[str]) -> str:
     if at_sign and following_text.lower().startswith(f"@{host.lower()}"):
         return user
     return value
+
+
+def _unescape_address_signs(pattern: str) -> str:
+    return _ESCAPED_ADDRESS_SIGN_PATTERN.sub(lambda sign: sign[1] or sign[2], pattern)
 
 
 def _escape_for_regex(value: str) -> str:

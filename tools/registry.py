@@ -19,7 +19,7 @@ from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from functools import cache, lru_cache
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from pydantic import BaseModel, JsonValue, ValidationError
 
@@ -57,6 +57,7 @@ from interlock.core.policy import AuthzDecision, AuthzRequest, Policy, authorize
 from interlock.core.text.truncation import truncate_middle_lines
 from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import truncate_words_with_ellipsis
+from interlock.tools.read_redaction import ReadRedaction, RedactingBackend
 from interlock.tools.summaries import load_tool_summaries
 from interlock.tools.tool import Args, ArgumentUse, RestrictedBackend, Result, Tool, WorkspaceResolver
 
@@ -170,6 +171,8 @@ class ToolDependencies:
     hidden_values: HiddenValues | None = None
     open_deferred_backends: Callable[[type], Iterable[object]] = lambda _: ()
     """Returns further backends that may have this type, and the same objects each time."""
+    can_search_unredacted: Callable[[str], bool] = lambda _source_label: False
+    """Whether the principal has that right for a store; see `core.policy.unredacted_search`."""
 
 
 class ToolRunner:
@@ -186,7 +189,6 @@ class ToolRunner:
 
         self._dependencies = dependencies
         self.hidden_values = dependencies.hidden_values or HiddenValues(dependencies.redactor)
-        self.add_backend(self.hidden_values)
         self._principal = principal
         self._conversation = conversation
         self.clock = dependencies.clock
@@ -271,7 +273,13 @@ class ToolRunner:
         )
         argument_uses = self._map_argument_uses(tool, redacted_args)
         redactor = self._select_result_redactor(redacted_args, argument_uses)
-        tool_context = _ToolCallContext(self, tool, redactor)
+        redaction = ReadRedaction(
+            redactor,
+            self.hidden_values,
+            can_search_unredacted=self._dependencies.can_search_unredacted,
+            serves_fixed_checks=tool.runs_fixed_checks,
+        )
+        tool_context = _ToolCallContext(self, tool, redaction)
         try:
             self._enforce_policy_decision(request, decision)
             resolved_args = self._resolve_markers(tool, validated_args, argument_uses)
@@ -614,9 +622,9 @@ def _build_authorization_request(tool: Tool[Any], args: Args, cluster: str, work
 class _ToolCallContext:
     """The `Context` of one running tool. It tracks what the tool reads and which reads the cluster denies."""
 
-    def __init__(self, runner: ToolRunner, tool: Tool[Any], redactor: Redactor) -> None:
+    def __init__(self, runner: ToolRunner, tool: Tool[Any], redaction: ReadRedaction) -> None:
         self.clock = runner.clock
-        self._redactor = redactor
+        self.redaction = redaction
         self._tool = tool
         self.access_denials = AccessDenials()
         self.reads = ReadLog()
@@ -632,10 +640,13 @@ class _ToolCallContext:
         return self._runner.resolve_cluster_name(name)
 
     def get_backend(self, backend_type: type[T]) -> T | None:
-        return self._runner.get_backend(backend_type)
+        backend = self._runner.get_backend(backend_type)
+        if isinstance(backend, RedactingBackend):
+            return cast(T, backend.apply_redaction(self.redaction))
+        return backend
 
     def redact_value(self, value: JsonValue) -> JsonValue:
-        return self._redactor.clean_value(value)[0]
+        return self.redaction.redactor.clean_value(value)[0]
 
     def require_permission(self, request: AuthzRequest) -> None:
         self._runner.require_permission(request)

@@ -1,8 +1,7 @@
 """Defines the tool interface. The agent, MCP, the CLI and the evals all use the same tool objects.
 
 A tool only reads and returns data. `ToolRunner.call_tool` redacts, truncates, stores and audits the result,
-in the same way for all tools. A tool that ranks by search words must first redact the data through its
-context.
+in the same way for all tools. Its readers give it redacted records, unless it only runs fixed checks.
 """
 
 from __future__ import annotations
@@ -24,6 +23,7 @@ from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, Policy
 from interlock.core.strict_model import LazyModel
 from interlock.core.text.truncation import DEFAULT_MAX_RESULT_BYTES
+from interlock.tools.read_redaction import ReadRedaction
 
 Cost = Literal["cheap", "moderate", "expensive"]
 ArgumentUse = Literal[
@@ -33,12 +33,14 @@ ArgumentUse = Literal[
 
 - `value` goes to the source, with the values that the asker typed. Any other marker is refused.
 - `query` is a value in a language that can put the caller's own text into the result.
-- `text`, `regex` and `filter` are values that search unredacted text; a `filter` is also a query. They refuse secrets.
+- `text`, `regex` and `filter` are values that search text with masked markers; a `filter` is also a query. They
+  refuse secrets.
 - `redacted` searches redacted text exactly, so it can use every marker of an address or an IBAN.
 - `words` rank redacted text. Addresses and IBANs become their markers.
 - `outside` goes to a system or a lookup that takes no hidden value.
 - `unchanged` looks nothing up, or the tool treats its markers itself.
 """
+_FIXED_CHECK_USES = ("value", "unchanged")
 BackendT = TypeVar("BackendT")
 
 
@@ -124,6 +126,7 @@ class Context(Protocol):
     """
 
     clock: Clock
+    redaction: ReadRedaction
 
     def get_cluster_reader(self, name: str = "") -> ClusterReads:
         """Return the reader for the named cluster, or for the default cluster.
@@ -174,7 +177,15 @@ class Tool(ABC, Generic[ArgsT]):
     """Whether the tool asks the policy for each cluster itself. A call then needs the grant for any one cluster."""
     argument_uses: ClassVar[tuple[tuple[str, ArgumentUse], ...]] = ()
     """The uses by argument name, or `*` for the rest. The default is `value`, or `unchanged` for the agent's own tools."""
+    runs_fixed_checks: ClassVar[bool] = False
+    """Whether the tool's readers give it real values. Its arguments then only name objects and times: nothing
+    that a person or a model chooses may filter, order or group what it reads."""
     args: type[ArgsT]
+
+    def __init_subclass__(cls) -> None:
+        super().__init_subclass__()
+        if cls.runs_fixed_checks and any(use not in _FIXED_CHECK_USES for _, use in cls.argument_uses):
+            raise TypeError(f"{cls.__name__} searches by an argument, so it cannot get real values")
 
     @abstractmethod
     def run(self, args: ArgsT, context: Context) -> Result:

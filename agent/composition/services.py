@@ -28,6 +28,7 @@ from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy import Policy
 from interlock.core.policy.budgets import Budgets
 from interlock.core.policy.egress import Origins
+from interlock.core.policy.unredacted_search import RedactionSettings
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
 from interlock.core.store import Store
@@ -224,6 +225,9 @@ class Services:
             extra_tools={**self.remote, **(more or {})},
             hidden_values=HiddenValues(
                 self.redactor, typed_values.find_value, reads_recording=bool(self.replay)
+            ),
+            can_search_unredacted=partial(
+                self.settings.get_section(RedactionSettings).can_search_unredacted, self.policy, principal
             ),
         )
         if not self.replay:

@@ -55,6 +55,7 @@ SECTIONS: dict[str, str] = {
     "platforms": "interlock.tools.platforms.settings:PlatformsSettings",
     "policy": "interlock.core.policy.settings:PolicySettings",
     "queues": "interlock.tools.queues.settings:QueuesSettings",
+    "redaction": "interlock.core.policy.unredacted_search:RedactionSettings",
     "registries": "interlock.tools.images.settings:RegistriesSettings",
     "rendering": "interlock.tools.rendering.settings:RenderingSettings",
     "serve": "interlock.surfaces.serve_settings:ServeSettings",

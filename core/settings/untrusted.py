@@ -49,6 +49,7 @@ _HARMLESS_VALUES: dict[SettingKey, tuple[JsonValue, ...]] = {
     ("approvals", "enabled"): (False,),
     ("knowledge", "embedder"): ({"provider": "none"}, {"provider": "local"}),
     ("knowledge", "vectors"): ("auto", "exact"),
+    ("redaction", "unredacted_search"): ({}, None),
 }
 _PROJECT_CHOICES = {
     "clusters": ("named", "default"),
