@@ -166,6 +166,24 @@ class UnreadableLog(NotServed):
     """The kubelet sent an error in place of a log. That is normal only for a container that has ended."""
 
 
+class RedactedLog(str):
+    """A log with its hidden values replaced. `source_bytes` is the size of what the server sent."""
+
+    source_bytes: int = 0
+
+
+def count_log_bytes(log_text: str) -> int:
+    """Return the size of a log as the server sent it. Pass the very text that `logs` returned."""
+    if isinstance(log_text, RedactedLog):
+        return log_text.source_bytes
+    return len(log_text.encode(errors="replace"))
+
+
+def is_log_cut(log_text: str, limit_bytes: int) -> bool:
+    """Return whether the byte limit ended a log. Pass the very text that `logs` returned."""
+    return count_log_bytes(log_text) >= limit_bytes
+
+
 class ClusterReader:
     """Reads one cluster. `name` is the name that people use for the cluster.
 
