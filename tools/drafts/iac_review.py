@@ -18,6 +18,7 @@ class IacReview(TypedTool[IacReviewArgs, ChangeReview]):
     )
     systems = ("knowledge",)
     cost = "moderate"
+    runs_fixed_checks = True
     args = IacReviewArgs
     data = ChangeReview
 
