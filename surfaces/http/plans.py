@@ -124,9 +124,8 @@ class PlansApi:
                 rules_folder=Path(rules_dir) if rules_dir else None,
                 acceptance_path=find_acceptance_file(Path(code_dir)) if code_dir else None,
             )
-        return Review.model_validate(
-            self._runtime.redactor.clean_value(plan_review.model_dump(mode="json"))[0]
-        )
+        redacted_json, _ = self._runtime.redactor.clean_value(plan_review.model_dump(mode="json"))
+        return Review.model_validate(redacted_json).hash_shown_content()
 
 
 def _parse_plan_origin(repository: str, commit: str, pull_request: str) -> PlanOrigin:

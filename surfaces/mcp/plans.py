@@ -72,7 +72,7 @@ class PlanReview(Tool[PlanReviewArgs]):
             base=context.get_backend(ReviewBase),
         )
         provenance = build_plan_provenance(review, parse_time_or_none(review.created), context.clock.now())
-        result = build_review_result(args.path or "the caller", review, args.about, root, provenance)
+        result = build_review_result(args.path or "the caller", review, args.about, root, provenance, context)
         return replace(result, subject="your Terraform plan")
 
     def render_text(self, data: JsonValue) -> str:

@@ -17,11 +17,13 @@ from interlock.core.evidence.model import FileLocator, QueryLocator
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.text.wording import format_name_list, format_time_ago, parse_time_or_none
 from interlock.tools.terraform.report.text import render_review_text
-from interlock.tools.terraform.review.model import Review, ReviewedChange, ReviewFinding
+from interlock.tools.terraform.review.model import Review, ReviewFinding
 from interlock.tools.terraform.review.verdict import format_filtered_review_summary, format_review_summary
-from interlock.tools.tool import Result
+from interlock.tools.tool import Context, Result
 
 _FILE_LINE_PATTERN = re.compile(r"^(.+):(\d+)$")
+_HIDDEN_NAME_PATTERN = re.compile("[<(]")
+"""The start of a marker or a placeholder in an address."""
 _MAX_LOCATORS = 40
 
 
@@ -31,12 +33,16 @@ def build_review_result(
     query: str,
     root: Path | None,
     provenance: Mapping[str, JsonValue],
+    context: Context,
 ) -> Result:
     """Build the tool result for the review of a workspace's plan.
 
     `provenance` describes the inputs of the plan. Raises NotFound if nothing in the plan matches `query`.
     """
-    filtered_review = _filter_review(review, query) if query else review
+    review = _redact_review(review, context)
+    filtered_review = _filter_review(review, query, context) if query else review
+    if "digest" in provenance:
+        provenance = {**provenance, "digest": review.digest}
     data: dict[str, JsonValue] = {
         "workspace": workspace,
         "review": filtered_review.model_dump(mode="json"),
@@ -97,7 +103,7 @@ def render_review_result(data: JsonValue) -> str:
         )
         lines += [
             "",
-            f"Made from {file_count} files{silent_files_text}, hash {provenance.get_text('inputs_digest')[:12]}; valid until {provenance.get_text('valid_until')}.",
+            f"Made from {file_count} files{silent_files_text}; valid until {provenance.get_text('valid_until')}.",
         ]
     if serial := provenance.get_text("state", "serial"):
         source = (
@@ -125,30 +131,50 @@ def render_review_result(data: JsonValue) -> str:
     return "\n".join(lines)
 
 
-def _filter_review(review: Review, query: str) -> Review:
+def _redact_review(review: Review, context: Context) -> Review:
+    redacted_json = context.redact_value(review.model_dump(mode="json"))
+    return Review.model_validate(redacted_json).hash_shown_content()
+
+
+def _filter_review(review: Review, query: str, context: Context) -> Review:
     """Return the part of a review that matches an address, a resource type or a category like `database`.
 
     The verdict remains that of the whole plan, because nobody can apply only a part of it. Output changes are
     left out. Raises NotFound if nothing matches.
     """
-    normalized_query = query.lower().strip()
-    exact_matches = [change for change in review.changes if change.address.lower() == normalized_query]
-    changes = exact_matches or [
-        change for change in review.changes if _matches_change_query(change, normalized_query)
+    hidden_values = context.redaction.hidden_values
+    mask_markers = hidden_values.build_marker_mask(query)
+    normalized_query = hidden_values.normalize_search_text(query).lower().strip()
+
+    def normalize_address(address: str) -> str:
+        return mask_markers(address).lower()
+
+    def matches_address(address: str) -> bool:
+        return normalized_query in normalize_address(address)
+
+    changes = [change for change in review.changes if normalize_address(change.address) == normalized_query]
+    changes = changes or [
+        change
+        for change in review.changes
+        if _matches_change_query(normalize_address(change.address), change.type, normalized_query)
     ]
     addresses = {change.address for change in changes}
     findings = [
-        finding for finding in review.findings if _is_finding_relevant(finding, addresses, normalized_query)
+        finding
+        for finding in review.findings
+        if matches_address(finding.address) or _is_finding_relevant(finding, addresses)
     ]
     drift = [
         drifted
         for drifted in review.drift
-        if drifted.address in addresses or normalized_query in drifted.address.lower()
+        if drifted.address in addresses or matches_address(drifted.address)
     ]
     if not changes and not any(finding.address for finding in findings) and not drift:
         changed_addresses = format_name_list([change.address for change in review.changes], 6)
+        has_hidden_names = any(_HIDDEN_NAME_PATTERN.search(change.address) for change in review.changes)
+        caveat = ", unless it is one of the hidden names" if has_hidden_names else ""
         raise NotFound(
-            f"the plan does nothing to {query}",
+            f"the plan does nothing to {query}{caveat}",
             hint=f"it is about {changed_addresses}" if changed_addresses else "it changes nothing",
         )
     moved_blocks = [
@@ -168,8 +194,8 @@ def _filter_review(review: Review, query: str) -> Review:
     )
 
 
-def _is_finding_relevant(finding: ReviewFinding, addresses: set[str], normalized_query: str) -> bool:
-    """Return whether a finding applies to the query or to one of the addresses.
+def _is_finding_relevant(finding: ReviewFinding, addresses: set[str]) -> bool:
+    """Return whether a finding applies to one of the addresses.
 
     A finding without an address applies to everything. A finding on a module applies to everything in that
     module.
@@ -179,7 +205,6 @@ def _is_finding_relevant(finding: ReviewFinding, addresses: set[str], normalized
     return (
         not address
         or address in addresses
-        or normalized_query in address.lower()
         or any(change_address.startswith(child_prefixes) for change_address in addresses)
     )
 
@@ -199,8 +224,8 @@ def _summarize_filtered_review(
     return format_filtered_review_summary(review.verdict, findings, omitted_count)
 
 
-def _matches_change_query(change: ReviewedChange, normalized_query: str) -> bool:
-    searchable_text = f"{change.address} {change.type} {classify_data_stored_by_type(change.type)}".lower()
+def _matches_change_query(address: str, type_name: str, normalized_query: str) -> bool:
+    searchable_text = f"{address} {type_name} {classify_data_stored_by_type(type_name)}".lower()
     return all(word in searchable_text for word in normalized_query.split())
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import io
 from collections.abc import Sequence
 from dataclasses import replace
@@ -102,7 +103,7 @@ class TerraformPlan(Tool[TerraformPlanArgs]):
             summary = f"{_NO_STATE_MESSAGE}, so it cannot show what would change or be destroyed: {workspace.missing_state_reason}."
             plan_review = plan_review.model_copy(update={"summary": summary})
         query = "" if workspace.missing_state_reason else args.about
-        return build_review_result(workspace.name, plan_review, query, workspace.root, provenance)
+        return build_review_result(workspace.name, plan_review, query, workspace.root, provenance, context)
 
     def render_text(self, data: JsonValue) -> str:
         """Render the review as text, starting with the verdict."""
@@ -202,7 +203,7 @@ def _summarize_plan_inputs(workspace: Workspace, clock: Clock, valid_minutes: in
     silent_files: list[JsonValue] = [*inputs.list_auto_loaded_files(workspace.job.folder)]
     return {
         "files": len(inputs.manifest),
-        "inputs_digest": inputs.digest,
+        "inputs_digest": hashlib.sha256("\n".join(sorted(inputs.manifest)).encode()).hexdigest(),
         "silent_files": silent_files,
         "state": workspace.state,
         "no_state": workspace.missing_state_reason,

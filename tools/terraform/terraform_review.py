@@ -54,7 +54,7 @@ class TerraformReview(Tool[TerraformReviewArgs]):
             provenance = (
                 build_plan_provenance(posted.review, posted.planned_at, now) | posted.origin.model_dump()
             )
-            return build_review_result(name, posted.review, args.about, None, provenance)
+            return build_review_result(name, posted.review, args.about, None, provenance, context)
         document = read_plan_file(workspaces.get_saved_plan_path(name))
         code_folder = workspaces.get_code_folder(name)
         plan_review = review_plan(
@@ -70,6 +70,7 @@ class TerraformReview(Tool[TerraformReviewArgs]):
             args.about,
             code_folder,
             build_plan_provenance(plan_review, parse_time_or_none(plan_review.created), now),
+            context,
         )
 
     def render_text(self, data: JsonValue) -> str:

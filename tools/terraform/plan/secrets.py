@@ -13,14 +13,13 @@ form. A secret that is an ordinary word is hidden only where it is an entire val
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
 from pydantic import JsonValue
 
 from interlock.core.formats.json_view import JsonView, iter_json_strings, parse_json_or_none
-from interlock.core.formats.mappings import map_json_strings
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 from interlock.core.redaction.own_credentials import list_secret_encodings
@@ -38,6 +37,10 @@ _REVIEW_VOCABULARY = frozenset(
 
 A secret that equals one of them is hidden only where it is the entire value.
 """
+_FIXED_FIELDS = frozenset(
+    ["rule", "level", "verdict", "action", "order", "program", "digest", "rules_digest"]
+)
+"""The fields of a review that hold only our own words. Gates decide by them, so they are never masked."""
 _VALUE_AND_MARK_KEYS = (("before", "before_sensitive"), ("after", "after_sensitive"), ("values", "sensitive_values"),
           ("config_values", "config_sensitive"))  # fmt: skip
 
@@ -109,7 +112,19 @@ def redact_plan_secrets(document: JsonValue, secrets: Secrets, *, shows_addresse
         if isinstance(redacted_texts, list)
         else {}
     )
-    return map_json_strings(document, lambda text: replacements.get(text, text)) if replacements else document
+    return map_free_text(document, lambda text: replacements.get(text, text)) if replacements else document
+
+
+def map_free_text(value: JsonValue, convert: Callable[[str], str]) -> JsonValue:
+    """Convert the strings of a review that can come from its plan."""
+    if isinstance(value, dict):
+        return {
+            key: child if key in _FIXED_FIELDS else map_free_text(child, convert)
+            for key, child in value.items()
+        }
+    if isinstance(value, list):
+        return [map_free_text(child, convert) for child in value]
+    return convert(value) if isinstance(value, str) else value
 
 
 def collect_plan_secrets(root: JsonView) -> Secrets:

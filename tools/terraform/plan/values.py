@@ -12,11 +12,15 @@ from os.path import commonprefix
 
 from pydantic import JsonValue
 
+from interlock.core.redaction import Redactor
+from interlock.core.redaction.marker_numbers import PERSONAL_KINDS
+from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import truncate_with_ellipsis
 from interlock.tools.terraform.plan.changes import PlannedChange, contains_true_mark, get_value_at_path
 
 Path = tuple[str | int, ...]
 SENSITIVE_PLACEHOLDER = "(sensitive)"
+MASK_PLACEHOLDER = "(hidden)"
 UNKNOWN_PLACEHOLDER = "(known after apply)"
 _MAX_VALUE_LENGTH = 60
 _MAX_DEPTH = 12
@@ -62,6 +66,20 @@ def format_attribute_path(path: Path) -> str:
 def format_short_value(value: JsonValue) -> str:
     """Format a value as one line, truncated if it is long."""
     return truncate_with_ellipsis(_format_single_line(value), _MAX_VALUE_LENGTH)
+
+
+def would_cut_hidden_text(value: JsonValue, redactor: Redactor) -> bool:
+    """Return whether a value is too long to show, and has a secret, or an address at the cut.
+
+    The redactor would not recognize a part of either, and the place of the first difference measures a secret.
+    """
+    text = _format_single_line(value)
+    if len(text) <= _MAX_VALUE_LENGTH:
+        return False
+    return any(
+        span.kind not in PERSONAL_KINDS or span.start < _MAX_VALUE_LENGTH <= span.end
+        for span in redactor.clean(Untrusted(text)).spans
+    )
 
 
 def _format_single_line(value: JsonValue) -> str:

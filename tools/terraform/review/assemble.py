@@ -15,8 +15,11 @@ from functools import cached_property
 from pathlib import Path
 from typing import Literal
 
-from interlock.core.assessment.data_stores import classify_data_stored_by_type
+from pydantic import JsonValue, ValidationError
+
+from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
+from interlock.core.redaction import Redactor
 from interlock.index.git.base_files import ReviewBase
 from interlock.tools.terraform.plan.changes import PlannedChange, parse_output_changes, parse_resource_changes
 from interlock.tools.terraform.plan.configuration import collect_configured_attributes
@@ -24,20 +27,28 @@ from interlock.tools.terraform.plan.dependents import Dependents
 from interlock.tools.terraform.plan.document import PlanDocument
 from interlock.tools.terraform.plan.secrets import Secrets, collect_plan_secrets, redact_plan_secrets
 from interlock.tools.terraform.plan.values import (
+    MASK_PLACEHOLDER,
     SENSITIVE_PLACEHOLDER,
     UNKNOWN_PLACEHOLDER,
     ValueDifference,
     compare_attribute_at_path,
     format_short_value,
     iter_attribute_differences,
+    would_cut_hidden_text,
 )
-from interlock.tools.terraform.plan.values import Path as AttributePath
 from interlock.tools.terraform.review.acceptance import (
     Acceptance,
     apply_acceptances,
 )
 from interlock.tools.terraform.review.code_locations import CodeLocator
-from interlock.tools.terraform.review.drift import find_drifted_resources
+from interlock.tools.terraform.review.drift import find_drifted_resources, ignores_attributes
+from interlock.tools.terraform.review.judgement import (
+    JUDGEMENT_KEY,
+    JudgedFinding,
+    Judgement,
+    add_team_findings,
+    judge_plan,
+)
 from interlock.tools.terraform.review.model import (
     LEVELS,
     AttributeChange,
@@ -55,11 +66,10 @@ from interlock.tools.terraform.review.plan_checks import (
     list_attributes_unknown_until_apply,
 )
 from interlock.tools.terraform.review.programs import find_programs_run_on_apply
-from interlock.tools.terraform.review.renames import Rename, detect_renamed_resources, suggest_moved_blocks
+from interlock.tools.terraform.review.quotations import withhold_quotations
 from interlock.tools.terraform.review.review_merge import merge_reviews
-from interlock.tools.terraform.review.rules.table import RULES
 from interlock.tools.terraform.review.team_files import TeamFiles, open_team_files
-from interlock.tools.terraform.review.team_rules import evaluate_team_rules
+from interlock.tools.terraform.review.team_rules import hash_team_rules
 from interlock.tools.terraform.review.verdict import decide_verdict, format_review_summary
 
 _ACTION_REASON_TEXTS = {
@@ -129,10 +139,9 @@ def review_with_team_files(
         builder = _ReviewBuilder(
             plan.root, CodeLocator(plan.root, folder, display_root), acceptances, review_date
         )
-        team_rule_findings = evaluate_team_rules(rules_folder, plan.root) if rules_folder else []
-        review_json = builder.build_review(
-            plan, team_rule_findings, has_locations=folder is not None or bool(document.other_plans)
-        ).model_dump(mode="json")
+        has_locations = folder is not None or bool(document.other_plans)
+        review = builder.build_review(plan, rules_folder, has_locations=has_locations)
+        review_json = review.model_dump(mode="json")
         redacted_json = redact_plan_secrets(review_json, builder.secrets, shows_addresses=shows_addresses)
         return Review.model_validate(redacted_json)
 
@@ -167,28 +176,32 @@ class _ReviewBuilder:
     def configured_names(self) -> Mapping[str, frozenset[str]]:
         return collect_configured_attributes(self.root)
 
+    @cached_property
+    def changes_by_address(self) -> Mapping[str, PlannedChange]:
+        drifted_changes = parse_resource_changes(self.root, "resource_drift")
+        return {change.address: change for change in (*drifted_changes, *self.changes)}
+
+    @cached_property
+    def redactor(self) -> Redactor:
+        return Redactor()
+
     def build_review(
-        self, document: PlanDocument, team_rule_findings: Sequence[ReviewFinding], *, has_locations: bool
+        self, document: PlanDocument, rules_folder: Path | None, *, has_locations: bool
     ) -> Review:
         reported_changes = [change for change in self.changes if _is_effective_change(change)]
         drift = tuple(self._iter_drifted_resources())
-        rename_pairs = detect_renamed_resources(self.changes)
-        moved_addresses = suggest_moved_blocks(rename_pairs, self.changes)
-        findings = [
-            *find_plan_errors_and_failed_checks(self.root),
-            *team_rule_findings,
-            *self._iter_rename_findings(rename_pairs, moved_addresses),
-            *self._apply_rules_to_changes(rename_pairs),
-        ]
-        findings += find_programs_run_on_apply(self.root, self.changes, self.locator.locate_resource_block)
-        findings += [
-            _build_drift_finding(drifted_resource) for drifted_resource in drift if drifted_resource.matters
-        ]
-        findings += [
+        judgement = self._judge_values(rules_folder)
+        findings = [*find_plan_errors_and_failed_checks(self.root), *judgement.team_findings]
+        findings = [self._apply_acceptances(finding) for finding in findings]
+        findings += self._iter_located_findings(judgement)
+        other_findings = list(
+            find_programs_run_on_apply(self.root, self.changes, self.locator.locate_resource_block)
+        )
+        other_findings += [
             ReviewFinding(rule="incomplete", level="review", address="", text=text) for text in document.gaps
         ]
-        findings += () if document.from_files else self._iter_unknown_attribute_findings()
-        findings = [apply_acceptances(finding, self.acceptances, self.today) for finding in findings]
+        other_findings += () if document.from_files else self._iter_unknown_attribute_findings()
+        findings += map(self._apply_acceptances, other_findings)
         understood_count = sum(
             can_fully_evaluate_change(change, self.configured_names) for change in self.changes
         )
@@ -209,7 +222,7 @@ class _ReviewBuilder:
             partial=document.partial,
             counts=counts,
             findings=tuple(findings),
-            moved_blocks=tuple(MovedBlock(old=old, new=new) for old, new in moved_addresses),
+            moved_blocks=tuple(MovedBlock(old=old, new=new) for old, new in judgement.moved_addresses),
             changes=tuple(self._build_reviewed_change(change) for change in reported_changes),
             drift=drift,
             outputs=outputs,
@@ -221,36 +234,52 @@ class _ReviewBuilder:
             digest=document.digest,
         )
 
-    def _apply_rules_to_changes(self, rename_pairs: Sequence[Rename]) -> Iterator[ReviewFinding]:
-        rename_source_ids, rename_target_ids = (
-            {id(pair.old) for pair in rename_pairs},
-            {id(pair.new) for pair in rename_pairs},
-        )
-        reported_attributes: set[tuple[int, AttributePath]] = set()
-        for rule in RULES:
-            for change in self.changes:
-                if (
-                    change.action == "no-op"
-                    or id(change) in rename_source_ids
-                    or (id(change) in rename_target_ids and rule.id == "unencrypted")
-                ):
-                    continue
-                for remark in rule.check_change(change):
-                    # The general safeguard rules run after the specific rules, and skip attributes that those
-                    # already reported.
-                    attribute = (id(change), remark.path)
-                    if rule.id in ("weakened", "retention") and attribute in reported_attributes:
-                        continue
-                    if rule.id in ("public", "protection-off"):
-                        reported_attributes.add(attribute)
-                    yield ReviewFinding(
-                        rule=rule.id,
-                        level=remark.level,
-                        address=change.address,
-                        text=remark.text,
-                        place=self.locator.locate_attribute(change, remark.path)[0],
-                        fix=remark.fix,
-                    )
+    def _judge_values(self, rules_folder: Path | None) -> Judgement:
+        """Judge the plan, unless it is masked and carries the judgement of its real values."""
+        if JUDGEMENT_KEY not in self.root.raw:
+            judgement = judge_plan(self.root, self.changes, self.secrets)
+            return add_team_findings(judgement, self.root, rules_folder) if rules_folder else judgement
+        try:
+            judgement = Judgement.model_validate(self.root.get_value(JUDGEMENT_KEY))
+        except ValidationError:
+            raise BadInput(f"the plan is malformed: {JUDGEMENT_KEY} cannot be read") from None
+        if rules_folder is None:
+            return judgement.model_copy(update={"team_findings": ()})
+        if judgement.rules_digest == hash_team_rules(rules_folder):
+            return judgement
+        judgement = add_team_findings(judgement, self.root, rules_folder)
+        team_findings = (*judgement.team_findings, *self._iter_masked_change_findings())
+        return judgement.model_copy(update={"team_findings": team_findings})
+
+    def _iter_masked_change_findings(self) -> Iterator[ReviewFinding]:
+        for change in self.changes:
+            if change.action != "no-op" and MASK_PLACEHOLDER in f"{change.before}{change.after}":
+                yield ReviewFinding(
+                    rule="not-judged",
+                    level="review",
+                    address=change.address,
+                    text="has a masked value, which the team's rules did not see",
+                    fix="give the process that runs Terraform the same terraform.rules",
+                )
+
+    def _iter_located_findings(self, judgement: Judgement) -> Iterator[ReviewFinding]:
+        for judged in judgement.findings:
+            if self._is_ignored_by_code(judged):
+                continue
+            finding = self._apply_acceptances(judged.finding)
+            if change := self.changes_by_address.get(judged.code_address):
+                place, _ = self.locator.locate_attribute(change, judged.path)
+                finding = finding.model_copy(update={"place": place})
+            yield withhold_quotations(finding) if judged.quotes_sensitive_value else finding
+
+    def _is_ignored_by_code(self, judged: JudgedFinding) -> bool:
+        change = self.changes_by_address.get(judged.finding.address)
+        if change is None or not judged.ignorable_names:
+            return False
+        return ignores_attributes(self.locator.read_ignored_attributes(change), judged.ignorable_names)
+
+    def _apply_acceptances(self, finding: ReviewFinding) -> ReviewFinding:
+        return apply_acceptances(finding, self.acceptances, self.today)
 
     def _iter_unknown_attribute_findings(self) -> Iterator[ReviewFinding]:
         for change in self.changes:
@@ -263,26 +292,6 @@ class _ReviewBuilder:
                     text=text,
                     place=self.locator.locate_attribute(change, (names[0],))[0],
                 )
-
-    def _iter_rename_findings(
-        self, rename_pairs: Sequence[Rename], moved_addresses: Sequence[tuple[str, str]]
-    ) -> Iterator[ReviewFinding]:
-        for old_address, new_address in moved_addresses:
-            covered_pairs = [
-                pair
-                for pair in rename_pairs
-                if f"{pair.old.address}.".startswith((f"{old_address}.", f"{old_address}["))
-            ]
-            holds_data = any(classify_data_stored_by_type(pair.old.type) for pair in covered_pairs)
-            count_suffix = f" ({len(covered_pairs)} objects)" if len(covered_pairs) > 1 else ""
-            yield ReviewFinding(
-                rule="rename",
-                level="stop" if holds_data else "review",
-                address=old_address,
-                text=f"would be destroyed and created again as {new_address}{count_suffix}: this looks like a rename",
-                place=self.locator.locate_resource_block(covered_pairs[0].new) if covered_pairs else "",
-                fix="add the moved block below, and the object stays",
-            )
 
     def _build_reviewed_change(self, change: PlannedChange) -> ReviewedChange:
         return ReviewedChange(
@@ -330,12 +339,16 @@ class _ReviewBuilder:
 
     def _format_redacted_values(self, difference: ValueDifference) -> tuple[str, str]:
         before, after = difference.format_values()
-        return (
-            SENSITIVE_PLACEHOLDER if self.secrets.matches_secret(difference.before) else before,
-            SENSITIVE_PLACEHOLDER
-            if not difference.unknown and self.secrets.matches_secret(difference.after)
-            else after,
-        )
+        if self._must_hide_value(difference.before):
+            before = SENSITIVE_PLACEHOLDER
+            if not difference.unknown and after != format_short_value(difference.after):
+                after = SENSITIVE_PLACEHOLDER  # it says how much of the hidden value stays the same
+        if not difference.unknown and self._must_hide_value(difference.after):
+            after = SENSITIVE_PLACEHOLDER
+        return before, after
+
+    def _must_hide_value(self, value: JsonValue) -> bool:
+        return self.secrets.matches_secret(value) or would_cut_hidden_text(value, self.redactor)
 
     def _iter_drifted_resources(self) -> Iterator[Drift]:
         for drifted_object in find_drifted_resources(
@@ -354,11 +367,7 @@ class _ReviewBuilder:
 
     def _iter_redacted_output_changes(self) -> Iterator[Output]:
         for output in parse_output_changes(self.root):
-            is_secret = (
-                output.sensitive
-                or self.secrets.matches_secret(output.before)
-                or self.secrets.matches_secret(output.after)
-            )
+            is_secret = output.sensitive or any(map(self._must_hide_value, (output.before, output.after)))
             after = UNKNOWN_PLACEHOLDER if output.unknown else format_short_value(output.after)
             before = SENSITIVE_PLACEHOLDER if is_secret else format_short_value(output.before)
             yield Output(
@@ -367,16 +376,6 @@ class _ReviewBuilder:
                 before=before,
                 after=SENSITIVE_PLACEHOLDER if is_secret else after,
             )
-
-
-def _build_drift_finding(drift: Drift) -> ReviewFinding:
-    names = ", ".join(dict.fromkeys(attribute.path for attribute in drift.attributes[:3]))
-    description = (
-        "was deleted outside of Terraform" if drift.deleted else f"was changed outside of Terraform ({names})"
-    )
-    return ReviewFinding(
-        rule="drift", level="review", address=drift.address, text=f"{description}; {drift.matters}"
-    )
 
 
 def _get_replacement_order(change: PlannedChange) -> Literal["", "destroy first", "create first"]:

@@ -10,7 +10,7 @@ others change, such as the size set by an autoscaler.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
 from interlock.core.formats.json_view import JsonView
@@ -18,6 +18,8 @@ from interlock.tools.terraform.plan.changes import PlannedChange, parse_resource
 from interlock.tools.terraform.plan.configuration import collect_configured_attributes
 from interlock.tools.terraform.plan.equivalence import is_same_meaning
 from interlock.tools.terraform.plan.values import ValueDifference, iter_attribute_differences
+
+LEFT_IN_PLACE_REASON = "the code sets it, and this plan leaves the change in place"
 
 
 @dataclass(frozen=True)
@@ -95,12 +97,14 @@ def _explain_why_drift_matters(
             return "the plan puts it back"
     if drifted_names & relevant_attributes:
         return "other changes of this plan come from it"
-    if drifted_names & configured_names and not (
-        drifted_names & configured_names <= (ignored_names := get_ignored_attributes(change))
-        or "all" in ignored_names
-    ):
-        return "the code sets it, and this plan leaves the change in place"
+    coded_names = drifted_names & configured_names
+    if coded_names and not ignores_attributes(get_ignored_attributes(change), coded_names):
+        return LEFT_IN_PLACE_REASON
     return ""
+
+
+def ignores_attributes(ignored_names: frozenset[str], names: Iterable[str]) -> bool:
+    return "all" in ignored_names or ignored_names.issuperset(names)
 
 
 def _read_relevant_attributes(root: JsonView) -> dict[str, set[str]]:

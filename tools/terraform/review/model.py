@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from typing import Literal
 
 from interlock.core.strict_model import StrictModel
@@ -127,6 +128,11 @@ class Review(StrictModel):
     That is the case for the text or the stream of a plan, and for a plan that was made with a missing or
     doubtful input, such as its state.
     """
+
+    def hash_shown_content(self) -> Review:
+        """Return a redacted review for people who lack its plan. They could test guesses against the plan's digest."""
+        content = self.model_dump_json(exclude={"digest"})
+        return self.model_copy(update={"digest": hashlib.sha256(content.encode()).hexdigest()})
 
     @property
     def is_from_files(self) -> bool:

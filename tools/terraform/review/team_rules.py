@@ -10,6 +10,7 @@ The engine is regorus. PyPI has only repackaged builds of it, so it is used in t
 
 from __future__ import annotations
 
+import hashlib
 import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -35,6 +36,21 @@ def evaluate_team_rules(folder: Path, root: JsonView) -> list[ReviewFinding]:
 
     Raises BadInput if there are no rules, or if they cannot be read or evaluated.
     """
+    sources = _read_team_rules(folder)
+    plan_json = large_json.encode_compact_json(dict(root.raw)).decode()
+    packages = _evaluate_rego_with_v0_fallback(sources, plan_json)
+    if not any(_classify_rego_rule_name(name) for package in packages for name in package):
+        raise BadInput(f"no rule in {folder} is called deny or warn, so none would ever speak")
+    return [finding for package in packages for finding in _iter_rego_package_findings(package)]
+
+
+def hash_team_rules(folder: Path) -> str:
+    """Return a digest that is the same for every copy of the rules."""
+    texts = list(_read_team_rules(folder).values())
+    return hashlib.sha256(json.dumps(texts).encode()).hexdigest()
+
+
+def _read_team_rules(folder: Path) -> dict[str, str]:
     files = sorted(
         path for path in folder.rglob("*.rego") if path.is_file() and not path.name.endswith("_test.rego")
     )
@@ -43,12 +59,7 @@ def evaluate_team_rules(folder: Path, root: JsonView) -> list[ReviewFinding]:
             f"{folder} holds no rules",
             hint="write them in Rego, in files that end in .rego: docs/guides/terraform.md",
         )
-    sources = {str(path): read_text_file(path, "the rules") for path in files}
-    plan_json = large_json.encode_compact_json(dict(root.raw)).decode()
-    packages = _evaluate_rego_with_v0_fallback(sources, plan_json)
-    if not any(_classify_rego_rule_name(name) for package in packages for name in package):
-        raise BadInput(f"no rule in {folder} is called deny or warn, so none would ever speak")
-    return [finding for package in packages for finding in _iter_rego_package_findings(package)]
+    return {str(path): read_text_file(path, "the rules") for path in files}
 
 
 def _evaluate_rego_with_v0_fallback(

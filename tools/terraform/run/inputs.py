@@ -61,13 +61,6 @@ class Inputs:
     manifest: Mapping[str, str]
     links: Mapping[str, str] = field(default_factory=dict)
 
-    @property
-    def digest(self) -> str:
-        """One hash over all file names, contents and links."""
-        lines = "".join(f"{digest}  {name}\n" for name, digest in sorted(self.manifest.items()))
-        lines += "".join(f"{name} -> {target}\n" for name, target in sorted(self.links.items()))
-        return hashlib.sha256(lines.encode()).hexdigest()
-
     def list_auto_loaded_files(self, folder: str) -> list[str]:
         """List the files in the planned folder that change the configuration although nothing refers to them."""
         return sorted([*list_variable_files(self.files, folder), *self._list_override_files(folder)])

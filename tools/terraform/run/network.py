@@ -1,6 +1,6 @@
 """Provides network access for a plan: a proxy to the allowed hosts, CA certificates and credentials.
 
-Guarantee: credentials go only into the sandbox, and their values are masked in all output from it.
+Guarantee: credentials go only into the sandbox. The runner masks their values in all output from it.
 """
 
 from __future__ import annotations
@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
-from functools import cached_property
 from pathlib import Path
 
 from pydantic import JsonValue
@@ -21,6 +20,7 @@ from interlock.core.formats.text_file import read_text_file
 from interlock.core.http.service_auth import get_aws_credentials
 from interlock.core.process import Connection, ConnectProxy, Destinations, Finished, Sandbox, run
 from interlock.core.redaction.own_credentials import list_secret_encodings
+from interlock.tools.terraform.plan.values import MASK_PLACEHOLDER
 from interlock.tools.terraform.settings import NetworkSettings
 
 _CA_BUNDLE_PATH = "/tmp/ca.pem"  # noqa: S108 - the sandbox's own
@@ -28,7 +28,6 @@ _CA_BUNDLE_ENVIRONMENT = {"SSL_CERT_FILE": _CA_BUNDLE_PATH, "GIT_SSL_CAINFO": _C
 _SYSTEM_CA_BUNDLES = ("/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt")
 _MIN_SECRET_LENGTH = 8
 _MAX_REPEATED_REFUSALS = 8
-_MASK = b"(hidden)"
 
 
 @dataclass(frozen=True)
@@ -85,13 +84,13 @@ class PlanNetwork(NetworkGrant):
         sandbox: Sandbox,
         follow: Callable[[bytes], None],
     ) -> Finished:
-        """Run a program like `core.process.run`, with this network. Credentials are masked in the output.
+        """Run a program like `core.process.run`, with this network.
 
         Raises Forbidden if the program repeatedly requests a destination that it may not reach.
         """
         mounted_files = {**sandbox.covered, Path(_CA_BUNDLE_PATH): self.certificates}
         with self._abort_on_repeated_refusals():
-            finished = run(
+            return run(
                 argv,
                 environment={**self.credentials, **environment, **_CA_BUNDLE_ENVIRONMENT},
                 seconds=seconds,
@@ -100,13 +99,6 @@ class PlanNetwork(NetworkGrant):
                 sandbox=replace(sandbox, covered=mounted_files, proxy=self.proxy),
                 follow=follow,
             )
-        return replace(
-            finished, out=self._mask_credentials(finished.out), err=self._mask_credentials(finished.err)
-        )
-
-    def wrap_with_credential_masking(self, report_progress: Callable[[str], None]) -> Callable[[str], None]:
-        """Wrap a progress callback so that credentials are masked in each line."""
-        return lambda text: report_progress(self._mask_credentials(text.encode()).decode())
 
     @contextmanager
     def _abort_on_repeated_refusals(self) -> Iterator[None]:
@@ -124,13 +116,6 @@ class PlanNetwork(NetworkGrant):
                 if outer_stop:
                     outer_stop.raise_if_set()
                 raise Forbidden("the plan was ended: it kept asking for what it may not reach") from None
-
-    def _mask_credentials(self, output: bytes) -> bytes:
-        return mask_secrets_in_output(output, self._credential_encodings)
-
-    @cached_property
-    def _credential_encodings(self) -> list[bytes]:
-        return list_secret_encodings_to_mask(self.credentials.values())
 
 
 def list_secret_encodings_to_mask(secrets: Iterable[str]) -> list[bytes]:
@@ -150,7 +135,7 @@ def list_secret_encodings_to_mask(secrets: Iterable[str]) -> list[bytes]:
 def mask_secrets_in_output(output: bytes, secret_encodings: Sequence[bytes]) -> bytes:
     """Replace each of the encoded secrets in the output with a placeholder."""
     for form in secret_encodings:
-        output = output.replace(form, _MASK)
+        output = output.replace(form, MASK_PLACEHOLDER.encode())
     return output
 
 

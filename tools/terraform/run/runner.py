@@ -32,6 +32,7 @@ from interlock.tools.terraform.code.requirements import find_missing_requirement
 from interlock.tools.terraform.code.tree import FETCHED_SANDBOX_PATH, build_module_tree
 from interlock.tools.terraform.run.adapter import PLAN_ONLY_RULE, PlanOnlyTerraform, Verb
 from interlock.tools.terraform.run.inputs import Inputs, build_tar_archive
+from interlock.tools.terraform.run.masked_plans import mask_judged_plan
 from interlock.tools.terraform.run.messages import (
     PlanProgress,
     extract_first_error,
@@ -82,6 +83,7 @@ plan {
   method = method.unencrypted.copy
 }
 """
+_PLAN_START = b'\n{"format_version"'
 _UNENCRYPTED_WARNING = "Unencrypted method configured"
 _WRONG_PROGRAM_PATTERN = re.compile(r"Unsupported \w+ Core version|does not support (?:Terraform|OpenTofu) v")
 _VARIABLE_ERROR_PATTERN = re.compile(
@@ -178,6 +180,8 @@ class TerraformRunner:
         if not targets:
             steps.append(Step(terraform.argv(Verb.SHOW, sandbox_folder, files=(_PLAN_FILE,))))
         finished = self._run_steps_in_sandbox(job, steps, programs)
+        log, separator, plan_tail = finished.out.rpartition(_PLAN_START)
+        finished = _mask_output(replace(finished, out=log if separator else plan_tail), job)
         log_records = list(parse_json_log_lines(finished.out))
         diagnostic_nodes = [
             node.get_child("diagnostic") for node in log_records if node.get_text("type") == "diagnostic"
@@ -191,8 +195,10 @@ class TerraformRunner:
                 f"the plan has more than {self._settings.output_mb} MB",
                 hint="raise terraform.output_mb, or plan modules apart",
             )
+        document = separator.lstrip() + plan_tail if separator else b""
+        rules_folder = Path(self._settings.rules) if self._settings.rules else None
         return PlanResult(
-            finished.out[finished.out.rfind(b'\n{"format_version"') + 1 :],
+            mask_judged_plan(document, _list_run_secrets(job), rules_folder),
             tuple(
                 warning
                 for warning in format_diagnostics(diagnostic_nodes, "warning")
@@ -214,7 +220,7 @@ class TerraformRunner:
             Step(terraform.argv(Verb.VALIDATE, sandbox_folder), may_fail=True),
             Step(terraform.argv(Verb.FORMAT_CHECK, sandbox_folder), may_fail=True),
         ]
-        finished = self._run_steps_in_sandbox(job, steps, programs)
+        finished = _mask_output(self._run_steps_in_sandbox(job, steps, programs), job)
         if finished.code:
             raise _build_failed_step_error(steps, failed_step(finished.code, steps), finished, [])
         document, fmt_output = _split_leading_json_document(finished.out)
@@ -273,6 +279,7 @@ class TerraformRunner:
     def _run_steps_in_sandbox(
         self, job: TerraformRun, steps: Sequence[Step], programs: Sequence[Path]
     ) -> Finished:
+        """Return output that is not masked yet."""
         with open_scratch_folder() as scratch:
             moved_steps = [_move_step_to_scratch(step, scratch) for step in steps]
             finished = self._run_steps_in_folder(job, moved_steps, programs, scratch)
@@ -303,7 +310,7 @@ class TerraformRunner:
             )
             for name, target in job.inputs.links.items()
         }
-        secret_encodings = list_secret_encodings_to_mask(job.secrets_to_mask)
+        secret_encodings = list_secret_encodings_to_mask(_list_run_secrets(job))
         files = {
             f"{_WORK_FOLDER}/{name}": _move_path_in_code(content, FETCHED_SANDBOX_PATH, scratch)
             for name, content in job.inputs.files.items()
@@ -319,13 +326,9 @@ class TerraformRunner:
         if self._limits_total_memory:
             address_bytes = sandbox.memory + _ADDRESS_BYTES
             sandbox = replace(sandbox, memory=address_bytes, used_memory=sandbox.memory)
-        run_process, report_progress = (
-            (job.network.run, job.network.wrap_with_credential_masking(self._report_progress))
-            if isinstance(job.network, PlanNetwork)
-            else (run, self._report_progress)
-        )
+        run_process = job.network.run if isinstance(job.network, PlanNetwork) else run
         try:
-            finished = run_process(
+            return run_process(
                 in_sequence(steps),
                 environment={
                     **(job.environment or {}),
@@ -342,7 +345,7 @@ class TerraformRunner:
                 ),
                 sandbox=sandbox,
                 follow=PlanProgress(
-                    lambda text: report_progress(
+                    lambda text: self._report_progress(
                         mask_secrets_in_output(text.encode(), secret_encodings).decode()
                     )
                 ),
@@ -353,11 +356,20 @@ class TerraformRunner:
                 hint="providers of a cloud wait for a network: give the workspace one, or let your pipeline make the plan, "
                 "and name its JSON in the workspace's `plan`",
             ) from None
-        return replace(
-            finished,
-            out=mask_secrets_in_output(finished.out, secret_encodings),
-            err=mask_secrets_in_output(finished.err, secret_encodings),
-        )
+
+
+def _list_run_secrets(job: TerraformRun) -> list[str]:
+    credentials = job.network.credentials.values() if isinstance(job.network, PlanNetwork) else ()
+    return [*job.secrets_to_mask, *credentials]
+
+
+def _mask_output(finished: Finished, job: TerraformRun) -> Finished:
+    secret_encodings = list_secret_encodings_to_mask(_list_run_secrets(job))
+    return replace(
+        finished,
+        out=mask_secrets_in_output(finished.out, secret_encodings),
+        err=mask_secrets_in_output(finished.err, secret_encodings),
+    )
 
 
 def _move_step_to_scratch(step: Step, scratch: Path) -> Step:

@@ -69,7 +69,7 @@ class State:
         return view_json(document)
 
     def describe_metadata(self) -> dict[str, JsonValue]:
-        """Return the state's serial, lineage, hash, source and write time, or {} if the state is empty.
+        """Return the state's serial, lineage, source and write time, or {} if the state is empty.
 
         The serial and lineage matter because a plan made from a different state is stale.
         """
@@ -78,7 +78,6 @@ class State:
         return {
             "serial": self.root.get_int("serial"),
             "lineage": self.root.get_text("lineage"),
-            "sha256": self.digest,
             "source": self.source,
             "written": format_time(self.written) if self.written else "",
         }
