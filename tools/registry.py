@@ -220,7 +220,7 @@ class ToolRunner:
         return cluster_name
 
     def get_cluster_reader(self, name: str = "") -> ClusterReads:
-        """Return the reader for the named cluster, or for the default cluster.
+        """Return the reader for the named cluster, or for the default cluster. It does not redact.
 
         Raises UnknownName if there is no such cluster, and BadInput if none is configured.
         """
@@ -631,7 +631,13 @@ class _ToolCallContext:
         self._runner = runner
 
     def get_cluster_reader(self, name: str = "") -> ClusterReads:
-        reader = wrap_reader_to_record_denials(self._runner.get_cluster_reader(name), self.access_denials)
+        from interlock.core.clusters.redacting_reader import RedactingReader
+
+        reader = self._runner.get_cluster_reader(name)
+        if not self.redaction.serves_fixed_checks:
+            # It goes below the other wrappers, so that they record nothing of an object that a selector dropped.
+            reader = RedactingReader(reader, self.redaction.redactor)
+        reader = wrap_reader_to_record_denials(reader, self.access_denials)
         return track_cluster_reads(
             reader, self._runner.resolve_cluster_name(name), self.reads, self._runner.object_names
         )

@@ -5,12 +5,12 @@ Nothing is returned and no read is reported. The later reads find the snapshot f
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.reader import ClusterReads
-from interlock.core.clusters.snapshot import SnapshotReader
+from interlock.core.clusters.snapshot import ListPrefetcher
 from interlock.core.errors import InterlockError
 
 _MAX_PARALLEL_LISTS = 16
@@ -25,19 +25,17 @@ def prefetch_lists(
     limit: int | None = None,
 ) -> None:
     """List each resource in each namespace, where None means all. Do nothing without a snapshot."""
-    snapshot: SnapshotReader | None = getattr(cluster, "snapshot", None)
-    if snapshot is None:
+    prefetcher: ListPrefetcher | None = getattr(cluster, "prefetcher", None)
+    if prefetcher is None:
         return
-    reads: dict[str, Callable[..., object]] = dict.fromkeys(metadata_resources, snapshot.list_metadata)
-    reads |= dict.fromkeys(resources, snapshot.list_objects)
     requests = []
-    for resource in reads:
+    for resource in dict.fromkeys((*metadata_resources, *resources)):
         with suppress(InterlockError):
-            requests += [(resource, name) for name in namespaces if not snapshot.has_listed(resource, name)]
+            requests += [(resource, name) for name in namespaces if not prefetcher.has_listed(resource, name)]
 
     def list_quietly(request: tuple[str, str | None]) -> None:
         resource, namespace = request
         with suppress(InterlockError):
-            reads[resource](resource, namespace, limit=limit)
+            prefetcher.load_list(resource, namespace, limit, in_full=resource in resources)
 
     map_in_threads(list_quietly, requests, _MAX_PARALLEL_LISTS)

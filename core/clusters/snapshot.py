@@ -58,9 +58,9 @@ class SnapshotReader:
         self._locks: dict[Hashable, threading.Lock] = {}
 
     @property
-    def snapshot(self) -> SnapshotReader:
-        """This reader. `prefetch_lists` reaches it through the wrappers that track a tool's reads."""
-        return self
+    def prefetcher(self) -> ListPrefetcher:
+        """`prefetch_lists` reaches this through the wrappers that redact and track a tool's reads."""
+        return ListPrefetcher(self)
 
     def has_listed(self, resource: str, namespace: str | None) -> bool:
         """Return whether a list of these objects was read in full or refused."""
@@ -168,6 +168,20 @@ class SnapshotReader:
         if listing.complete:
             self._metadata_listings[key] = _IndexedListing(listing)
         return listing
+
+
+class ListPrefetcher:
+    """Fills a snapshot. It returns no object, so a tool that must not see real values may hold it."""
+
+    def __init__(self, snapshot: SnapshotReader) -> None:
+        self._snapshot = snapshot
+
+    def has_listed(self, resource: str, namespace: str | None) -> bool:
+        return self._snapshot.has_listed(resource, namespace)
+
+    def load_list(self, resource: str, namespace: str | None, limit: int | None, *, in_full: bool) -> None:
+        read_list = self._snapshot.list_objects if in_full else self._snapshot.list_metadata
+        read_list(resource, namespace, limit=limit)
 
 
 def _find_cached_listing(key: _ListKey, cached_listings: dict[_ListKey, _IndexedListing]) -> Listing | None:

@@ -5,11 +5,12 @@ An unknown field is refused with the same message as on a real server. The messa
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from interlock.core.clusters.field_requirements import parse_field_requirements
+from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
 from interlock.replay.kinds import Kind
 from interlock.replay.kube_api.statuses import Failure, build_bad_request_error
@@ -78,8 +79,6 @@ _CLUSTER_SCOPED_RESOURCES = {
     ("", "namespaces"),
     ("certificates.k8s.io", "certificatesigningrequests"),
 }
-_TERM_PATTERN = re.compile(r"(?P<field>(?:\\.|[^=!\\])*?)(?P<op>!=|==|=)(?P<value>.*)", re.DOTALL)
-_TERM_SPLIT_PATTERN = re.compile(r"((?:\\.|[^,\\]|\\$)*)(?:,|$)", re.DOTALL)
 
 
 @dataclass(frozen=True)
@@ -103,37 +102,19 @@ def parse_field_selector(selector: str, kind: Kind) -> tuple[FieldTerm, ...]:
 
     Raises a 400 Failure if the selector is invalid, as a real server would.
     """
-    term_texts = [term_text for term_text in _TERM_SPLIT_PATTERN.findall(selector) if term_text]
-    return tuple(_parse_selector_term(selector, term_text, kind) for term_text in term_texts)
+    try:
+        requirements = parse_field_requirements(selector)
+    except BadInput as error:
+        raise build_bad_request_error(error.message) from None
+    return tuple(
+        FieldTerm(_resolve_field_reader(term.field, kind), term.value, term.is_negated, term.field)
+        for term in requirements
+    )
 
 
 def matches_field_selector(terms: tuple[FieldTerm, ...], obj: Json) -> bool:
     """Return whether an object satisfies every term."""
     return all(term.matches_object(obj) for term in terms)
-
-
-def _parse_selector_term(selector: str, term_text: str, kind: Kind) -> FieldTerm:
-    match = _TERM_PATTERN.fullmatch(term_text)
-    if not match:
-        raise build_bad_request_error(f"invalid selector: '{selector}'; can't understand '{term_text}'")
-    return FieldTerm(
-        _resolve_field_reader(match["field"], kind),
-        _unescape_selector_value(match["value"]),
-        match["op"] == "!=",
-        match["field"],
-    )
-
-
-def _unescape_selector_value(value: str) -> str:
-    invalid_escape = re.search(r"\\([^\\,=]|$)", value.replace("\\\\", ""))
-    if invalid_escape:
-        raise build_bad_request_error(f"invalid field selector: invalid escape sequence: {invalid_escape[0]}")
-    without_escapes = re.sub(r"\\.", "", value)
-    if "=" in without_escapes or "," in without_escapes:
-        raise build_bad_request_error(
-            f"invalid field selector: unescaped character in value: {ord('=' if '=' in without_escapes else ',')}"
-        )
-    return re.sub(r"\\(.)", r"\1", value)
 
 
 def _resolve_field_reader(field_name: str, kind: Kind) -> FieldReader:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.replay.kube_api.fields import _unescape_selector_value
-from interlock.replay.kube_api.statuses import Failure
+from interlock.core.clusters.field_requirements import parse_field_requirements
+from interlock.core.errors import BadInput
 
 
 def test_an_escaped_backslash_does_not_start_another_escape():
-    assert _unescape_selector_value(r"a\\b") == r"a\b"
-    with pytest.raises(Failure):
-        _unescape_selector_value(r"a\\\b")
+    assert parse_field_requirements(r"type=a\\b")[0].value == r"a\b"
+    with pytest.raises(BadInput):
+        parse_field_requirements(r"type=a\\\b")

@@ -79,6 +79,7 @@ class RecentChanges(TypedTool[RecentArgs, ChangesReport]):
     )
     systems = ("kubernetes",)
     cost = "moderate"
+    runs_fixed_checks = True
     args = RecentArgs
     data = ChangesReport
 

@@ -78,12 +78,10 @@ class RolloutHistory(Tool[HistoryArgs]):
         if isinstance(newest_revision, dict) and newest_revision["earlier"] and revision_history.workload:
             newest_revision["rolled_back"] = _find_last_progress_time(revision_history.workload)
         subject = ObjectRef(revision_history.kind, revision_history.namespace, revision_history.name)
-        redacted_revisions = JsonView({"revisions": context.redact_value(revisions)}).get_children(
-            "revisions"
-        )
+        revision_views = JsonView({"revisions": revisions}).get_children("revisions")
         changes: list[JsonValue] = [
             _build_revision_change(subject, previous, revision).model_dump(mode="json", exclude_defaults=True)
-            for previous, revision in zip([None, *redacted_revisions], redacted_revisions, strict=False)
+            for previous, revision in zip([None, *revision_views], revision_views, strict=False)
         ]
         return Result(
             kind="report",

@@ -72,6 +72,7 @@ class Compare(TypedTool[CompareArgs, ComparisonReport]):
     )
     systems = ("kubernetes",)
     cost = "expensive"
+    runs_fixed_checks = True
     args = CompareArgs
     data = ComparisonReport
 

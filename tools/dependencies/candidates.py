@@ -76,6 +76,7 @@ class MetricsRank(TypedTool[RankArgs, RankingReport]):
     description = "The workloads of a namespace whose latency, errors, CPU, throttling or memory rose, with callers below what they call. Candidates to look at, not a cause."
     systems = ("metrics",)
     cost = "moderate"
+    runs_fixed_checks = True
     args = RankArgs
     data = RankingReport
 

@@ -75,6 +75,7 @@ class Dependencies(TypedTool[DependenciesArgs, DependencyReport]):
     )
     systems = ("kubernetes",)
     cost = "moderate"
+    runs_fixed_checks = True
     args = DependenciesArgs
     data = DependencyReport
 

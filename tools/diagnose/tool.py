@@ -62,6 +62,7 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
     systems: ClassVar[tuple[str, ...]] = ("kubernetes", "logs", "monitors")
     argument_uses = (("alert", "unchanged"),)
     cost: ClassVar[Cost] = "expensive"
+    runs_fixed_checks = True
     args = DiagnoseArgs
     data = DiagnosisReport
 

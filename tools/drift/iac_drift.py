@@ -69,6 +69,7 @@ class IacDrift(Tool[IacDriftArgs]):
     )
     systems = ("knowledge", "kubernetes")
     cost = "expensive"
+    runs_fixed_checks = True
     args = IacDriftArgs
 
     def run(self, args: IacDriftArgs, context: Context) -> Result:

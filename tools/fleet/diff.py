@@ -13,7 +13,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from hashlib import sha256
 from sys import intern
 
 from pydantic import Field
@@ -21,8 +20,8 @@ from pydantic import Field
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
 from interlock.core.clusters.reader import ClusterReads
+from interlock.core.content_cache import compute_content_key
 from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
-from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count, format_name_list, truncate_words_with_ellipsis
 from interlock.tools.changes.template_diffs import diff_pod_templates, mask_secret_values
 from interlock.tools.fleet.report import ClusterObject, FleetReport, FleetTool, build_fleet_result
@@ -32,7 +31,8 @@ from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
 
 MAX_ROWS = 500
-_MAX_VALUE_LENGTH, _DIGEST_LENGTH = 80, 8
+_MAX_VALUE_LENGTH = 80
+_DIGEST_SEPARATOR = "\x00"
 _PRESENCE, _REPLICAS, _IMAGE = "presence", "replicas", "image"
 _PRESENT, _ABSENT, _UNREAD, _UNSET = "runs", "missing", "not read", "not set"
 
@@ -131,9 +131,9 @@ def _read_cluster_fields(cluster: str, args: FleetDiffArgs, context: Context) ->
     ignores_namespace = bool(args.name) and len(listed.workloads) == 1
     workloads = {}
     for workload in listed.workloads:
-        values = _extract_workload_values(workload, context)
+        values = _extract_workload_values(workload)
         if args.name or args.namespace:
-            values |= _read_config_map_values(reader, workload, context, listed.gaps)
+            values |= _read_config_map_values(reader, workload, listed.gaps)
         ref = ObjectRef(workload.kind, workload.namespace, workload.name)
         workloads[ref] = _WorkloadFields(ref, workload.resource, values)
     if ignores_namespace:
@@ -142,12 +142,11 @@ def _read_cluster_fields(cluster: str, args: FleetDiffArgs, context: Context) ->
     return _ClusterFields(workloads, replace(listed, workloads=[]))
 
 
-def _extract_workload_values(workload: KubeObject, context: Context) -> dict[str, str]:
+def _extract_workload_values(workload: KubeObject) -> dict[str, str]:
     values = {
         name: text for name in (_REPLICAS, "schedule", "suspend") if (text := workload.get_text("spec", name))
     }
-    pod_spec = context.redact_value(dict(get_pod_spec(workload).raw))
-    for change in diff_pod_templates({}, pod_spec if isinstance(pod_spec, dict) else {}):
+    for change in diff_pod_templates({}, get_pod_spec(workload).raw):
         value = change.new or ""
         if change.path.endswith(f"].{_IMAGE}"):
             value = value.rpartition("/")[2]  # each region may pull the same image from its own registry
@@ -156,30 +155,39 @@ def _extract_workload_values(workload: KubeObject, context: Context) -> dict[str
     return values
 
 
-def _read_config_map_values(
-    reader: ClusterReads, workload: KubeObject, context: Context, gaps: list[str]
-) -> dict[str, str]:
+def _read_config_map_values(reader: ClusterReads, workload: KubeObject, gaps: list[str]) -> dict[str, str]:
     references = list_config_references(get_pod_spec(workload))
     values = {}
     for name in dict.fromkeys(reference.name for reference in references if reference.kind == "ConfigMap"):
         try:
-            data = reader.get("configmaps", name, workload.namespace).get_value("data")
+            data = reader.get("configmaps", name, workload.namespace).get_string_map("data")
         except NotFound:
             continue
         except (Forbidden, NotServed) as error:
             gaps.append(error.message)
             continue
-        for key, value in JsonView({"data": context.redact_value(data)}).get_string_map("data").items():
+        for key, value in data.items():
             values[f"ConfigMap key {key}"] = _shorten_value(mask_secret_values(key, None, value)[1] or "")
     return values
 
 
 def _shorten_value(value: str) -> str:
-    """Return a value as one short line. A digest keeps long values that differ distinct."""
+    """Return a value as one short line. A digest, which is never shown, keeps long values distinct."""
     line = " ".join(value.split())
     if len(line) <= _MAX_VALUE_LENGTH:
         return line or '""'
-    return f"{truncate_words_with_ellipsis(line, _MAX_VALUE_LENGTH)} #{sha256(value.encode(errors='replace')).hexdigest()[:_DIGEST_LENGTH]}"
+    digest = compute_content_key(value).hex()
+    return f"{truncate_words_with_ellipsis(line, _MAX_VALUE_LENGTH)}{_DIGEST_SEPARATOR}{digest}"
+
+
+def _number_long_values(value_by_cluster: Mapping[str, str]) -> dict[str, str]:
+    """Replace each digest by a count, because a digest would confirm a guess of the part that is not shown."""
+    numbers: dict[str, int] = {}
+    shown_values = {}
+    for cluster, value in value_by_cluster.items():
+        line, _, digest = value.partition(_DIGEST_SEPARATOR)
+        shown_values[cluster] = f"{line} #{numbers.setdefault(digest, len(numbers) + 1)}" if digest else line
+    return shown_values
 
 
 def _iter_differences(
@@ -200,10 +208,11 @@ def _iter_differences(
                 cluster: values.get(field, _UNSET) for cluster, values in values_by_cluster.items()
             }
             if len(set(field_values.values())) > 1:
+                shown_values = presence | _number_long_values(field_values)
                 yield (
                     key,
                     field,
-                    [_format_side_value(clusters, presence | field_values) for clusters in sides.values()],
+                    [_format_side_value(clusters, shown_values) for clusters in sides.values()],
                 )
 
 

@@ -62,6 +62,7 @@ class FleetHealth(FleetTool[FleetHealthArgs]):
     title = "Diagnose all clusters"
     description = "The ongoing problems of every cluster, or of one workload or namespace wherever it is."
     cost = "expensive"
+    runs_fixed_checks = True
     args = FleetHealthArgs
 
     def read_data(self, args: FleetHealthArgs, context: Context) -> TypedResult[FleetReport]:

@@ -7,6 +7,7 @@ from pydantic import Field, JsonValue
 from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.model import QueryLocator
+from interlock.tools.hidden_values import get_hidden_values
 from interlock.tools.kubernetes.eventlines import KubeEvent, list_events, render_events
 from interlock.tools.kubernetes.list import describe_incomplete_listing
 from interlock.tools.kubernetes.names import find_missing_namespace_error, find_object
@@ -44,7 +45,10 @@ class KubernetesEvents(Tool[EventsArgs]):
         cluster = context.get_cluster_reader(args.cluster)
         kind = _resolve_lowercase_kind(cluster, args.kind)
         listing, events = list_events(cluster, args.namespace or None, name=args.name, with_expired=True)
-        matching_events = [event for event in events if _matches_event_filters(event, args, kind)]
+        redacted_name = get_hidden_values(context).mark_personal_values(args.name)
+        matching_events = [
+            event for event in events if _matches_event_filters(event, args, kind, redacted_name)
+        ]
         if not matching_events:
             _require_namespace_and_object_exist(cluster, args)
         newest_events = matching_events[-args.limit :]
@@ -81,10 +85,10 @@ def _resolve_lowercase_kind(cluster: ClusterReads, kind: str) -> str:
         return kind.lower()
 
 
-def _matches_event_filters(event: KubeEvent, args: EventsArgs, kind: str) -> bool:
+def _matches_event_filters(event: KubeEvent, args: EventsArgs, kind: str, redacted_name: str) -> bool:
     if args.warnings_only and event.type == "Normal":
         return False
-    if args.name and event.name != args.name:
+    if redacted_name and event.name != redacted_name:
         return False
     return not kind or event.kind.lower() == kind
 

@@ -1,7 +1,7 @@
 """The kubernetes_fields tool, which reads any fields of many objects in one call.
 
-It filters lines like `grep` and counts them like `uniq -c` on sorted input. A line is returned only if it
-still matches after the object was redacted, so that a match cannot confirm a guessed secret.
+It filters lines like `grep` and counts them like `uniq -c` on sorted input. The lines of the redacted objects are
+redacted as text before any filter sees them, because a path such as `password.value` can name a further secret.
 """
 
 from __future__ import annotations
@@ -14,13 +14,16 @@ from pydantic import Field, JsonValue
 
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
+from interlock.core.clusters.record_redaction import redact_text_groups
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.text.linear_regex import LinearRegex, compile_user_pattern
 from interlock.core.text.wording import format_name_list, truncate_words_with_ellipsis
+from interlock.tools.hidden_values import get_hidden_values
 from interlock.tools.kubernetes.list import describe_incomplete_listing
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
+from interlock.tools.kubernetes.marker_search import describe_unsearched_values, remove_unsought_numbers
 from interlock.tools.kubernetes.names import find_missing_namespace_error
 from interlock.tools.kubernetes.objects import build_object_locator, prune_object_fields, render_object_fields
 from interlock.tools.tool import Args, Context, Result, Tool
@@ -63,25 +66,26 @@ class KubernetesFields(Tool[FieldsArgs]):
 
     def run(self, args: FieldsArgs, context: Context) -> Result:
         """List the objects of the requested kinds and return the matching lines of each object."""
-        from interlock.tools.hidden_values import get_hidden_values
-
-        expand_regex = get_hidden_values(context).expand_regex
+        hidden_values = get_hidden_values(context)
         include, exclude = (
-            compile_user_pattern(expand_regex(pattern), ignore_case=True) if pattern else None
+            compile_user_pattern(hidden_values.expand_regex(pattern), ignore_case=True) if pattern else None
             for pattern in (args.regex, args.exclude)
         )
         cluster = context.get_cluster_reader(args.cluster)
-        objects, limits = _list_objects(cluster, args)
+        name_prefixes = tuple(map(hidden_values.mark_personal_values, args.names))
+        objects, limits = _list_objects(cluster, args, name_prefixes)
         if (
             not objects
             and args.namespace
             and (namespace_error := find_missing_namespace_error(cluster, args.namespace))
         ):
             raise namespace_error
+        field_lines = [_list_field_lines(kube_object, args.fields) for kube_object in objects]
+        redacted_lines = redact_text_groups(field_lines, context.redaction.redactor)
         matches = [
-            (kube_object, lines)
-            for kube_object in objects
-            if (lines := _select_matching_field_lines(kube_object, args.fields, include, exclude, context))
+            (kube_object, matching_lines)
+            for kube_object, lines in zip(objects, redacted_lines, strict=True)
+            if (matching_lines := _select_matching_lines(lines, include, exclude))
         ]
         body_lines = list(
             _count_objects_per_field_line(matches) if args.count else _format_lines_with_object_names(matches)
@@ -93,6 +97,8 @@ class KubernetesFields(Tool[FieldsArgs]):
         description = ", ".join(args.kinds) + (f" in namespace {args.namespace}" if args.namespace else "")
         summary = f"{len(matches)} of {len(objects)} objects match"
         headline = f"{summary}{', of those that could be read' if limits else ''}: {description}"
+        if include and not matches:
+            limits += describe_unsearched_values(line for lines in redacted_lines for line in lines)
         lines_data: list[JsonValue] = [headline, *body_lines[:_MAX_LINES]]
         locators = (
             build_object_locator(cluster.name, kube_object) for kube_object, _ in matches[:_MAX_LOCATORS]
@@ -108,7 +114,9 @@ class KubernetesFields(Tool[FieldsArgs]):
         )
 
 
-def _list_objects(cluster: ClusterReads, args: FieldsArgs) -> tuple[list[KubeObject], list[str]]:
+def _list_objects(
+    cluster: ClusterReads, args: FieldsArgs, name_prefixes: tuple[str, ...]
+) -> tuple[list[KubeObject], list[str]]:
     kinds = [
         kind
         for requested_kind in args.kinds
@@ -127,37 +135,34 @@ def _list_objects(cluster: ClusterReads, args: FieldsArgs) -> tuple[list[KubeObj
             limits.append(report_error_gap("cluster", error))
             continue
         limits += describe_incomplete_listing(listing)
-        objects += [candidate for candidate in listing.objects if candidate.name.startswith(args.names or "")]
+        objects += [candidate for candidate in listing.objects if _has_name_prefix(candidate, name_prefixes)]
     return objects, limits
 
 
-def _select_matching_field_lines(
-    kube_object: KubeObject,
-    fields: Sequence[str],
-    include: LinearRegex | None,
-    exclude: LinearRegex | None,
-    context: Context,
-) -> list[str]:
+def _has_name_prefix(kube_object: KubeObject, prefixes: tuple[str, ...]) -> bool:
+    return remove_unsought_numbers(kube_object.name, " ".join(prefixes)).startswith(prefixes or "")
+
+
+def _list_field_lines(kube_object: KubeObject, fields: Sequence[str]) -> list[str]:
     # `data` must not select `metadata`.
     path_pattern = re.compile("|".join(rf"(?<![a-z]){re.escape(field.casefold())}" for field in fields))
+    lines = render_object_fields(prune_object_fields(kube_object)).split("\n")[1:]
+    return [
+        line
+        for line in lines
+        if (not fields or path_pattern.search(remove_unsought_numbers(line.partition(": ")[0]).casefold()))
+        and not _is_redundant_env_name_line(line)
+    ]
 
-    def filter_lines(document: JsonValue) -> list[str]:
-        return [
-            line
-            for line in render_object_fields(document).split("\n")[1:]
-            if path_pattern.search(line.partition(": ")[0].casefold())
-            and not _is_redundant_env_name_line(line)
-            and (include is None or include.search(line))
-        ]
 
-    document = prune_object_fields(kube_object)
-    # Redaction is the costly step, and most objects have no candidate line.
-    seeks_marker = include is not None and "<" in include.pattern
-    lines = filter_lines(context.redact_value(document)) if seeks_marker or filter_lines(document) else []
+def _select_matching_lines(
+    lines: Sequence[str], include: LinearRegex | None, exclude: LinearRegex | None
+) -> list[str]:
     return [
         truncate_words_with_ellipsis(line, _MAX_LINE_LENGTH)
         for line in lines
-        if exclude is None or not exclude.search(line)
+        if (include is None or include.search(remove_unsought_numbers(line, include.pattern)))
+        and (exclude is None or not exclude.search(remove_unsought_numbers(line, exclude.pattern)))
     ]
 
 
@@ -180,7 +185,8 @@ def _count_objects_per_field_line(matches: Sequence[tuple[KubeObject, list[str]]
             names_by_line[_strip_template_path_prefix(line)].append(
                 "/".join(filter(None, [kube_object.namespace, kube_object.name]))
             )
-    for line, names in sorted(names_by_line.items()):
+    for line in sorted(names_by_line, key=remove_unsought_numbers):
+        names = names_by_line[line]
         names_suffix = f" ({format_name_list(names, _MAX_NAMES)})" if len(names) < len(matches) else ""
         yield f"{len(names)} of {len(matches)}{names_suffix} {line}"
 

@@ -7,6 +7,7 @@ from pydantic import Field, JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.kubernetes.field_managers import describe_field_managers
+from interlock.tools.kubernetes.marker_search import remove_unsought_numbers
 from interlock.tools.kubernetes.names import find_object
 from interlock.tools.kubernetes.objects import build_object_locator, prune_object_fields, render_object_fields
 from interlock.tools.tool import Args, Context, Result, Tool
@@ -14,8 +15,7 @@ from interlock.tools.tool import Args, Context, Result, Tool
 _FIELD_FILTER_KEY = "fields asked for"
 """Key under which the field filter is stored with the whole object.
 
-The filter is applied only when rendering, because the redactor needs the neighbouring fields to recognise a
-secret value.
+The filter is applied only when rendering, so that the result's data is the whole object.
 """
 
 
@@ -76,7 +76,7 @@ class KubernetesGet(Tool[GetArgs]):
         matching_lines = [
             line
             for line in lines
-            if any(field_filter in line.partition(": ")[0].casefold() for field_filter in folded_filters)
+            if any(field_filter in _fold_field_path(line) for field_filter in folded_filters)
         ]
         return "\n".join(
             [
@@ -85,6 +85,10 @@ class KubernetesGet(Tool[GetArgs]):
                 f"{len(matching_lines)} of {len(lines)} fields have {' or '.join(field_filters)} in their path",
             ]
         )
+
+
+def _fold_field_path(line: str) -> str:
+    return remove_unsought_numbers(line.partition(": ")[0]).casefold()
 
 
 TOOL = KubernetesGet()

@@ -23,7 +23,7 @@ from interlock.tools.kubernetes.podlogs import (
 )
 from interlock.tools.kubernetes.retained_logs import list_retained_logs
 from interlock.tools.kubernetes.workload_pods import find_workload_pods, sort_pods_failing_first
-from interlock.tools.tool import MAX_LOOKBACK_MINUTES, SECRETS_NOT_SEARCHED_NOTE, Args, Context
+from interlock.tools.tool import HIDDEN_TEXT_NOTE, MAX_LOOKBACK_MINUTES, Args, Context
 from interlock.tools.typed_tool import ToolData, TypedResult, TypedTool
 
 _MAX_NAMED_PODS = 6
@@ -52,7 +52,7 @@ class LineHeader(ToolData):
 
 
 class PodLogReport(ToolData):
-    """The data of `pod_logs`. `text` holds all lines, so that redaction finds a key that spans several."""
+    """The data of `pod_logs`. `text` holds the text of all lines."""
 
     about: str = ""
     namespace: str = ""
@@ -180,7 +180,8 @@ def _resolve_container_name(cluster: ClusterReads, args: LogsArgs) -> str:
 
 def _build_pod_log_query(args: LogsArgs, container: str, context: Context) -> PodLogQuery:
     since = timedelta(minutes=args.since_minutes) if args.since_minutes else None
-    matches_line = get_hidden_values(context).build_line_filter(args.contains)
+    mask_markers = get_hidden_values(context).build_marker_mask(args.contains)
+    search_text = args.contains.casefold()
     return PodLogQuery(
         args.namespace,
         args.pod,
@@ -189,7 +190,7 @@ def _build_pod_log_query(args: LogsArgs, container: str, context: Context) -> Po
         args.tail,
         since,
         args.contains,
-        matches_line=matches_line,
+        matches_line=lambda line: search_text in mask_markers(line).casefold(),
     )
 
 
@@ -210,11 +211,7 @@ def _build_pod_log_result(
         lines=lines,
         text="\n".join(line.text for line in log.lines),
     )
-    remarks = get_hidden_values(context).describe_longer_values(
-        log_query.contains, [line.text for line in log.lines]
-    )
-    if log_query.contains and not lines:
-        remarks = (SECRETS_NOT_SEARCHED_NOTE,)
+    remarks = (HIDDEN_TEXT_NOTE,) if log_query.contains and not lines else ()
     start = now - log_query.since if log_query.since else None
     return TypedResult(
         kind="log",

@@ -10,8 +10,10 @@ from collections.abc import Iterable
 from interlock.core.clusters.discovery import ResourceType
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
+from interlock.core.clusters.record_redaction import redact_text_groups
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, NotServed, find_similar_names
+from interlock.core.redaction import Redactor
 
 _MAX_LISTED_NAMES = 2000
 _MAX_SUGGESTIONS = 3
@@ -95,8 +97,13 @@ def find_missing_namespace_error(cluster: ClusterReads, namespace: str) -> NoNam
 def suggest_similar_object_names(name: str, known_names: Iterable[str]) -> list[str]:
     """Return the known names that are spelled almost like `name`, or that differ only by a generated suffix
     (`api` and `api-6c4ab5d9c-x7gr9`).
+
+    A name with a hidden value is never similar, whichever reader gave it. It would confirm a near guess.
     """
-    names = list(dict.fromkeys(known_names))
+    redacted_names = redact_text_groups(
+        [(known_name,) for known_name in dict.fromkeys(known_names)], Redactor()
+    )
+    names = [redacted_name for (redacted_name,) in redacted_names if "<" not in redacted_name]
     spelling_matches = find_similar_names(name, names, limit=_MAX_SUGGESTIONS)
     suffix_matches = [
         candidate

@@ -7,9 +7,6 @@ requested, because the server truncates the newest end.
 
 Guarantee: The result holds the newest lines that fit. Lines are complete unless a single line exceeds the
 limit, and omitted lines are counted.
-
-The timestamps that the kubelet puts before lines are stored separately, so that the redactor sees a
-multi-line key as it was printed.
 """
 
 from __future__ import annotations
@@ -21,12 +18,11 @@ from datetime import datetime, timedelta
 
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.reader import ClusterReads, UnreadableLog
+from interlock.core.clusters.reader import ClusterReads, UnreadableLog, is_log_cut
 from interlock.core.errors import BadInput, NotFound, UnknownName
 from interlock.core.formats.json_view import JsonView
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.text.progress_bars import remove_progress_bars
-from interlock.tools.kubernetes.private_key_lines import PrivateKeyTracker
 
 MAX_LOG_BYTES = 1_000_000
 SEARCH_TAIL_LINES = 10_000
@@ -204,8 +200,7 @@ def _fetch_log_tail_within_byte_limit(
     tail = max(SEARCH_TAIL_LINES, log_query.tail) if log_query.contains else log_query.tail
     while True:
         text = _fetch_log_tail(cluster, log_query, tail)
-        byte_count = len(text.encode(errors="replace"))
-        if byte_count < MAX_LOG_BYTES:
+        if not is_log_cut(text, MAX_LOG_BYTES):
             return text, tail, []
         if tail <= 1:
             return text, tail, [f"the last line is longer than {MAX_LOG_BYTES} bytes; its end was not read"]
@@ -267,13 +262,9 @@ def _filter_lines_since(lines: list[PodLogLine], start: datetime, limits: list[s
 def _filter_lines_containing_text(
     lines: list[PodLogLine], log_query: PodLogQuery, limits: list[str]
 ) -> list[PodLogLine]:
-    key_tracker = PrivateKeyTracker()
-    # Colour codes are removed first, because a reader does not see them and the search text may span one.
+    # Hidden characters are removed first, because a reader does not see them and the search text may span one.
     matching_lines = [
-        line
-        for line in lines
-        if not key_tracker.is_key_body_line(line.text)
-        and log_query.matches_line(strip_control_characters(line.text).text)
+        line for line in lines if log_query.matches_line(strip_control_characters(line.text).text)
     ]
     limits.append(
         f"the search left out {len(lines) - len(matching_lines)} of {len(lines)} log lines that do not match"

@@ -14,7 +14,9 @@ from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import BadInput
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.strict_model import StrictModel
+from interlock.tools.hidden_values import get_hidden_values
 from interlock.tools.kubernetes.attributes import Attributes
+from interlock.tools.kubernetes.marker_search import remove_unsought_numbers
 from interlock.tools.kubernetes.names import find_missing_namespace_error
 from interlock.tools.kubernetes.objects import build_object_locator
 from interlock.tools.kubernetes.select import (
@@ -120,7 +122,7 @@ class KubernetesQuery(Tool[QueryArgs]):
     def run(self, args: QueryArgs, context: Context) -> Result:
         """Select the matching objects, then count, group or order them."""
         cluster = context.get_cluster_reader(args.cluster)
-        selection = select_objects(cluster, _build_selection_request(args), context.clock.now())
+        selection = select_objects(cluster, _build_selection_request(args, context), context.clock.now())
         if not selection.examined_count:
             _require_namespace_and_nodes_exist(cluster, args)
         description = describe_selection(selection.plural, args.namespace, args.labels, args.where)
@@ -155,11 +157,20 @@ class KubernetesQuery(Tool[QueryArgs]):
         )
 
 
-def _build_selection_request(args: QueryArgs) -> SelectionRequest:
+def _mark_condition_value(condition: Condition, context: Context) -> Condition:
+    """Give a typed address or IBAN its marker, which the redacted attributes have in its place."""
+    if not isinstance(condition.value, str):
+        return condition
+    marked_value = get_hidden_values(context).mark_personal_values(condition.value)
+    return condition.model_copy(update={"value": marked_value})
+
+
+def _build_selection_request(args: QueryArgs, context: Context) -> SelectionRequest:
+    conditions = tuple(_mark_condition_value(condition, context) for condition in args.where)
     required_attributes = {name for name in (args.group_by, args.order_by) if name not in ("", "count")}
     is_count_only = args.only_count and not (args.group_by or args.order_by)
     return SelectionRequest(
-        args.kind, args.namespace, args.labels, args.where, frozenset(required_attributes), is_count_only
+        args.kind, args.namespace, args.labels, conditions, frozenset(required_attributes), is_count_only
     )
 
 
@@ -186,7 +197,7 @@ def _build_object_list_result(
         ), len(matches) - len(listed_matches)
     matches = sorted(
         (match for match in selection.matches if not match.is_name_only),
-        key=lambda match: match.qualified_name,
+        key=lambda match: remove_unsought_numbers(match.qualified_name),
     )[: args.limit]
     return _build_query_data_with_rows(description, selection, [headline], matches), selection.count - len(
         matches
@@ -236,7 +247,10 @@ def _rank_top_matches(matches: Sequence[MatchedObject], args: QueryArgs) -> list
     sign = -1 if args.descending else 1
     sorted_matches = sorted(
         (match for match in matches if match.qualified_name in sort_values),
-        key=lambda match: (sign * sort_values[match.qualified_name], match.qualified_name),
+        key=lambda match: (
+            sign * sort_values[match.qualified_name],
+            remove_unsought_numbers(match.qualified_name),
+        ),
     )
     cutoff_value = sort_values[sorted_matches[: args.limit][-1].qualified_name]
     return [
@@ -292,7 +306,9 @@ def _build_grouped_count_result(
         for key in value if isinstance(value, list) else [value]:
             counts["none" if key is None else str(key)] += 1
     sign = -1 if args.descending else 1
-    ranked_groups = sorted(counts.items(), key=lambda group: (sign * group[1], group[0]))
+    ranked_groups = sorted(
+        counts.items(), key=lambda group: (sign * group[1], remove_unsought_numbers(group[0]))
+    )
     headline = f"{description}: {len(selection.matches)}"
     if args.order_by == "count" and ranked_groups:
         cutoff_count = ranked_groups[: args.limit][-1][1]

@@ -82,6 +82,7 @@ class RelatedObjects(TypedTool[RelatedArgs, RelatedReport]):
     )
     systems = ("kubernetes",)
     cost = "moderate"
+    runs_fixed_checks = True
     args = RelatedArgs
     data = RelatedReport
 

@@ -9,7 +9,8 @@ the pods beyond `MAX_LOG_PODS`.
 Threat: The search words could guess a secret, and a hit would confirm the guess. A search could also return a
 single line of a private key.
 
-Mechanism: Whole objects and logs are redacted before they are split up and compared with the words.
+Mechanism: The reader redacts whole objects and logs. Their statements are redacted as text too, because
+`NAME = value` can name a further secret. Only then are they compared with the words, without marker numbers.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ from dataclasses import dataclass, field, replace
 from itertools import zip_longest
 from typing import Annotated
 
-from pydantic import Field, JsonValue
+from pydantic import Field
 
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
@@ -29,11 +30,14 @@ from interlock.core.clusters.pod_status import compute_pod_status
 from interlock.core.clusters.pod_template import get_pod_template
 from interlock.core.clusters.prefetch import prefetch_lists
 from interlock.core.clusters.reader import ClusterReads, UnreadableLog
+from interlock.core.clusters.record_redaction import redact_text_groups
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed
 from interlock.core.evidence.gaps import GapReason, report_error_gap, report_gap
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.redaction import Redactor
 from interlock.tools.kubernetes.eventlines import list_events
 from interlock.tools.kubernetes.lookup import WORKLOAD_RESOURCES
+from interlock.tools.kubernetes.marker_search import describe_unsearched_values, remove_unsought_numbers
 from interlock.tools.kubernetes.podlogs import (
     PodLogLine,
     is_container_running,
@@ -144,18 +148,21 @@ class KubernetesSearch(TypedTool[ClusterSearchArgs, ClusterSearchReport]):
     def read_data(self, args: ClusterSearchArgs, context: Context) -> TypedResult[ClusterSearchReport]:
         """Collect the cluster's statements and rank them against the search words."""
         search_terms = [word.split("|") for word in args.words if word.strip("| ")]
-        collector = _ClusterTextCollector(context.get_cluster_reader(args.cluster), args, context)
+        collector = _ClusterTextCollector(context.get_cluster_reader(args.cluster), args)
         texts = [
             text
             for text in collector.iter_searchable_texts()
             if not args.notes or is_human_written_annotation(text)
         ]
         texts = [text for text in texts if not args.settings or text.category == "setting"]
+        texts = _redact_statements(texts, context.redaction.redactor)
         rank_texts = _rank_texts_by_relevance if args.similar or not search_terms else _rank_literal_matches
         matches = rank_texts(search_terms, texts)
         if not matches and search_terms:
             # A customer name or file name may appear in the log of only one of several pods.
-            other_texts = list(collector.iter_unread_pod_log_texts())
+            other_texts = _redact_statements(
+                [*collector.iter_unread_pod_log_texts()], context.redaction.redactor
+            )
             matches = rank_texts(search_terms, other_texts)
             if (
                 not matches
@@ -163,6 +170,8 @@ class KubernetesSearch(TypedTool[ClusterSearchArgs, ClusterSearchReport]):
                 and (matches := _rank_texts_by_relevance(search_terms, texts + other_texts))
             ):
                 collector.limits.insert(0, "no statement has one of the words; these are only similar")
+            if not matches:
+                collector.limits += describe_unsearched_values(text.text for text in (*texts, *other_texts))
         top_matches = matches[: args.limit]
         if search_terms and not args.similar and len(matches) > args.limit:
             collector.limits.append(f"{len(matches) - args.limit} more statements match; raise `limit`")
@@ -195,7 +204,6 @@ class _ClusterTextCollector:
 
     cluster: ClusterReads
     args: ClusterSearchArgs
-    context: Context
     limits: list[str] = field(default_factory=list)
     unread_pods: list[tuple[KubeObject, dict[str, str]]] = field(default_factory=list)
 
@@ -206,14 +214,12 @@ class _ClusterTextCollector:
         """
         namespaces = [self.args.namespace or None]
         prefetch_lists(self.cluster, namespaces, (*SEARCHED_WORKLOAD_RESOURCES, "configmaps"))
-        workloads = self._redact_objects(
-            [
-                candidate
-                for kind in SEARCHED_WORKLOAD_RESOURCES
-                for candidate in self._list_readable_objects(kind)
-                if self._matches_requested_workload(candidate.name)
-            ]
-        )
+        workloads = [
+            candidate
+            for kind in SEARCHED_WORKLOAD_RESOURCES
+            for candidate in self._list_readable_objects(kind)
+            if self._matches_requested_workload(candidate.name)
+        ]
         workload_by_config_map: dict[str, str] = {}
         for workload in workloads:
             template = get_pod_template(workload)
@@ -230,7 +236,7 @@ class _ClusterTextCollector:
             if config_map.name != "kube-root-ca.crt"
             and (not self.args.name or f"{config_map.namespace}/{config_map.name}" in workload_by_config_map)
         ]
-        for config_map in self._redact_objects(config_maps):
+        for config_map in config_maps:
             yield from extract_config_map_statements(config_map, workload_by_config_map)
         if self.args.settings:
             return
@@ -245,20 +251,9 @@ class _ClusterTextCollector:
             if self._matches_requested_workload(get_owning_workload_name(pod))
         ]
         workload_by_object = _map_objects_to_workloads(pods, workloads)
-        yield from self._redact_texts(list(self._iter_event_texts(workload_by_object)))
+        yield from self._iter_event_texts(workload_by_object)
         if self.args.logs:
             yield from self._iter_sampled_pod_log_texts(pods, workload_by_object)
-
-    def _redact_objects(self, objects: Sequence[KubeObject]) -> list[KubeObject]:
-        redacted = self.context.redact_value(
-            [_extract_searchable_fields(kube_object) for kube_object in objects]
-        )
-        documents = redacted if isinstance(redacted, list) else []
-        return [
-            replace(kube_object, raw=document)
-            for kube_object, document in zip(objects, documents, strict=True)
-            if isinstance(document, dict)
-        ]
 
     def _iter_non_workload_notes(self, workloads: Sequence[KubeObject]) -> Iterator[TextStatement]:
         """Yield the notes that people wrote on objects other than workloads.
@@ -271,32 +266,13 @@ class _ClusterTextCollector:
                 objects = self.cluster.list_objects(kind, self.args.namespace or None).objects
             except (NotServed, Forbidden, BadInput):
                 continue
-            for kube_object in self._redact_objects(
-                [candidate for candidate in objects if candidate.annotations]
-            ):
+            for kube_object in objects:
                 yield from filter(
                     is_human_written_annotation,
                     extract_labels_and_annotations(
                         kube_object, workload_by_name.get(f"{kube_object.namespace}/{kube_object.name}", "")
                     ),
                 )
-
-    def _redact_texts(self, texts: Sequence[TextStatement]) -> Iterator[TextStatement]:
-        redacted = self.context.redact_value([text.text for text in texts])
-        redacted_strings = redacted if isinstance(redacted, list) else []
-        yield from (
-            replace(text, text=str(redacted_string))
-            for text, redacted_string in zip(texts, redacted_strings, strict=True)
-        )
-
-    def _parse_and_redact_log(self, log: str) -> list[PodLogLine]:
-        """Split a log into redacted lines.
-
-        Timestamps are removed before redaction, because they would hide a multi-line key from the redactor.
-        """
-        lines = parse_log_lines(log)
-        redacted_lines = str(self.context.redact_value("\n".join(line.text for line in lines))).split("\n")
-        return [replace(line, text=text) for line, text in zip(lines, redacted_lines, strict=False)]
 
     def _matches_requested_workload(self, name: str) -> bool:
         requested_name = self.args.name
@@ -355,14 +331,14 @@ class _ClusterTextCollector:
                     continue
                 except InterlockError:
                     continue
-                yield from self._fold_log_lines(pod, workload, self._parse_and_redact_log(log))
+                yield from self._fold_log_lines(pod, workload, parse_log_lines(log))
 
     def _fold_log_lines(
         self, pod: KubeObject, workload: str, lines: list[PodLogLine]
     ) -> Iterator[TextStatement]:
         """Fold similar lines. A line with a search word is never folded into one without it."""
         words = [] if self.args.similar else "|".join(self.args.words).split("|")
-        matching_lines = [line for line in lines if contains_any_word(line.text, words)]
+        matching_lines = [line for line in lines if _contains_search_word(line.text, words)]
         return extract_distinct_log_statements(
             pod, workload, matching_lines or lines, names_variants=bool(matching_lines)
         )
@@ -373,14 +349,17 @@ def is_human_written_annotation(text: TextStatement) -> bool:
     return text.category == "annotation" and _PROSE_VALUE_PATTERN.search(text.text) is not None
 
 
-def _extract_searchable_fields(kube_object: KubeObject) -> JsonValue:
-    """Return the parts of an object that the search reads."""
-    metadata = {key: kube_object.get_value("metadata", key) for key in ("name", "namespace", "labels")}
-    annotations = {
-        key: value for key, value in kube_object.annotations.items() if not key.startswith("kubectl.")
-    }
-    fields = {key: kube_object.get_value(key) for key in ("apiVersion", "kind", "spec", "data")}
-    return {**fields, "metadata": {**metadata, "annotations": dict(annotations)}}
+def _redact_statements(statements: Sequence[TextStatement], redactor: Redactor) -> list[TextStatement]:
+    """Redact each statement with its value, which is shown in a field of its own."""
+    pairs = redact_text_groups([(statement.text, statement.value) for statement in statements], redactor)
+    return [
+        replace(statement, text=text, value=value)
+        for statement, (text, value) in zip(statements, pairs, strict=True)
+    ]
+
+
+def _contains_search_word(redacted_text: str, words: Sequence[str]) -> bool:
+    return contains_any_word(remove_unsought_numbers(redacted_text, " ".join(words)), words)
 
 
 def _map_objects_to_workloads(pods: Iterable[KubeObject], workloads: Sequence[KubeObject]) -> dict[str, str]:
@@ -440,7 +419,7 @@ def _rank_literal_matches(
     """Return the texts that show a search word, those with the most and the rarest words first."""
     scores: dict[int, float] = {}
     for synonyms in search_terms:
-        indexes = [index for index, text in enumerate(texts) if contains_any_word(text.text, synonyms)]
+        indexes = [index for index, text in enumerate(texts) if _contains_search_word(text.text, synonyms)]
         for index in indexes:
             scores[index] = scores.get(index, 0) + math.log(1 + len(texts) / len(indexes))
     ranking = sorted(scores, key=lambda index: -scores[index])
@@ -457,7 +436,8 @@ def _rank_texts_by_relevance(
     if not search_terms:
         return [(text, 0.0) for text in _interleave_by_workload_and_type(texts)]
     holders = [text.workload or text.subject for text in texts]
-    lines = [f"{text.workload} {text}" for text in texts]
+    search_text = " ".join(word for synonyms in search_terms for word in synonyms)
+    lines = [remove_unsought_numbers(f"{text.workload} {text}", search_text) for text in texts]
     hosts = [
         word.lower() for synonyms in search_terms for word in synonyms if _HOST_NAME_PATTERN.fullmatch(word)
     ]

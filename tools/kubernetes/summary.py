@@ -58,6 +58,7 @@ class KubernetesSummary(Tool[SummaryArgs]):
     )
     systems = ("kubernetes",)
     cost = "moderate"
+    runs_fixed_checks = True
     args = SummaryArgs
 
     def run(self, args: SummaryArgs, context: Context) -> Result:

@@ -70,6 +70,7 @@ class KubernetesUses(Tool[UsesArgs]):
     )
     systems = ("kubernetes",)
     cost = "moderate"
+    runs_fixed_checks = True
     args = UsesArgs
 
     def run(self, args: UsesArgs, context: Context) -> Result:

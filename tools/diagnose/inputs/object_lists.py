@@ -15,6 +15,7 @@ from functools import cached_property
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing
+from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, InterlockError, NotServed, UnknownName
 from interlock.core.evidence.gaps import Gap, GapReason, capture_gaps, dismiss_failed_read, report_gap
 from interlock.tools.diagnose.inputs import large_cluster
@@ -277,7 +278,7 @@ class ObjectLists:
             return ()
         try:
             same_name_objects = self.cluster.list_metadata(
-                kind, field_selector=f"metadata.name={name}", limit=MAX_SAME_NAME_OBJECTS
+                kind, field_selector=build_name_field_selector(name), limit=MAX_SAME_NAME_OBJECTS
             )
         except InterlockError:
             return ()
@@ -472,4 +473,6 @@ def _is_kind_served(cluster: ClusterReads, kind: str) -> bool:
 
 
 def _fetch_node_by_name(cluster: ClusterReads, name: str) -> KubeObject | None:
-    return next(iter(cluster.list_objects("nodes", field_selector=f"metadata.name={name}").objects), None)
+    return next(
+        iter(cluster.list_objects("nodes", field_selector=build_name_field_selector(name)).objects), None
+    )

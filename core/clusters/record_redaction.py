@@ -1,0 +1,203 @@
+"""Redacts many cluster records at little more than the cost of one for each workload.
+
+Guarantee: each record gets what `Redactor.clean_value` gives for it alone, whichever records come with it.
+
+Mechanism: the pods of a workload differ in names, times and states. Kubernetes fixes the schema of these *text
+fields*, so no key or structure marks their values as secrets. Records that are equal in all the rest, their
+*template*, are redacted in one call with their texts. A field in which that call hides something joins the template.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, TypeAlias
+
+from pydantic import JsonValue
+
+from interlock.core.formats.large_json import encode_compact_json
+from interlock.core.redaction import Redactor
+from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
+
+Record: TypeAlias = Mapping[str, JsonValue]
+TextFields: TypeAlias = "Mapping[str, TextFields | Callable[[str, JsonValue], bool] | None]"
+"""By key: None for a text field, the text fields of a mapping or of each list entry, or a test for a map's entries."""
+_Scalar: TypeAlias = str | int | float | None
+
+
+def _is_text_tag(key: str, value: JsonValue) -> bool:
+    """Return whether a label or annotation is mere text. No known document has a key with a prefix."""
+    is_plain_key = "/" in key and rate_secret_likelihood(key) is SecretLikelihood.NO
+    return is_plain_key and isinstance(value, str) and "{" not in value
+
+
+_METADATA_FIELDS: TextFields = {
+    **dict.fromkeys(("name", "generateName", "namespace", "uid", "resourceVersion", "generation")),
+    **dict.fromkeys(("creationTimestamp", "deletionTimestamp", "ownerReferences", "managedFields")),
+    **dict.fromkeys(("labels", "annotations"), _is_text_tag),
+}
+_POD_SPEC_FIELDS: TextFields = {
+    "nodeName": None,
+    "hostname": None,
+    "containers": {"volumeMounts": None},
+    "initContainers": {"volumeMounts": None},
+    "volumes": {"name": None},
+}
+_EVENT_FIELDS: TextFields = {
+    **dict.fromkeys(("involvedObject", "regarding", "related", "reason", "message", "note", "source")),
+    **dict.fromkeys(("firstTimestamp", "lastTimestamp", "eventTime", "count", "series", "reportingInstance")),
+}
+_FIELDS_BY_RESOURCE: Mapping[str, TextFields] = {
+    "pods": {"spec": _POD_SPEC_FIELDS, "status": None},
+    "events": _EVENT_FIELDS,
+    "events.events.k8s.io": _EVENT_FIELDS,
+}
+
+
+@dataclass
+class _RecordGroup:
+    """Records with one template. `fields` holds the values of their text fields."""
+
+    template: Any
+    indexes: list[int] = field(default_factory=list)
+    fields: list[JsonValue] = field(default_factory=list)
+
+
+def get_text_fields(resource: str) -> TextFields:
+    return {"metadata": _METADATA_FIELDS, **_FIELDS_BY_RESOURCE.get(resource, {})}
+
+
+def redact_records(
+    records: Sequence[Record],
+    text_fields: TextFields,
+    redactor: Redactor,
+    suspect_texts: frozenset[_Scalar] = frozenset(),
+) -> list[Record]:
+    """Return the redacted records, which share their unchanged parts with the given ones.
+
+    A field with one of `suspect_texts` is no text field.
+    """
+    redacted_records = list(records)
+    for group in _group_by_template(records, text_fields, suspect_texts):
+        members = [records[index] for index in group.indexes]
+        texts = _list_scalars(group.fields)
+        redacted_parts: Any = redactor.clean_value([group.template, [*texts]])[0]
+        redacted_template, redacted_texts = redacted_parts
+        if new_suspects := _select_suspect_texts(texts, redacted_texts):
+            members = redact_records(members, text_fields, redactor, suspect_texts | new_suspects)
+        elif redacted_template != group.template:
+            members = [_apply_changes(member, group.template, redacted_template) for member in members]
+        for index, member in zip(group.indexes, members, strict=True):
+            redacted_records[index] = member
+    return redacted_records
+
+
+def redact_text_groups(text_groups: Sequence[Sequence[str]], redactor: Redactor) -> list[Sequence[str]]:
+    """Redact each group of texts as `clean_value` does for it alone. It is fast if few groups hold a secret."""
+    texts = list(dict.fromkeys(text for text_group in text_groups for text in text_group))
+    redacted_texts: Any = redactor.clean_value([*texts])[0]
+    suspect_texts = _select_suspect_texts(texts, redacted_texts)
+    suspect_groups = dict.fromkeys(
+        tuple(group) for group in text_groups if not suspect_texts.isdisjoint(group)
+    )
+    redacted_groups: dict[tuple[str, ...], Any] = {
+        group: redactor.clean_value([*group])[0] for group in suspect_groups
+    }
+    return [redacted_groups.get(tuple(group), group) for group in text_groups]
+
+
+def _select_suspect_texts(texts: Sequence[_Scalar], redacted_texts: Sequence[_Scalar]) -> set[_Scalar]:
+    """Return the texts that changed, and those of several lines, whose structure other texts could disturb."""
+    return {
+        text
+        for text, redacted_text in zip(texts, redacted_texts, strict=True)
+        if text != redacted_text or (isinstance(text, str) and "\n" in text)
+    }
+
+
+def _group_by_template(
+    records: Sequence[Record], text_fields: TextFields, suspect_texts: frozenset[_Scalar]
+) -> Iterable[_RecordGroup]:
+    groups: dict[bytes, _RecordGroup] = {}
+    field_values: list[JsonValue] = []
+
+    def take_field(value: JsonValue) -> JsonValue:
+        if suspect_texts and not suspect_texts.isdisjoint(_list_scalars([value])):
+            return value
+        field_values.append(value)
+        return None
+
+    for index, record in enumerate(records):
+        template = _build_template(dict(record), text_fields, take_field)
+        group = groups.setdefault(encode_compact_json(template), _RecordGroup(template))
+        group.indexes.append(index)
+        group.fields += field_values
+        field_values.clear()
+    return groups.values()
+
+
+def _build_template(
+    node: JsonValue, text_fields: TextFields, take_field: Callable[[JsonValue], JsonValue]
+) -> JsonValue:
+    """Return a copy in which `take_field` has replaced each text field."""
+    if isinstance(node, list):
+        return [_build_template(element, text_fields, take_field) for element in node]
+    if not isinstance(node, dict):
+        return node
+    template = node.copy()
+    for key, inner_fields in text_fields.items():
+        child = node.get(key)
+        if child is None:
+            continue
+        if inner_fields is None:
+            template[key] = take_field(child)
+        elif not callable(inner_fields):
+            template[key] = _build_template(child, inner_fields, take_field)
+        elif isinstance(child, dict):
+            template[key] = _build_map_template(child, inner_fields, take_field)
+    return template
+
+
+def _build_map_template(
+    entries: dict[str, JsonValue],
+    is_text: Callable[[str, JsonValue], bool],
+    take_field: Callable[[JsonValue], JsonValue],
+) -> JsonValue:
+    """The key is taken with its value, so that the entry stays whole if the key is hidden."""
+    return {
+        key: None if is_text(key, value) and take_field([key, value]) is None else value
+        for key, value in entries.items()
+    }
+
+
+def _list_scalars(nodes: list[JsonValue]) -> list[_Scalar]:
+    """List the distinct keys and scalars. A subtree that several records share is read once."""
+    scalars: dict[Any, Any] = {}
+    seen_ids: set[int] = set()
+    pending: list[Any] = [nodes]
+    for container in pending:
+        children = container
+        if type(container) is dict:
+            scalars.update(container)
+            children = container.values()
+        for child in children:
+            if type(child) is not dict and type(child) is not list:
+                scalars[child] = None
+            elif id(child) not in seen_ids:
+                seen_ids.add(id(child))
+                pending.append(child)
+    return list(scalars)
+
+
+def _apply_changes(node: Any, template: Any, redacted: Any) -> Any:  # noqa: ANN401 - JSON of any shape
+    """Return `node` with the changes that redaction made to its template."""
+    if redacted == template:
+        return node
+    if isinstance(template, dict) and isinstance(redacted, dict):
+        return {
+            key: _apply_changes(node[key], template[key], child) if key in template else child
+            for key, child in redacted.items()
+        }
+    if isinstance(template, list) and isinstance(redacted, list) and len(template) == len(redacted):
+        return list(map(_apply_changes, node, template, redacted))
+    return redacted
