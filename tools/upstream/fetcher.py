@@ -111,10 +111,13 @@ class PackageFetcher:
 
         With `follows_moves`, a moved version is returned, but not remembered. Raises InterlockError.
         """
-        settings = self.module_settings if isinstance(request, ModuleRequest) else self.settings
+        settings = self._select_settings(request)
         source = _parse_request(request, settings)
         known = self._cache.read_resolution(source.key)
-        files = self._cache.read_files(known.files_key) if known else None
+        files = None
+        # Other settings can share the cache. Without their login, the source must hand the package out again.
+        if known and (source.route.is_private or not known.is_private):
+            files = self._cache.read_files(known.files_key)
         cached = known if files is not None else None
         if cached and files is not None and self._is_fresh(source, cached, fresh_since):
             return FetchedPackage(_build_package(source, cached, files))
@@ -145,6 +148,14 @@ class PackageFetcher:
                 f"{source.address} could not be stored", hint=f"make room in {self._cache.folder}"
             )
         return FetchedPackage(_build_package(source, resolution, new_files))
+
+    def locate_package(self, request: PackageRequest) -> tuple[str, bool]:
+        """Return a package's address and whether its prefix is private. Raises BadInput if it is not listed."""
+        source = _parse_request(request, self._select_settings(request))
+        return source.address, source.route.is_private
+
+    def _select_settings(self, request: PackageRequest) -> UpstreamSettings:
+        return self.module_settings if isinstance(request, ModuleRequest) else self.settings
 
     def _is_fresh(self, source: _Source, cached: Resolution, fresh_since: float | None) -> bool:
         if source.digest or cached.digest == source.version:
@@ -191,6 +202,8 @@ class PackageFetcher:
             raise self._remember_outage(error, downloader.current_origin, now) from None
         self._record_fetch({**fields, "outcome": "fetched", "digest": resolution.digest})
         is_private = downloader.is_private or bool(cached and cached.is_private)
+        if source.route.prefix.private is False:
+            is_private = False
         return replace(resolution, is_private=is_private, checked_at=now)
 
     def _remember_outage(self, error: InterlockError, origin: str, started_at: float) -> InterlockError:

@@ -74,12 +74,13 @@ def _resolve_chart_url(repository: Route, link: str) -> str:
 
 def _find_current_release(lookup: Lookup, repository: Route, name: str, version: str) -> ChartRelease:
     """A cached index may be older than the release, so only a new one can say that it is missing."""
-    downloaded_at, index = lookup.cache.read_index(repository.url)
+    index_key = f"private {repository.url}" if repository.is_private else repository.url
+    downloaded_at, index = lookup.cache.read_index(index_key)
     if index and downloaded_at >= lookup.fresh_since and (release := find_release(index, name, version)):
         return release
     index = lookup.downloader.fetch_response(repository, f"{repository.path}/index.yaml").body
     release = find_release(index, name, version)
-    lookup.cache.write_index(repository.url, lookup.started_at, index)
+    lookup.cache.write_index(index_key, lookup.started_at, index)
     if release is None:
         raise build_missing_error(repository, f"chart {name} {version}".strip())
     return release

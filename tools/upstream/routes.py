@@ -54,6 +54,8 @@ class Route:
 
     @property
     def is_private(self) -> bool:
+        if self.prefix.private is not None:
+            return self.prefix.private
         return self.prefix.has_login or self.server.has_login
 
     @property

@@ -2,6 +2,9 @@
 
 Threat: a private chart holds a secret, which a template copies or encodes into a preview.
 Mechanism: its files are redacted like those of a repository. What cannot be redacted is left out.
+
+Threat: a draft or a pull request names a private package of another team, and its preview shows the content.
+Mechanism: changed code gets a private package only if the code before the change asks for it too.
 """
 
 from __future__ import annotations
@@ -9,7 +12,7 @@ from __future__ import annotations
 import math
 import threading
 from collections.abc import Callable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from posixpath import basename, dirname
 
 from interlock.core.errors import InterlockError, Unreachable
@@ -24,7 +27,8 @@ _MAX_SUBCHART_DEPTH = 8
 class UpstreamSession:
     """The packages of one evaluator. Both sides of a comparison see the same version for a range.
 
-    With `is_strict`, the source must confirm each package after the session began.
+    With `is_strict`, the source must confirm each package after the session began. `used_addresses` are the
+    packages that were asked for through `fetch_package`, whatever the answer was.
     """
 
     def __init__(
@@ -36,8 +40,22 @@ class UpstreamSession:
         self._answers: dict[PackageRequest, Package | PackageUnavailable] = {}
         self._request_locks: dict[PackageRequest, threading.Lock] = {}
         self._expires_at = math.inf
+        self.used_addresses: set[str] = set()
 
     def fetch_package(self, request: PackageRequest) -> Package:
+        address, _ = self.locate_package(request)
+        self.used_addresses.add(address)
+        return self.read_package(request)
+
+    def locate_package(self, request: PackageRequest) -> tuple[str, bool]:
+        """Return a package's address, or '' if it is not listed, and whether its prefix is private."""
+        try:
+            return self._fetcher.locate_package(request)
+        except InterlockError:
+            return "", False
+
+    def read_package(self, request: PackageRequest) -> Package:
+        """Return a package without counting it as used."""
         with self._request_locks.setdefault(request, threading.Lock()):
             if request not in self._answers:
                 self._answers[request] = self._fetch_answer(request)
@@ -78,6 +96,30 @@ class UpstreamSession:
 
     def _expire_within(self, seconds: float) -> None:
         self._expires_at = min(self._expires_at, self._fetcher.timer() + seconds)
+
+
+@dataclass(frozen=True)
+class ChangeUpstream:
+    """The packages of changed code. `is_used` says whether the code before the change uses an address."""
+
+    session: UpstreamSession
+    is_used: Callable[[str], bool]
+
+    def fetch_package(self, request: PackageRequest) -> Package:
+        address, is_private = self.session.locate_package(request)
+        if is_private:  # even an error would tell which packages and versions exist
+            self._require_use(address)
+        package = self.session.read_package(request)
+        if package.is_private:  # a public index can lead to a private prefix
+            self._require_use(address)
+        return package
+
+    def _require_use(self, address: str) -> None:
+        if not self.is_used(address):
+            raise PackageUnavailable(
+                "it is a private package, and this repository was not found to use it before the change; "
+                "it is rendered after the merge, or if its prefix has `private: false`"
+            )
 
 
 def redact_package_files(files: Files, redact: Callable[[str], str]) -> Files:

@@ -93,6 +93,11 @@ class UpstreamPrefix(UpstreamHost):
     """Everything at or below `url` may be fetched. A public prefix can be written as a plain string."""
 
     mirror: _Mirror = Field(None, description="an address that serves the same content as `url`")
+    private: bool | None = Field(
+        None,
+        description="Whether a package is shown only for repositories that already use it. By default, it is "
+        "if the prefix or its mirror has a login. Set it for a private host that needs none.",
+    )
 
 
 class UpstreamSettings(StrictModel):

@@ -252,7 +252,8 @@ def test_a_private_chart_is_redacted_with_its_packed_subcharts(machine, server):
             machine.fetch_package(request_chart(private_server), private_server.url)
         prefix = {"url": private_server.url, "secret_variable": "TOKEN"}
         package = machine.fetch_package(request_chart(private_server), prefix)
-        assert machine.fetch_package(request_chart(private_server), private_server.url).is_private
+        with pytest.raises(PackageUnavailable, match="give its prefix a login"):  # although it is cached now
+            machine.fetch_package(request_chart(private_server), private_server.url)
     assert "charts/db-2.0.0/values.yaml" in package.files
     assert not any(PASSWORD.encode() in content for content in package.files.values())
 

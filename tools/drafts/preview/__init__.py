@@ -128,7 +128,7 @@ class TreeComparison:
             self._target_units.append(unit)
             pairs += list_release_pairs(self._tree, unit)
         self._target_units = drop_self_deployed_twins(self._target_units)
-        with use_setup(base.setup):
+        with use_setup(self._tree.head.setup):
             self._loose_units = list_loose_units(self._tree, changes, self._target_units)
         self._target_units += iter_application_set_units(self._tree, [*pairs, *self._tree.unchanged_pairs])
         self.units = [*self._target_units, *self._loose_units]
@@ -235,7 +235,7 @@ class TreeComparison:
             files = [file for file in files if not is_inert_edit(file, self._target_units)]
             hidden_units = select_hidden_units(self._loose_units, self._target_units, secret_paths)
             effects += [self._build_effect(unit, checker, limit) for unit in hidden_units]
-            with use_setup(self._tree.base.setup):
+            with use_setup(self._tree.head.setup):
                 effects += iter_provider_effects(self.changes)
         failed_parents = list(self._tree.iter_failed_parents())
         gaps = list(iter_gaps(files, self._target_units, failed_parents, is_review=accepts_inert_edits))

@@ -10,7 +10,8 @@ from interlock.core.drafts.preview import FileDiff
 from interlock.core.formats.missing_paths import UNFETCHED_SUBMODULE, MissingPath
 from interlock.index.chunks import RedactText
 from interlock.tools.drafts.editing.files import ChangedFile, extract_file_text
-from interlock.tools.rendering.basis.setup import fetch_package, use_setup
+from interlock.tools.drafts.preview.used_packages import build_change_setup
+from interlock.tools.rendering.basis.setup import EvaluationSetup, fetch_package, use_setup
 from interlock.tools.rendering.evaluator import Evaluator
 from interlock.tools.rendering.missing_inputs import select_missing_inputs
 from interlock.tools.upstream.packages import GitRequest, Package, PackageUnavailable
@@ -37,8 +38,10 @@ class FetchedSubmodules:
         self._old_texts: dict[str, bytes] = {}
         for path, pin in pins.items():
             try:
-                old_texts = self._fetch_texts(self._old_pins.get(path))
-                new_texts = self._fetch_texts(self._new_pins.get(path)) if self._is_moved(path) else old_texts
+                old_texts = self._fetch_texts(self._old_pins.get(path), base.setup)
+                new_texts = old_texts
+                if self._is_moved(path):
+                    new_texts = self._fetch_texts(self._new_pins.get(path), build_change_setup(base))
             except PackageUnavailable as error:
                 self._failures[path] = error.message
                 self._missing_paths.append(replace(pin, kind=f"{UNFETCHED_SUBMODULE}: {error.message}"))
@@ -82,12 +85,12 @@ class FetchedSubmodules:
         new_pin = self._new_pins.get(path)
         return not (old_pin and new_pin and old_pin.commit == new_pin.commit)
 
-    def _fetch_texts(self, pin: MissingPath | None) -> dict[str, bytes]:
+    def _fetch_texts(self, pin: MissingPath | None, setup: EvaluationSetup) -> dict[str, bytes]:
         if pin is None:
             return {}
         if not pin.url:
             raise PackageUnavailable(".gitmodules has no address on a server for it")
-        with use_setup(self.base.setup):
+        with use_setup(setup):
             package = fetch_package(GitRequest(pin.url, pin.commit))
         self.packages.append(package)
         self._missing_paths += [

@@ -9,6 +9,7 @@ from posixpath import basename
 
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
 from interlock.core.formats.file_tree import Files
+from interlock.tools.drafts.preview.used_packages import build_change_setup
 from interlock.tools.rendering.basis.environments import find_environment_word
 from interlock.tools.rendering.basis.model import FailedTarget, Target
 from interlock.tools.rendering.basis.unknowns import format_placeholders
@@ -48,6 +49,7 @@ class ChangedTree:
         self._can_affect_others = _can_affect_kubernetes(base, self.changed_paths)
         old_targets = self._group_targets(base, deadline)
         self.head = base.apply_changes(changes)
+        self.head.setup = build_change_setup(base, self.changed_paths, deadline)
         self._new_targets = self._group_targets(self.head, deadline)
         pairs = []
         self.unchanged_pairs: list[TargetPair] = []
