@@ -1,8 +1,13 @@
-"""The data source for Terraform workspaces. The policy allows or denies each workspace by name."""
+"""The data source for Terraform workspaces.
+
+The policy allows or denies each workspace by name. The `readers` and `exclude` of the knowledge sources that hold
+a workspace's code apply too.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 
 from pydantic import BaseModel, JsonValue
 
@@ -11,11 +16,12 @@ from interlock.agent.source_contract.source import Source
 from interlock.core.evidence.model import Evidence
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
-from interlock.core.policy import AuthzRequest
+from interlock.core.policy import AuthzRequest, Policy
 from interlock.core.policy.egress import Origins
 from interlock.core.settings import Settings
 from interlock.tools.registry import ToolRunner
-from interlock.tools.terraform.settings import TerraformSettings, collect_terraform_secrets
+from interlock.tools.terraform.code_limits import READ_PREFIX, CodeLimits
+from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings, collect_terraform_secrets
 from interlock.tools.terraform.workspaces import Workspaces
 
 _ORIGIN_LABEL_TEMPLATE = "terraform:{}"
@@ -26,6 +32,7 @@ class TerraformSource(Source):
 
     name = "terraform"
     systems = frozenset({"terraform"})
+    prefix = READ_PREFIX
 
     @classmethod
     def list_secrets(cls, settings: Settings, environment: Mapping[str, str]) -> Iterable[str]:
@@ -37,11 +44,17 @@ class TerraformSource(Source):
         from interlock.agent.backends.wiring import open_terraform_workspaces
 
         runtime = self.runtime
-        return (
-            []
-            if runtime.replay
-            else [open_terraform_workspaces(runtime.settings, runtime.environment, runtime.store)]
-        )
+        if runtime.replay:
+            return []
+        workspaces = open_terraform_workspaces(runtime.settings, runtime.environment, runtime.store)
+        return [replace(workspaces, map_code_limits=self._map_code_limits)]
+
+    def _map_code_limits(
+        self, policy: Policy, principal: Principal, workspaces: Mapping[str, WorkspaceSettings]
+    ) -> Mapping[str, CodeLimits]:
+        from interlock.tools.knowledge.workspace_access import map_workspace_limits
+
+        return map_workspace_limits(self.runtime.knowledge.configured_sources, policy, principal, workspaces)
 
     def bind_backends_to_question(self, question_scope: QuestionScope) -> Iterable[object]:
         """Return the workspaces, set up to report the progress of a plan to this question."""
@@ -85,11 +98,24 @@ class TerraformSource(Source):
         return super().build_authorization_request(call)
 
     def can_see_call_results(self, reader: Principal, calls: Sequence[CallRecord]) -> bool:
-        """Always return True.
+        """Return whether the reader may read the code of each workspace, and every file that a result can quote.
 
-        The tool's authorization request and its recorded grants already cover every workspace that it read.
+        The tool's authorization request and its recorded grants cover the policy for the workspaces.
         """
-        return True
+        workspace_calls = [call for call in calls if self.list_read_entries(call)]
+        workspaces = self.find_backend(Workspaces) if workspace_calls else None
+        if workspaces is None:
+            return True
+        view = workspaces.seen_by(self.runtime.policy, reader)
+        return all(self._keeps_code_limits(call, view) for call in workspace_calls)
+
+    def _keeps_code_limits(self, call: CallRecord, view: Workspaces) -> bool:
+        if not all(view.get_code_limits(name).can_read for name in self.list_read_entries(call)):
+            return False
+        if not self.has_tool(call.tool):  # other tools show no value of a plan
+            return True
+        kept_digests = {read.detail for read in call.find_source_reads(self.prefix)}
+        return view.get_code_limits(call.args.get("workspace", "")).digests <= kept_digests
 
     def get_entry_settings(self) -> Mapping[str, BaseModel]:
         return self.runtime.settings.get_section(TerraformSettings).workspaces

@@ -22,7 +22,7 @@ from interlock.tools.terraform.review.verdict import format_filtered_review_summ
 from interlock.tools.tool import Context, Result
 
 _FILE_LINE_PATTERN = re.compile(r"^(.+):(\d+)$")
-_HIDDEN_NAME_PATTERN = re.compile("[<(]")
+_HIDDEN_NAME_PATTERN = re.compile("[<(*]")
 """The start of a marker or a placeholder in an address."""
 _MAX_LOCATORS = 40
 

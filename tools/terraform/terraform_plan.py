@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import hashlib
 import io
-from collections.abc import Sequence
-from dataclasses import replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from pydantic import Field, JsonValue
 
-from interlock.core.clock import Clock, format_time
+from interlock.core.clock import format_time
 from interlock.core.errors import InterlockError, NotServed
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.policy import AuthzRequest
@@ -28,6 +28,8 @@ from interlock.tools.terraform.workspaces import Workspaces
 from interlock.tools.tool import Args, Context, Result, Tool
 
 if TYPE_CHECKING:  # listing the tools must not import the runner
+    from interlock.tools.terraform.hidden_inputs import HiddenInputs
+    from interlock.tools.terraform.review.model import Review
     from interlock.tools.terraform.run.model import PlanResult
     from interlock.tools.terraform.run.network import NetworkGrant
 
@@ -66,31 +68,24 @@ class TerraformPlan(Tool[TerraformPlanArgs]):
 
     def run(self, args: TerraformPlanArgs, context: Context) -> Result:
         """Make a plan for the workspace and review it."""
-        from interlock.index.git.base_files import ReviewBase
         from interlock.tools.address_names import AddressNames
-        from interlock.tools.terraform.review.assemble import review_plan
+        from interlock.tools.terraform.hidden_inputs import HiddenInputs
 
         workspaces = require_workspaces(context)
-        workspace = _open_workspace_for_plan(
-            workspaces, workspaces.resolve_workspace_name(args.workspace), context
-        )
-        plan_output = _run_terraform_plan(workspaces, workspace)
-        document = read_plan(io.BytesIO(plan_output.document), "the plan")
-        document = _add_workspace_gaps_to_plan(document, workspace)
-        address_names = context.get_backend(AddressNames)
-        plan_review = review_plan(
-            document,
-            workspace.root / workspace.job.code,
-            display_root=workspace.root,
-            rules_folder=workspaces.rules_folder,
-            base=context.get_backend(ReviewBase),
-            shows_addresses=address_names is not None,
-        )
-        if address_names:  # the result is still redacted before it becomes evidence
+        name = workspaces.resolve_workspace_name(args.workspace)
+        hidden_inputs = HiddenInputs.from_workspace(workspaces, name, workspaces.record_code_limits(name))
+        if hidden_inputs.names:  # progress messages quote instance keys
+            workspaces = workspaces.attach_progress_listener(lambda _text: None)
+        with hidden_inputs.withhold_code_errors():
+            workspace = _open_workspace_for_plan(workspaces, name, context)
+        report = _report_visible_plan(workspaces, workspace, hidden_inputs, context)
+        plan_review = report.review
+        if address_names := context.get_backend(AddressNames):
+            # The result is still redacted before it becomes evidence.
             address_names.collect_names("\n".join(iter_scalar_strings(plan_review.model_dump(mode="json"))))
-        plan_review = plan_review.model_copy(update={"program": plan_output.program})
-        provenance = _summarize_plan_inputs(workspace, context.clock, workspaces.settings.valid_minutes)
-        provenance["warnings"] = _filter_and_redact_warnings(plan_output.warnings, document)
+        provenance = _summarize_plan_inputs(workspace, hidden_inputs, report)
+        valid_until = context.clock.now() + timedelta(minutes=workspaces.settings.valid_minutes)
+        provenance["valid_until"] = format_time(valid_until)
         if not workspace.job.refresh:
             report_gap("cloud", "budget", NOT_REFRESHED_NOTE)
             plan_review = plan_review.model_copy(update={"limits": (*plan_review.limits, NOT_REFRESHED_NOTE)})
@@ -100,7 +95,7 @@ class TerraformPlan(Tool[TerraformPlanArgs]):
             )
         if workspace.missing_state_reason:
             # Without state, nothing that the plan says about a single object is reliable.
-            summary = f"{_NO_STATE_MESSAGE}, so it cannot show what would change or be destroyed: {workspace.missing_state_reason}."
+            summary = f"{_NO_STATE_MESSAGE}, so it cannot show what would change or be destroyed: {provenance['no_state']}."
             plan_review = plan_review.model_copy(update={"summary": summary})
         query = "" if workspace.missing_state_reason else args.about
         return build_review_result(workspace.name, plan_review, query, workspace.root, provenance, context)
@@ -108,6 +103,63 @@ class TerraformPlan(Tool[TerraformPlanArgs]):
     def render_text(self, data: JsonValue) -> str:
         """Render the review as text, starting with the verdict."""
         return render_review_result(data)
+
+
+@dataclass(frozen=True)
+class _PlanReport:
+    """All of a result that the content of the files can decide."""
+
+    review: Review
+    warnings: Sequence[JsonValue] = ()
+    gaps: Sequence[str] = ()
+    modules: Sequence[str] = ()
+    network: Mapping[str, JsonValue] = field(default_factory=dict)
+
+
+def _report_visible_plan(
+    workspaces: Workspaces, workspace: Workspace, hidden_inputs: HiddenInputs, context: Context
+) -> _PlanReport:
+    from interlock.tools.terraform.review.withheld_review import withhold_plan_values
+
+    report, open_report = hidden_inputs.run_with_and_without(
+        workspace.job,
+        lambda job: _report_plan(workspaces, replace(workspace, job=job), context),
+        needs_comparison=not (hidden_inputs.has_code or hidden_inputs.has_values),
+    )
+    if open_report and _has_same_content(report.review, open_report.review):
+        return open_report
+    return _PlanReport(withhold_plan_values(report.review, withholds_names=hidden_inputs.has_code))
+
+
+def _has_same_content(review: Review, other_review: Review) -> bool:
+    return review == other_review.model_copy(update={"created": review.created, "digest": review.digest})
+
+
+def _report_plan(workspaces: Workspaces, workspace: Workspace, context: Context) -> _PlanReport:
+    from interlock.index.git.base_files import ReviewBase
+    from interlock.tools.address_names import AddressNames
+    from interlock.tools.terraform.review.assemble import review_plan
+
+    plan_output = _run_terraform_plan(workspaces, workspace)
+    document = read_plan(io.BytesIO(plan_output.document), "the plan")
+    document = _add_workspace_gaps_to_plan(document, workspace)
+    review = review_plan(
+        document,
+        workspace.root / workspace.job.code,
+        display_root=workspace.root,
+        rules_folder=workspaces.rules_folder,
+        base=context.get_backend(ReviewBase),
+        shows_addresses=context.get_backend(AddressNames) is not None,
+        is_hidden=workspaces.get_code_limits(workspace.name).is_file_hidden,
+    )
+    network = workspace.job.network
+    return _PlanReport(
+        review.model_copy(update={"program": plan_output.program}),
+        warnings=_filter_and_redact_warnings(plan_output.warnings, document),
+        gaps=workspace.gaps,
+        modules=workspace.modules,
+        network=_summarize_network_connections(network) if network else {},
+    )
 
 
 def _open_workspace_for_plan(workspaces: Workspaces, name: str, context: Context) -> Workspace:
@@ -198,19 +250,26 @@ def _filter_and_redact_warnings(warnings: Sequence[str], document: PlanDocument)
     )
 
 
-def _summarize_plan_inputs(workspace: Workspace, clock: Clock, valid_minutes: int) -> dict[str, JsonValue]:
+def _summarize_plan_inputs(
+    workspace: Workspace, hidden_inputs: HiddenInputs, report: _PlanReport
+) -> dict[str, JsonValue]:
+    """The digest covers only the names of the files, because their content can be a secret."""
     inputs = workspace.job.inputs
-    silent_files: list[JsonValue] = [*inputs.list_auto_loaded_files(workspace.job.folder)]
+    names = sorted(inputs.manifest.keys() - hidden_inputs.names)
+    silent_files = inputs.list_auto_loaded_files(workspace.job.folder)
+    missing_state_reason = workspace.missing_state_reason
+    if missing_state_reason and hidden_inputs.has_code:
+        missing_state_reason = "it was not found"
     return {
-        "files": len(inputs.manifest),
-        "inputs_digest": hashlib.sha256("\n".join(sorted(inputs.manifest)).encode()).hexdigest(),
-        "silent_files": silent_files,
+        "files": len(names),
+        "inputs_digest": hashlib.sha256("\n".join(names).encode()).hexdigest(),
+        "silent_files": [name for name in silent_files if name not in hidden_inputs.names],
         "state": workspace.state,
-        "no_state": workspace.missing_state_reason,
-        "gaps": [*workspace.gaps],
-        "modules": [*workspace.modules],
-        "network": _summarize_network_connections(workspace.job.network) if workspace.job.network else {},
-        "valid_until": format_time(clock.now() + timedelta(minutes=valid_minutes)),
+        "no_state": missing_state_reason,
+        "gaps": [*report.gaps],
+        "modules": [*report.modules],
+        "network": {**report.network},
+        "warnings": [*report.warnings],
     }
 
 

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from pydantic import Field, JsonValue
 
+from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES
 from interlock.core.text.wording import parse_time_or_none
 from interlock.tools.terraform.plan.document import read_plan_file
+from interlock.tools.terraform.review.model import Review
 from interlock.tools.terraform.review_result import (
     build_plan_provenance,
     build_review_result,
@@ -49,12 +53,15 @@ class TerraformReview(Tool[TerraformReviewArgs]):
 
         workspaces = require_workspaces(context)
         name = workspaces.resolve_workspace_name(args.workspace)
+        limits = workspaces.record_code_limits(name)
+        hidden_names = limits.list_hidden_files(workspaces.settings.workspaces[name].root)
         now = context.clock.now()
         if posted := workspaces.read_posted_plan(name, args.pull_request):
             provenance = (
                 build_plan_provenance(posted.review, posted.planned_at, now) | posted.origin.model_dump()
             )
-            return build_review_result(name, posted.review, args.about, None, provenance, context)
+            plan_review = _withhold_hidden_files(posted.review, hidden_names)
+            return build_review_result(name, plan_review, args.about, None, provenance, context)
         document = read_plan_file(workspaces.get_saved_plan_path(name))
         code_folder = workspaces.get_code_folder(name)
         plan_review = review_plan(
@@ -63,7 +70,9 @@ class TerraformReview(Tool[TerraformReviewArgs]):
             display_root=code_folder,
             rules_folder=workspaces.rules_folder,
             base=context.get_backend(ReviewBase),
+            is_hidden=limits.is_file_hidden,
         )
+        plan_review = _withhold_hidden_files(plan_review, hidden_names)
         return build_review_result(
             name,
             plan_review,
@@ -76,6 +85,16 @@ class TerraformReview(Tool[TerraformReviewArgs]):
     def render_text(self, data: JsonValue) -> str:
         """Render the review as text, starting with the verdict."""
         return render_review_result(data)
+
+
+def _withhold_hidden_files(review: Review, hidden_names: Collection[str]) -> Review:
+    """A pipeline's plan does not say which files it read, so it may quote any of them."""
+    from interlock.tools.terraform.review.withheld_review import withhold_plan_values
+
+    if not hidden_names:
+        return review
+    has_code = any(name.endswith((*CODE_FILE_SUFFIXES, ".hcl")) for name in hidden_names)
+    return withhold_plan_values(review, withholds_names=has_code)
 
 
 TOOL = TerraformReview()

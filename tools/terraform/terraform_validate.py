@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from pydantic import Field, JsonValue
 
 from interlock.core.evidence.model import QueryLocator
@@ -33,18 +35,28 @@ class TerraformValidate(Tool[TerraformValidateArgs]):
 
     def run(self, args: TerraformValidateArgs, context: Context) -> Result:
         """Validate the workspace's code and check its formatting."""
+        from interlock.tools.terraform.hidden_inputs import WITHHELD_MESSAGE, HiddenInputs
+        from interlock.tools.terraform.run.model import ValidationResult
+
         workspaces = require_workspaces(context)
-        workspace = workspaces.open_workspace(
-            workspaces.resolve_workspace_name(args.workspace),
-            with_state=False,
-            permit=build_workspace_permission_check(self.name, context),
-        )
-        diagnostics = workspaces.create_runner().validate_configuration(workspace.job)
+        name = workspaces.resolve_workspace_name(args.workspace)
+        hidden_inputs = HiddenInputs.from_workspace(workspaces, name, workspaces.record_code_limits(name))
+        permit = build_workspace_permission_check(self.name, context)
+        with hidden_inputs.withhold_code_errors():
+            workspace = workspaces.open_workspace(name, with_state=False, permit=permit)
+        validate_job = workspaces.create_runner().validate_configuration
+        diagnostics, open_diagnostics = hidden_inputs.run_with_and_without(workspace.job, validate_job)
+        open_diagnostics = open_diagnostics or ValidationResult((), (), ())
+        open_messages = {*open_diagnostics.errors, *open_diagnostics.warnings}
+
+        def withhold_messages(messages: Sequence[str]) -> list[JsonValue]:
+            return [message if message in open_messages else WITHHELD_MESSAGE for message in messages]
+
         data: dict[str, JsonValue] = {
             "workspace": workspace.name,
-            "errors": [*diagnostics.errors],
-            "warnings": [*diagnostics.warnings],
-            "unformatted": [*diagnostics.unformatted_files],
+            "errors": withhold_messages(diagnostics.errors),
+            "warnings": withhold_messages(diagnostics.warnings),
+            "unformatted": [*open_diagnostics.unformatted_files],
         }
         return Result(
             kind="report",

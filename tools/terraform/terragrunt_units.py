@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from posixpath import join
 
 from pydantic import Field, JsonValue
 
@@ -13,6 +14,7 @@ from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.hcl.expressions import Value, convert_to_json
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.terraform.terraform_plan import WORKSPACE_ARG_DESCRIPTION, require_workspaces
+from interlock.tools.terraform.terragrunt.configs import UNIT_FILE
 from interlock.tools.terraform.terragrunt.units import Setting, Unit, list_stack_files, read_terragrunt_units
 from interlock.tools.tool import Args, Context, Result, Tool
 
@@ -45,10 +47,17 @@ class TerragruntUnits(Tool[TerragruntUnitsArgs]):
     def run(self, args: TerragruntUnitsArgs, context: Context) -> Result:
         """Read the units from the files below the workspace's root."""
         workspaces = require_workspaces(context)
-        workspace = workspaces.load_local_files(workspaces.resolve_workspace_name(args.workspace))
-        files = workspace.job.inputs.files
-        units = read_terragrunt_units(files)
-        matching_units = [unit for unit in units if args.about.lower() in unit.path.lower()]
+        name = workspaces.resolve_workspace_name(args.workspace)
+        code_limits = workspaces.record_code_limits(name)
+        workspace = workspaces.load_local_files(name)
+        all_files = workspace.job.inputs.files
+        hidden_names = {path for path in all_files if code_limits.is_file_hidden(workspace.root / path)}
+        # Without a hidden file, `find_in_parent_folders` would find another one.
+        files = {path: b"" if path in hidden_names else content for path, content in all_files.items()}
+        units = [
+            unit for unit in read_terragrunt_units(files) if join(unit.path, UNIT_FILE) not in hidden_names
+        ]
+        matching_units = _select_units(units, args.about, context)
         if not matching_units:
             raise NotFound(
                 f"the workspace {workspace.name} holds no Terragrunt unit"
@@ -62,9 +71,12 @@ class TerragruntUnits(Tool[TerragruntUnitsArgs]):
             "units": [_serialize_unit(unit, dependents[unit.path]) for unit in matching_units],
         }
         limits = [
-            f"the units of {name} exist only after `terragrunt stack generate`"
-            for name in list_stack_files(files)
+            f"the units of {path} exist only after `terragrunt stack generate`"
+            for path in list_stack_files(files)
+            if path not in hidden_names
         ]
+        if hidden_names:
+            limits.append("files that you may not read were left out, with their units and what they set")
         return Result(
             kind="report",
             subject=f"Terragrunt units of {workspace.name}",
@@ -88,6 +100,14 @@ class TerragruntUnits(Tool[TerragruntUnitsArgs]):
                 else [_format_unit_summary_line(unit)]
             )
         return "\n".join(lines)
+
+
+def _select_units(units: Sequence[Unit], about: str, context: Context) -> list[Unit]:
+    hidden_values = context.redaction.hidden_values
+    mask_markers = hidden_values.build_marker_mask(about)
+    search_text = hidden_values.normalize_search_text(about).lower()
+    redact_text = context.redaction.redactor.clean_text
+    return [unit for unit in units if search_text in mask_markers(redact_text(unit.path)).lower()]
 
 
 def _map_units_to_dependents(units: Sequence[Unit]) -> Mapping[str, list[str]]:

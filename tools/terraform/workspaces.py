@@ -12,14 +12,20 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput, NotServed, StoreFailed, UnknownName
+from interlock.core.evidence.provenance import SourceRead, report_source_reads
+from interlock.tools.terraform.code_limits import READ_PREFIX, CodeLimits
 from interlock.tools.terraform.loaded_workspace import Permit, Workspace
 from interlock.tools.terraform.settings import TerraformSettings, WorkspaceSettings
 
 if TYPE_CHECKING:
+    from interlock.core.identity import Principal
+    from interlock.core.policy import Policy
     from interlock.core.store import Store
     from interlock.tools.terraform.review.posted_plans import PostedPlan
     from interlock.tools.terraform.run.model import Runner
     from interlock.tools.terraform.state.backends import State
+
+    MapCodeLimits = Callable[[Policy, Principal, Mapping[str, WorkspaceSettings]], Mapping[str, CodeLimits]]
 
 
 @dataclass(frozen=True)
@@ -27,7 +33,8 @@ class Workspaces:
     """The tool backend for Terraform workspaces.
 
     `environment` is Interlock's own environment, used for credentials. `report_progress` receives the
-    progress messages of a running plan. `store` holds the posted plans.
+    progress messages of a running plan. `store` holds the posted plans. `map_code_limits` asks the
+    knowledge sources what a person may not read, and `code_limits` is their answer in that person's view.
 
     With `terraform.planner.url`, the planner reads the states, holds the credentials and runs Terraform.
     """
@@ -36,6 +43,28 @@ class Workspaces:
     environment: Mapping[str, str] = field(default_factory=dict)
     report_progress: Callable[[str], None] = lambda _: None
     store: Store | None = None
+    map_code_limits: MapCodeLimits = lambda _policy, _principal, _workspaces: {}
+    code_limits: Mapping[str, CodeLimits] = field(default_factory=dict)
+
+    def seen_by(self, policy: Policy, principal: Principal) -> Workspaces:
+        """Return a view without the workspaces whose repository the principal may not read."""
+        workspaces = self.settings.workspaces
+        if not workspaces:
+            return self
+        code_limits = self.map_code_limits(policy, principal, workspaces)
+        closed_names = {name for name, limits in code_limits.items() if not limits.can_read}
+        readable_workspaces = {name: workspaces[name] for name in workspaces if name not in closed_names}
+        settings = self.settings.model_copy(update={"workspaces": readable_workspaces})
+        return replace(self, settings=settings, code_limits=code_limits)
+
+    def get_code_limits(self, name: str) -> CodeLimits:
+        return self.code_limits.get(name, CodeLimits())
+
+    def record_code_limits(self, name: str) -> CodeLimits:
+        """Return a workspace's limits, and record that the running call keeps them."""
+        limits = self.get_code_limits(name)
+        report_source_reads(SourceRead(READ_PREFIX + name, detail=digest) for digest in limits.digests)
+        return limits
 
     def attach_progress_listener(self, report_progress: Callable[[str], None]) -> Workspaces:
         """Return a copy that sends progress messages to `report_progress`."""

@@ -8,7 +8,7 @@ the value's name.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, date, datetime
 from functools import cached_property
@@ -100,6 +100,7 @@ def review_plan(
     today: date | None = None,
     base: ReviewBase | None = None,
     shows_addresses: bool = False,
+    is_hidden: Callable[[Path], bool] = lambda _path: False,
 ) -> Review:
     """Review a plan, together with any other plans from the same file.
 
@@ -109,7 +110,8 @@ def review_plan(
     `rules_folder` holds the team's own rules. `acceptance_path` is the file of accepted findings; the default
     is the nearest one in or above the code folder. `today` is the day on which acceptances must be valid.
     With `base`, the code is a change, and files of its clone are read as they were before it.
-    `shows_addresses` leaves e-mail addresses visible, for a person who may read the plan.
+    `shows_addresses` leaves e-mail addresses visible, for a person who may read the plan. No place is in a file
+    that `is_hidden` names.
 
     Raises BadInput if the team's rules cannot be evaluated or its acceptances cannot be read.
     """
@@ -118,7 +120,13 @@ def review_plan(
         TeamFiles(rules_folder, acceptance_path), code_folder, display_root, base
     ) as team_files:
         review = review_with_team_files(
-            document, code_folder, display_root, team_files, review_date, shows_addresses=shows_addresses
+            document,
+            code_folder,
+            display_root,
+            team_files,
+            review_date,
+            shows_addresses=shows_addresses,
+            is_hidden=is_hidden,
         )
     return review.model_copy(update={"limits": (*team_files.notes, *review.limits)})
 
@@ -131,13 +139,14 @@ def review_with_team_files(
     review_date: date,
     *,
     shows_addresses: bool = False,
+    is_hidden: Callable[[Path], bool] = lambda _path: False,
 ) -> Review:
     rules_folder = team_files.rules_folder
     acceptances = team_files.read_valid_acceptances(review_date)
 
     def review_single_plan(plan: PlanDocument, folder: Path | None) -> Review:
         builder = _ReviewBuilder(
-            plan.root, CodeLocator(plan.root, folder, display_root), acceptances, review_date
+            plan.root, CodeLocator(plan.root, folder, display_root, is_hidden), acceptances, review_date
         )
         has_locations = folder is not None or bool(document.other_plans)
         review = builder.build_review(plan, rules_folder, has_locations=has_locations)

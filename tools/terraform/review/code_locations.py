@@ -8,8 +8,9 @@ since the plan, only the position is lost.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import cached_property
+from itertools import filterfalse
 from pathlib import Path
 from posixpath import join, normpath
 
@@ -31,9 +32,19 @@ _MAX_REFERENCE_DEPTH = 8
 
 
 class CodeLocator:
-    """Finds positions in the Terraform code under `folder`. If `folder` is None, no position is found."""
+    """Finds positions in the Terraform code under `folder`. If `folder` is None, no position is found.
 
-    def __init__(self, root: JsonView, folder: Path | None, display_root: Path | None = None) -> None:
+    The files that `is_hidden` names are not read.
+    """
+
+    def __init__(
+        self,
+        root: JsonView,
+        folder: Path | None,
+        display_root: Path | None = None,
+        is_hidden: Callable[[Path], bool] = lambda _path: False,
+    ) -> None:
+        self._is_hidden = is_hidden
         self._root = root
         self._folder = folder
         self._display_root = display_root
@@ -130,7 +141,7 @@ class CodeLocator:
         if module_calls not in self._blocks_by_module:
             folder = self._resolve_module_folder(module_calls)
             blocks: dict[tuple[str, str], Blocks] = {}
-            for file in _parse_terraform_files(folder, self._display_root) if folder else ():
+            for file in _parse_terraform_files(folder, self._display_root, self._is_hidden) if folder else ():
                 for block in file.blocks:
                     # The top-level assignments of a variable file form one block that is named after the
                     # file, so index it without a name.
@@ -192,14 +203,15 @@ def _contains_terraform_code(folder: Path) -> bool:
     return folder.is_dir() and any(path.name.endswith(CODE_FILE_SUFFIXES[:2]) for path in folder.iterdir())
 
 
-def _parse_terraform_files(folder: str, display_root: Path | None) -> Iterator[ParsedFile]:
+def _parse_terraform_files(
+    folder: str, display_root: Path | None, is_hidden: Callable[[Path], bool]
+) -> Iterator[ParsedFile]:
     from interlock.index.code.terraform import parse_hcl_file
 
     folder_path = Path(folder)
     files = sorted(folder_path.iterdir()) if folder_path.is_dir() else []
-    for file in [path for path in files if path.name.endswith(CODE_FILE_SUFFIXES) and path.is_file()][
-        :_MAX_FILES
-    ]:
+    code_files = [path for path in files if path.name.endswith(CODE_FILE_SUFFIXES) and path.is_file()]
+    for file in filterfalse(is_hidden, code_files[:_MAX_FILES]):
         try:
             is_under_root = display_root is not None and file.is_relative_to(display_root)
             display_name = file.relative_to(display_root) if is_under_root and display_root else file
