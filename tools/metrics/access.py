@@ -11,7 +11,8 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from typing import TypeVar
+from copy import copy
+from typing import Self, TypeVar
 
 from interlock.core.errors import PolicyDenied
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
@@ -21,6 +22,7 @@ from interlock.tools.metrics.heartbeats import has_heartbeat_labels
 from interlock.tools.metrics.promql.query import LabelMatcher, parse_label_matchers, parse_promql
 from interlock.tools.metrics.settings import EVERYBODY, ReadableService
 from interlock.tools.named_sources import NamedSources
+from interlock.tools.read_redaction import ReadRedaction
 
 TOOL = "metrics_query"
 READERS_RULE = "metrics-readers"
@@ -52,6 +54,13 @@ class MetricServices(NamedSources[ServiceT]):
     prefix = format_metric_source_label("")
     tool = TOOL
     readers_rule = READERS_RULE
+    _redaction: ReadRedaction | None = None
+
+    def apply_redaction(self, redaction: ReadRedaction) -> Self:
+        """Return a view whose series, alerts and targets are redacted, and whose queries are guarded."""
+        view = copy(self)
+        view._redaction = redaction
+        return view
 
     def get_readers(self, name: str) -> Collection[str]:
         return self.configured[name].readers

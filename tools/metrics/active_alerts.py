@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
+from pydantic import JsonValue
+
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.metrics.access import (
     MetricServices,
@@ -13,6 +15,7 @@ from interlock.tools.metrics.access import (
 )
 from interlock.tools.metrics.alertmanager import Alertmanager
 from interlock.tools.metrics.promql.query import LabelMatcher
+from interlock.tools.metrics.redacted_records import redact_records, sort_records
 from interlock.tools.metrics.settings import MetricsSettings, ReadableService
 
 
@@ -59,11 +62,7 @@ class Alertmanagers(MetricServices[ReadableService]):
 
     def fetch_visible_alerts(self, name: str) -> list[JsonView]:
         """Fetch the alerts of one Alertmanager that the principal may see. The caller reports those that it uses."""
-        alerts = self._get_or_create_client(name).fetch_alerts()
-        matchers = self._build_alert_matchers(name, [alert.get_string_map("labels") for alert in alerts])
-        return [
-            alert for alert in alerts if matches_all_label_matchers(matchers, alert.get_string_map("labels"))
-        ]
+        return redact_records(self._fetch_unredacted_alerts(name), self._redaction)
 
     def can_see_alerts(self, name: str, label_sets: Sequence[Mapping[str, str]]) -> bool:
         """Return whether the principal may see an Alertmanager's alerts with these labels."""
@@ -79,18 +78,26 @@ class Alertmanagers(MetricServices[ReadableService]):
             name, lambda label: {labels.get(label, "") for labels in label_sets}
         )
 
+    def _fetch_unredacted_alerts(self, name: str) -> list[JsonView]:
+        alerts = self._get_or_create_client(name).fetch_alerts()
+        matchers = self._build_alert_matchers(name, [alert.get_string_map("labels") for alert in alerts])
+        visible_alerts = [
+            alert for alert in alerts if matches_all_label_matchers(matchers, alert.get_string_map("labels"))
+        ]
+        return sort_records(visible_alerts, self._redaction)
+
     def _iter_alerts_with_silences(self, name: str) -> Iterable[ActiveAlert]:
-        alerts = self.fetch_visible_alerts(name)
+        alerts = self._fetch_unredacted_alerts(name)
         client = self._get_or_create_client(name)
         silences = {silence.get_text("id"): silence for silence in client.fetch_silences()}
+        records = []
         for alert in alerts:
+            silence_ids = filter(silences.__contains__, alert.get_string_list("status", "silencedBy"))
+            alert_silences: JsonValue = [dict(silences[silence_id].raw) for silence_id in silence_ids]
+            records.append(JsonView({**alert.raw, "silences": alert_silences}))
+        for alert in redact_records(records, self._redaction):
             report_label_reads(name, [alert.get_string_map("labels")])
-            silence_ids = alert.get_string_list("status", "silencedBy")
-            yield ActiveAlert(
-                name,
-                alert,
-                tuple(silences[silence_id] for silence_id in silence_ids if silence_id in silences),
-            )
+            yield ActiveAlert(name, alert, tuple(alert.get_children("silences")))
 
     def close(self) -> None:
         """Close the HTTP connections."""

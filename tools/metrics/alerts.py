@@ -15,6 +15,7 @@ from interlock.tools.kubernetes.tables import Row, TableTool, build_table_data
 from interlock.tools.metrics.access import format_metric_source_label, read_namespace_label
 from interlock.tools.metrics.active_alerts import ActiveAlert, Alertmanagers
 from interlock.tools.metrics.query import SourceArgs, resolve_metric_source
+from interlock.tools.metrics.redacted_records import search_records
 from interlock.tools.metrics.units import format_metric_value
 from interlock.tools.tool import Context, Result
 
@@ -73,7 +74,11 @@ class AlertsList(TableTool[AlertsArgs]):
             if not systems:
                 raise alertmanager_error or error from None
             limits.append(f"alerts that are pending were not looked at: {error.message}")
-        matching_rows = [row for row in rows if _matches_alert_filters(row, args)]
+        rows = [row for row in rows if args.namespace in ("", row["namespace"])]
+        matching_rows, search_limits = search_records(
+            rows, _format_row_text, [args.contains], context.redaction
+        )
+        limits += search_limits
         matching_rows.sort(key=lambda row: (row["state"] != "firing", str(row["since"])))
         omitted_count = len(matching_rows) - MAX_ALERTS
         columns = (*COLUMNS, "value") if any(row["value"] for row in matching_rows) else COLUMNS
@@ -88,9 +93,8 @@ class AlertsList(TableTool[AlertsArgs]):
         )
 
 
-def _matches_alert_filters(row: Row, args: AlertsArgs) -> bool:
-    searchable_text = " ".join(map(str, row.values())).casefold()
-    return args.namespace in ("", row["namespace"]) and args.contains.casefold() in searchable_text
+def _format_row_text(row: Row) -> str:
+    return " ".join(map(str, row.values()))
 
 
 def _find_alert_value(row: Row, store_rows: Iterable[Row]) -> JsonValue:

@@ -8,8 +8,10 @@ from pydantic import Field, JsonValue
 
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import JsonView
+from interlock.core.redaction.marker_numbers import remove_marker_numbers
 from interlock.tools.kubernetes.tables import Row, TableTool, build_table_data
 from interlock.tools.metrics.query import SourceArgs, resolve_metric_source
+from interlock.tools.metrics.redacted_records import search_records
 from interlock.tools.tool import Context, Result
 
 COLUMNS = ("metric", "type", "unit", "help")
@@ -35,25 +37,25 @@ class MetricsFind(TableTool[FindArgs]):
     def run(self, args: FindArgs, context: Context) -> Result:
         """List the metrics whose name or help text contains all search words."""
         source = resolve_metric_source(args, context)
-        search_terms = args.words.casefold().split()
+        search_terms = args.words.split()
         metadata = source.fetch_metric_metadata()
         names = dict.fromkeys([*metadata, *source.fetch_metric_names()])
-        rows = [_build_metric_row(name, metadata.get(name)) for name in sorted(names)]
-        matching_rows = [
-            row
-            for row in rows
-            if all(term in f"{row['metric']} {row['help']}".casefold() for term in search_terms)
+        rows = [
+            _build_metric_row(name, metadata.get(name)) for name in sorted(names, key=remove_marker_numbers)
         ]
+        matching_rows, limits = search_records(
+            rows, lambda row: f"{row['metric']} {row['help']}", search_terms, context.redaction
+        )
         caption = f"metrics{f' with {args.words}' if search_terms else ''}, among {len(rows)}"
         omitted_count = len(matching_rows) - MAX_METRICS
+        if omitted_count > 0:
+            limits += (f"{omitted_count} more metrics left out: ask with another word",)
         return Result(
             kind="table",
             subject="",
             data=build_table_data(COLUMNS, matching_rows[:MAX_METRICS], caption),
             locators=(QueryLocator(system=source.system, query=caption),),
-            limits=(f"{omitted_count} more metrics left out: ask with another word",)
-            if omitted_count > 0
-            else (),
+            limits=limits,
             summary=f"{len(matching_rows)} metrics",
             says_none_found=not matching_rows,
         )

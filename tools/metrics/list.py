@@ -9,6 +9,7 @@ from interlock.tools.kubernetes.tables import TableTool, build_table_data
 from interlock.tools.metrics.active_alerts import Alertmanagers
 from interlock.tools.metrics.monitor_listing import collect_monitors
 from interlock.tools.metrics.monitors import Monitor, MonitorBackend
+from interlock.tools.metrics.redacted_records import search_records
 from interlock.tools.tool import Args, Context, Result
 
 COLUMNS = ("state", "name", "query")
@@ -37,10 +38,12 @@ class MonitorsList(TableTool[MonitorsArgs]):
         backend = context.get_backend(MonitorBackend)  # type: ignore[type-abstract]
         listing = collect_monitors(backend, context.get_backend(Alertmanagers))
         all_monitors = listing.monitors
-        monitors = sorted(
-            (monitor for monitor in all_monitors if _matches_monitor_filters(monitor, args)),
-            key=lambda monitor: (_is_monitor_ok(monitor), monitor.index),
+        state = args.state.casefold()
+        monitors = [monitor for monitor in all_monitors if state in ("", monitor.state.casefold())]
+        monitors, search_limits = search_records(
+            monitors, _format_monitor_text, [args.contains], context.redaction
         )
+        monitors.sort(key=lambda monitor: (_is_monitor_ok(monitor), monitor.index))
         filter_text = " ".join(f"{key}={value}" for key, value in args.model_dump().items() if value)
         caption = f"monitors{f' with {filter_text}' if filter_text else ''}, among {len(all_monitors)}"
         omitted_count = len(monitors) - MAX_MONITORS
@@ -59,17 +62,14 @@ class MonitorsList(TableTool[MonitorsArgs]):
             subject="",
             data=build_table_data(columns, map(_build_monitor_row, monitors[:MAX_MONITORS]), caption),
             locators=(QueryLocator(system="monitors", query=f"{caption} of {source_text}"),),
-            limits=(*listing.limits, *omitted_notes),
+            limits=(*listing.limits, *search_limits, *omitted_notes),
             summary=f"{len(monitors)} monitors",
             says_none_found=not monitors,
         )
 
 
-def _matches_monitor_filters(monitor: Monitor, args: MonitorsArgs) -> bool:
-    if args.state and monitor.state.casefold() != args.state.casefold():
-        return False
-    searchable_text = "\n".join((monitor.name, monitor.query, monitor.message, *monitor.tags))
-    return args.contains.casefold() in searchable_text.casefold()
+def _format_monitor_text(monitor: Monitor) -> str:
+    return "\n".join((monitor.name, monitor.query, monitor.message, *monitor.tags))
 
 
 def _is_monitor_ok(monitor: Monitor) -> bool:

@@ -16,6 +16,8 @@ from interlock.core.errors import BadInput
 from interlock.core.formats.documents import parse_json
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.text_file import read_text_file
+from interlock.tools.metrics.redacted_records import redact_document
+from interlock.tools.read_redaction import ReadRedaction
 
 MAX_MONITOR_FILE_BYTES = 20_000_000
 
@@ -85,9 +87,14 @@ class MonitorFile:
     public API.
     """
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, redaction: ReadRedaction | None = None) -> None:
         self.monitor_source = path.name
         self._path = path
+        self._redaction = redaction
+
+    def apply_redaction(self, redaction: ReadRedaction) -> MonitorFile:
+        """Return a view whose monitors are redacted."""
+        return MonitorFile(self._path, redaction)
 
     def list_monitors(self) -> tuple[Monitor, ...]:
         """Return every monitor in the file.
@@ -96,7 +103,8 @@ class MonitorFile:
         """
         text = read_text_file(self._path, "the monitors", max_bytes=MAX_MONITOR_FILE_BYTES)
         document = parse_json(text, f"the monitors {self._path}")
-        return parse_monitors(document, self._path.name)
+        redacted_document = redact_document({"file": document}, self._redaction).get_value("file")
+        return parse_monitors(redacted_document, self._path.name)
 
 
 def list_label_tags(alerts: Iterable[JsonView]) -> tuple[str, ...]:

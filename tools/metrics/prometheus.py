@@ -6,6 +6,7 @@ The client only reads. It sends queries as POST forms to keep long queries out o
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -18,6 +19,7 @@ from interlock.core.evidence.gaps import UnknownShape, report_failed_read, track
 from interlock.core.formats.json_view import JsonView, parse_json_view, view_json
 from interlock.core.http.response_shape import build_shape_error, require_response_field
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
+from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.metrics.series import Answer, parse_query_series
 from interlock.tools.metrics.settings import MetricSourceSettings
 
@@ -42,6 +44,9 @@ _REQUIRED_DATA_FIELDS = {
     "/api/v1/alerts": "alerts",
     "/api/v1/targets": "activeTargets",
 }
+_LABEL_SET_PATTERN = re.compile(r"""\{(?:[^"{}]+="(?:[^"\\]|\\.)*")+\}|(?:\{\w+)?=\\?".*""", re.DOTALL)
+"""The labels of a series in an error. If the error was cut or is still JSON, the pattern takes all the rest."""
+_MAX_MESSAGE_CHARS = 300
 READ_PATHS = (
     r"/api/v1/(?:query|query_range|label/\w+/values|rules|alerts|targets|metadata|stores|status/buildinfo)"
 )
@@ -66,7 +71,8 @@ def choose_query_step(window: timedelta, requested_step: int = 0) -> int:
 class PrometheusApi:
     """A client for one Prometheus-compatible server.
 
-    Its errors quote the server's text, which the caller's redactor cleans.
+    Its errors quote the server's text without the labels of series. A query decides where such a text is cut,
+    and the redactor does not recognise a part of a secret.
     """
 
     def __init__(self, name: str, settings: MetricSourceSettings, environment: Mapping[str, str]) -> None:
@@ -217,7 +223,10 @@ class PrometheusApi:
     def _translate_service_error(self, refusal: ServiceRefused, path: str) -> InterlockError:
         error_body = parse_json_view(refusal.response_text.encode())
         error_type, error_text = error_body.get_text("errorType"), error_body.get_text("error")
-        message = f"{self.name}: {error_text[:300]}"
+        message = _omit_label_sets(refusal.message)
+        if error_text:
+            shown_text = truncate_words_with_ellipsis(_omit_label_sets(error_text), _MAX_MESSAGE_CHARS)
+            message = f"{self.name}: {shown_text}"
         if refusal.status == 404 or _is_missing_vmalert(refusal, path):
             return NotServed(
                 f"{self.name} has no {path}", hint="metrics.sources.NAME.url holds the path before /api"
@@ -229,10 +238,14 @@ class PrometheusApi:
         if error_type in ("timeout", "canceled"):
             return Unreachable(message, hint="ask for fewer series, a shorter window or a longer step")
         if error_type == "bad_data" or refusal.status == 400:
-            return BadInput(message if error_text else refusal.message)
+            return BadInput(message)
         if error_type == "execution" or refusal.status == 422:
             return BadInput(message, hint="ask for fewer series, a shorter window or a longer step")
-        return Unreachable(message if error_text else refusal.message)
+        return Unreachable(message)
+
+
+def _omit_label_sets(error_text: str) -> str:
+    return _LABEL_SET_PATTERN.sub("{…}", error_text)
 
 
 def _is_missing_vmalert(refusal: ServiceRefused, path: str) -> bool:
@@ -254,7 +267,7 @@ def _format_response_warnings(store_name: str, response: JsonView, is_partial: b
     return (
         *partial_notes,
         *(
-            f"{store_name} warns: {' '.join(warning.split())[:300]}"
+            f"{store_name} warns: {truncate_words_with_ellipsis(' '.join(warning.split()), _MAX_MESSAGE_CHARS)}"
             for warning in _truncate_warning_list(tuple(unique_warnings))
         ),
     )

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from copy import copy
+from dataclasses import replace
 from datetime import UTC, datetime
 
 from pydantic import JsonValue
@@ -12,6 +13,7 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput, Forbidden, NotServed, PolicyDenied
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.redaction.marker_numbers import remove_marker_numbers
 from interlock.tools.metrics.access import (
     READERS_RULE,
     MetricServices,
@@ -23,9 +25,18 @@ from interlock.tools.metrics.access import (
 from interlock.tools.metrics.monitors import Monitor, list_label_tags
 from interlock.tools.metrics.prometheus import PrometheusApi
 from interlock.tools.metrics.promql.query import LabelMatcher, PromQuery, parse_promql
+from interlock.tools.metrics.promql.tested_labels import find_function_labels
+from interlock.tools.metrics.query_guard import QueryGuard
+from interlock.tools.metrics.redacted_records import (
+    redact_document,
+    redact_records,
+    redact_series,
+    sort_records,
+)
 from interlock.tools.metrics.rule_health import RuleHealth
 from interlock.tools.metrics.series import Answer
 from interlock.tools.metrics.settings import MetricSourceSettings, MetricsSettings
+from interlock.tools.read_redaction import ReadRedaction
 
 _FAMILY_SUFFIX_PATTERN = re.compile(r"_(?:bucket|sum|count|total|created|info)$")
 """Matches the suffix of a metric in a family.
@@ -37,17 +48,25 @@ A server's metadata uses only the family name, such as `request_seconds` for `re
 class MetricSource:
     """One metric store, with the label matchers that restrict a principal to the series they may see.
 
-    No PromQL query is sent without those matchers.
+    No PromQL query is sent without those matchers. With a `redaction`, queries are guarded and records redacted.
     """
 
     def __init__(
-        self, api: PrometheusApi, settings: MetricSourceSettings, matchers: tuple[LabelMatcher, ...]
+        self,
+        api: PrometheusApi,
+        settings: MetricSourceSettings,
+        matchers: tuple[LabelMatcher, ...],
+        redaction: ReadRedaction | None,
     ) -> None:
         self.name = api.name
         self.system = format_metric_source_label(api.name)
         self.matchers = matchers
         self._api = api
         self._max_series = settings.most_series
+        self._redaction = redaction
+        self._guard: QueryGuard | None = None
+        if redaction and not (redaction.serves_fixed_checks or redaction.can_search_unredacted(self.system)):
+            self._guard = QueryGuard(api, matchers, redaction.redactor)
 
     def add_access_matchers(self, query: str | PromQuery) -> str:
         """Return the query as it is sent, with the principal's matchers in every selector.
@@ -58,16 +77,12 @@ class MetricSource:
 
     def query_instant(self, query: str, at: datetime) -> Answer:
         """Return the values of a query at one time."""
-        scoped_query = self.add_access_matchers(query)
-        return self._truncate_to_max_series(
-            self._report_query_read(scoped_query, self._api.query_instant(scoped_query, at))
-        )
+        return self._run_query(query, lambda text: self._api.query_instant(text, at), start=at, end=at)
 
     def query_range(self, query: str, start: datetime, end: datetime, step: int) -> Answer:
         """Return the values of a query over a time range."""
-        scoped_query = self.add_access_matchers(query)
-        return self._truncate_to_max_series(
-            self._report_query_read(scoped_query, self._api.query_range(scoped_query, start, end, step))
+        return self._run_query(
+            query, lambda text: self._api.query_range(text, start, end, step), start, end, step
         )
 
     def fetch_visible_rows(self, path: str, key: str, **params: str) -> list[JsonView]:
@@ -75,27 +90,27 @@ class MetricSource:
         the principal's matchers.
         """
         response_data = self._api.fetch_endpoint_data(path, **params)
-        all_rows = view_json(response_data).get_children(key)
-        rows = [
-            row for row in all_rows if matches_all_label_matchers(self.matchers, row.get_string_map("labels"))
-        ]
+        visible_rows = self._select_visible_rows(view_json(response_data).get_children(key))
+        rows = redact_records(visible_rows, self._redaction)
         report_label_reads(self.name, (row.get_string_map("labels") for row in rows))
         return rows
 
     def fetch_rules(self) -> list[JsonView]:
-        """Fetch every rule.
-
-        The alerts in a rule are not filtered, so they may include alerts that the matchers exclude.
-        """
+        """Fetch every rule, with those of its alerts that satisfy the principal's matchers."""
         response_data = self._api.fetch_endpoint_data("rules")
         groups = view_json(response_data).get_children("groups")
         report_source_reads([SourceRead(self.system)])
-        return [rule for group in groups for rule in group.get_children("rules")]
+        rules = []
+        for group in groups:
+            for rule in group.get_children("rules"):
+                alerts = self._select_visible_rows(rule.get_children("alerts"))
+                rules.append(JsonView({**rule.raw, "alerts": [dict(alert.raw) for alert in alerts]}))
+        return redact_records(rules, self._redaction)
 
     def fetch_metric_metadata(self) -> Mapping[str, JsonValue]:
         """Fetch the type, unit and help text of each metric that has a series that satisfies the matchers."""
         response_data = self._api.fetch_endpoint_data("metadata")
-        all_metadata = response_data if isinstance(response_data, dict) else {}
+        all_metadata = redact_document(view_json(response_data).raw, self._redaction).raw
         if not self.matchers:
             return all_metadata
         names = self.fetch_metric_names()
@@ -109,20 +124,48 @@ class MetricSource:
         selector = (
             str(parse_promql('{__name__!=""}').render_with_matchers(self.matchers)) if self.matchers else ""
         )
-        return self._api.fetch_label_values("__name__", selector)
+        return self._redact_label_values("__name__", self._api.fetch_label_values("__name__", selector))
 
     def fetch_label_values(
         self, label: str, selector: str, start: datetime, end: datetime
     ) -> tuple[str, ...]:
         """Fetch the values of a label in a time range, from the selected series that satisfy the matchers."""
         scoped_selector = self.add_access_matchers(selector)
+        if self._guard:
+            self._guard.require_safe_selector(parse_promql(selector), start, end)
         report_source_reads([SourceRead(self.system, detail=scoped_selector)])
-        return self._api.fetch_label_values_between(label, scoped_selector, start, end)
+        values = self._api.fetch_label_values_between(label, scoped_selector, start, end)
+        return self._redact_label_values(label, values)
 
-    def _report_query_read(self, query: str, answer: Answer) -> Answer:
+    def _run_query(
+        self, query: str, send_query: Callable[[str], Answer], start: datetime, end: datetime, step: int = 0
+    ) -> Answer:
+        """Return the redacted answer. Raises PolicyDenied if the query can test a hidden value without the right."""
+        parsed_query = parse_promql(query)
+        scoped_query = self.add_access_matchers(parsed_query)
+        chosen_labels: set[str] = set()
+        if self._guard:
+            self._guard.require_safe_query(parsed_query, start, end, step)
+            chosen_labels = {label.strip('"') for label in find_function_labels(parsed_query)}
+        answer = send_query(scoped_query)
         if answer.series:
-            report_source_reads([SourceRead(self.system, detail=query)])
-        return answer
+            report_source_reads([SourceRead(self.system, detail=scoped_query)])
+        series = redact_series(answer.series, chosen_labels, self._redaction)
+        return self._truncate_to_max_series(replace(answer, series=series))
+
+    def _select_visible_rows(self, rows: Sequence[JsonView]) -> list[JsonView]:
+        visible_rows = [
+            row for row in rows if matches_all_label_matchers(self.matchers, row.get_string_map("labels"))
+        ]
+        return sort_records(visible_rows, self._redaction)
+
+    def _redact_label_values(self, label: str, values: Sequence[str]) -> tuple[str, ...]:
+        document = redact_document({"labels": {label: [*values]}}, self._redaction)
+        redacted_values = next(iter(document.get_child("labels").raw.values()))
+        assert isinstance(redacted_values, list)
+        if redacted_values == [*values]:
+            return tuple(values)
+        return tuple(sorted(map(str, redacted_values), key=remove_marker_numbers))
 
     def _truncate_to_max_series(self, answer: Answer) -> Answer:
         """Return the answer with at most the configured number of series.
@@ -164,9 +207,8 @@ class MetricSources(MetricServices[MetricSourceSettings]):
         name = self._resolve_source_name(requested_name, cluster)
         settings = self.configured[name]
         api = self._get_or_create_client(name, settings)
-        return MetricSource(
-            api, settings, self.build_access_matchers(name, api.fetch_historical_label_values)
-        )
+        matchers = self.build_access_matchers(name, api.fetch_historical_label_values)
+        return MetricSource(api, settings, matchers, self._redaction)
 
     def filter_by_cluster(self, cluster: str, namespaces: Collection[str] = ()) -> MetricSources:
         """Return a view with the stores that measure the cluster or name no cluster.
@@ -247,10 +289,6 @@ class MetricSources(MetricServices[MetricSourceSettings]):
         return self._apis[name]
 
 
-def _should_count_alert(source: MetricSource, labels: Mapping[str, str], namespaces: Collection[str]) -> bool:
-    return is_alert_in_scope(labels, namespaces) and matches_all_label_matchers(source.matchers, labels)
-
-
 def iter_alerting_rule_monitors(source: MetricSource, namespaces: Collection[str] = ()) -> Iterator[Monitor]:
     """Yield the alerting rules of a store as monitors.
 
@@ -267,7 +305,7 @@ def iter_alerting_rule_monitors(source: MetricSource, namespaces: Collection[str
         alerts = [
             rule_alert
             for rule_alert in rule.get_children("alerts")
-            if _should_count_alert(source, rule_alert.get_string_map("labels"), namespaces)
+            if is_alert_in_scope(rule_alert.get_string_map("labels"), namespaces)
         ]
         is_evaluated = bool(alerts) or rule_health.is_evaluated(rule)
         if not is_evaluated and not rule_health.can_alert_in_scope(rule):

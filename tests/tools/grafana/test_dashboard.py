@@ -192,3 +192,19 @@ def test_a_link_to_one_copy_of_a_panel_gives_its_total(grafana, open_gateway):
 def test_a_panels_own_day_names_the_unknown_time_zone(grafana, open_gateway):
     grafana.dashboards["shop"] = build_dashboard(build_panel("up", timeFrom="now/d"))
     assert "time zone is unknown" in str(read_link(open_gateway()).limits)
+
+
+def test_a_query_that_tests_a_hidden_value_is_a_gap_beside_the_other_panels(grafana, open_gateway):
+    variable = build_variable("pool", 'label_values(pool_connections{dsn=~".*:$guess.*"}, __name__)')
+    guess_variable = {"name": "guess", "type": "textbox"}
+    panels = [
+        build_panel('pool_connections{dsn=~".*:$guess.*"}'),
+        build_panel("sum(pool_connections)", "$pool"),
+    ]
+    grafana.dashboards["shop"] = build_dashboard(*panels, variables=[variable, guess_variable])
+    product = open_gateway(redaction={"unredacted_search": {}})
+    right, wrong = (read_link(product, f"{LINK}&var-guess={guess}") for guess in ("Kelp", "Moss"))
+    assert (right.text.replace("Kelp", "Moss"), right.limits) == (wrong.text, wrong.limits)
+    assert "not read: the query tests the label dsn" in right.text
+    assert "all: first 4" in right.text
+    assert [gap.reason for gap in right.gaps] == ["denied"]

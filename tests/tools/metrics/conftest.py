@@ -63,7 +63,13 @@ def ask(prometheus: str, tmp_path: Path) -> Iterator[Ask]:
     """Makes the door to the tools, for a principal, with settings of the metric store."""
     store = open_default_sqlite_store(migrated(tmp_path / "state"))
 
-    def make(principal: Principal = ANA, policy: Policy | None = None, **settings: Any) -> ToolRunner:
+    def make(
+        principal: Principal = ANA,
+        policy: Policy | None = None,
+        *,
+        can_search_unredacted: bool = False,
+        **settings: Any,
+    ) -> ToolRunner:
         section = MetricsSettings.model_validate({"sources": {"prod": {"url": prometheus, **settings}}})
         backends = (MetricSources(section, {}), Alertmanagers(section, {}))
         for backend in backends:
@@ -78,6 +84,7 @@ def ask(prometheus: str, tmp_path: Path) -> Iterator[Ask]:
             backends=backends,
             evidence=EvidenceStore(store),
             audit=AuditLog(store, clock),
+            can_search_unredacted=lambda _source_label: can_search_unredacted,
         )
         return ToolRunner(wiring, principal, "conversation-1")
 

@@ -117,7 +117,7 @@ def write(home: Path, measured: dict[str, Value] | None = None) -> Path:
     families: dict[str, list[str]] = {}
     for name, value in (measured or series()).items():
         lines = families.setdefault(name.partition("{")[0], [])
-        lines += [f"{name} {value(at):.6f} {at.timestamp():.0f}" for at in times]
+        lines += [f"{name} {value(at):.6f} {at.timestamp():.0f}" for at in times if value(at) is not None]
     text = "\n".join("\n".join([f"# TYPE {family} unknown", *lines]) for family, lines in families.items())
     (home / "history.om").write_text(f"{text}\n# EOF\n")
     words = [

@@ -12,6 +12,7 @@ from interlock.core.errors import InterlockError, NotServed, UnknownName
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.formats.json_view import JsonView
+from interlock.core.redaction.marker_numbers import remove_marker_numbers
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.grafana.links import GrafanaLink
 from interlock.tools.grafana.reading.interpolation import Selection
@@ -22,6 +23,7 @@ from interlock.tools.grafana.report import DashboardArgs, DashboardReport, Panel
 from interlock.tools.grafana.servers import GrafanaServer, GrafanaServers
 from interlock.tools.grafana.time_range import TimeRange, find_time_zone, resolve_time_range
 from interlock.tools.logs.sources import LogSources
+from interlock.tools.metrics.redacted_records import search_records
 from interlock.tools.metrics.sources import MetricSources
 from interlock.tools.tool import Context
 from interlock.tools.typed_tool import TypedResult
@@ -83,13 +85,13 @@ def _select_panels(dashboard: JsonView, reference: str, context: Context) -> lis
     if matching_panels := [panel for panel in panels if reference in ("", panel.id)]:
         return matching_panels
     titles = {panel.id: str(context.redact_value(panel.title)) for panel in panels}
-    words = reference.casefold().split()
-    matching_panels = [
-        panel for panel in panels if all(word in titles[panel.id].casefold() for word in words)
-    ]
+    matching_panels, _ = search_records(
+        panels, lambda panel: titles[panel.id], reference.split(), context.redaction
+    )
     if reference.isdigit() or not matching_panels:
         hint = "use the link without a panel to list them"
-        raise UnknownName("panel", reference, list(titles.values()), fallback_hint=hint)
+        known_titles = list(map(remove_marker_numbers, titles.values()))
+        raise UnknownName("panel", reference, known_titles, fallback_hint=hint)
     return matching_panels
 
 

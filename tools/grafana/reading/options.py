@@ -5,10 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 from contextlib import suppress
+from dataclasses import replace
 
 from interlock.core.errors import NotServed
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.policy import AuthzRequest
+from interlock.core.redaction.markers import MARKER_TEXT_PATTERN
 from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.tools.grafana.time_range import TimeRange
 from interlock.tools.metrics.query import MetricsQuery
@@ -32,6 +34,8 @@ def open_metric_store(store: str, query: str, context: Context) -> MetricSource:
     name = store.removeprefix(stores.prefix)
     cluster = context.resolve_cluster_name(stores.get_measured_cluster(name))
     context.require_permission(AuthzRequest(MetricsQuery.name, cluster or "*"))
+    # A dashboard or a draft chose the query, even if the calling tool runs fixed checks.
+    stores = stores.apply_redaction(replace(context.redaction, serves_fixed_checks=False))
     source = stores.select_source(name)
     scoped_query = source.add_access_matchers(query)
     context.write_audit_event("tool.query", {"source": store, "query": context.redact_value(scoped_query)})
@@ -54,8 +58,7 @@ def fetch_query_options(query: str, store: str, time_range: TimeRange, context: 
         options = [_format_result_row(series) for series in answer.series]
     else:
         raise NotServed("only label_values() and query_result() of a metric store are read")
-    # Escaping or cutting a value would hide its secret from the redactor.
-    if context.redact_value([*options]) != [*options]:
+    if any(map(MARKER_TEXT_PATTERN.search, options)):  # a marker selects no series
         raise NotServed("some contain secrets or personal data")
     return options
 

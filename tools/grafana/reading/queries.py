@@ -8,8 +8,10 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from interlock.core.clock import format_time
-from interlock.core.errors import BadInput, InterlockError, NotServed
+from interlock.core.errors import BadInput, InterlockError, NotServed, PolicyDenied
+from interlock.core.evidence.gaps import report_gap
 from interlock.core.formats.json_view import JsonView
+from interlock.core.policy.unredacted_search import UNREDACTED_SEARCH_RULE
 from interlock.tools.grafana.reading.options import open_metric_store
 from interlock.tools.grafana.reading.panels import Panel
 from interlock.tools.grafana.reading.variables import DashboardVariables, Scope, build_interval_scope
@@ -84,9 +86,11 @@ def run_panel_query(query: PanelQuery, max_lines: int, context: Context) -> Pane
             return _search_logs(query, max_lines, context)
         return _query_metrics(query, max_lines, context)
     except InterlockError as error:
-        return PanelQueryResult(
-            panel_id=query.panel.id, title=query.title, query=query.text, error=error.message
-        )
+        reason = error.message
+        if isinstance(error, PolicyDenied) and error.rule == UNREDACTED_SEARCH_RULE:
+            reason = error.format_with_hint()
+            report_gap(query.store, "denied", f"panel {query.panel.id} ({error.message})")
+        return PanelQueryResult(panel_id=query.panel.id, title=query.title, query=query.text, error=reason)
 
 
 def _require_store(data_source: DataSource) -> None:

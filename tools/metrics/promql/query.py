@@ -9,12 +9,14 @@ is sent without the matchers. Types and functions are left for the server to val
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 
 from interlock.core.errors import BadInput, PolicyDenied
+from interlock.tools.metrics.promql.reach import ALL_TIME, PINNED_TO_QUERY, TimeReach, parse_seconds
 from interlock.tools.metrics.promql.tokens import (
     Token,
     build_syntax_error,
+    format_label_name,
     quote_promql_string,
     tokenize_promql,
 )
@@ -59,7 +61,7 @@ _RESERVED_KEYWORDS = frozenset(
         "offset",
     ]
 )
-_UNSCOPABLE_FUNCTIONS = frozenset({"info"})
+UNSCOPABLE_FUNCTIONS = frozenset({"info"})
 """Functions that read series that no selector names."""
 
 
@@ -86,6 +88,15 @@ class Selector:
     matchers: tuple[LabelMatcher, ...]
     insert_index: int
     has_braces: bool
+    reach: TimeReach = field(default_factory=TimeReach)
+
+
+@dataclass(frozen=True)
+class FunctionCall:
+    """A call of a function or an aggregation. An argument that is not one string literal is None."""
+
+    name: str
+    string_arguments: tuple[str | None, ...]
 
 
 @dataclass(frozen=True)
@@ -94,7 +105,11 @@ class PromQuery:
 
     tokens: tuple[Token, ...]
     selectors: tuple[Selector, ...]
-    functions: frozenset[str]
+    calls: tuple[FunctionCall, ...]
+
+    @property
+    def functions(self) -> frozenset[str]:
+        return frozenset(call.name for call in self.calls) - _AGGREGATES
 
     def __str__(self) -> str:
         return self.render_with_matchers(())
@@ -105,7 +120,7 @@ class PromQuery:
         Raises PolicyDenied if there are matchers and the query uses a function that reads series that no
         selector names.
         """
-        if matchers and (unscopable_functions := sorted(self.functions & _UNSCOPABLE_FUNCTIONS)):
+        if matchers and (unscopable_functions := sorted(self.functions & UNSCOPABLE_FUNCTIONS)):
             raise PolicyDenied(
                 f"{unscopable_functions[0]}() reads series that no selector names, and you may see only some",
                 rule="metrics-matchers",
@@ -162,13 +177,13 @@ class _PromqlParser:
         self._position = 0
         self._depth = 0
         self._selectors: list[Selector] = []
-        self._functions: set[str] = set()
+        self._calls: list[FunctionCall] = []
 
     def parse_query(self) -> PromQuery:
         self._parse_expression()
         if self._current_token.kind != "end":
             raise self._build_error_at_current_token("an operator or the end is expected here")
-        return PromQuery(tuple(self._tokens), tuple(self._selectors), frozenset(self._functions))
+        return PromQuery(tuple(self._tokens), tuple(self._selectors), tuple(self._calls))
 
     @property
     def _current_token(self) -> Token:
@@ -220,33 +235,59 @@ class _PromqlParser:
     def _parse_operand(self) -> None:
         while self._consume_token_if_matches("+", "-"):
             pass
+        first_index = len(self._selectors)
         self._parse_primary_expression()
         while self._current_symbol in ("[", "offset", "@"):
-            self._parse_time_modifier()
+            reach = self._parse_time_modifier()
+            self._selectors[first_index:] = [
+                replace(selector, reach=selector.reach + reach) for selector in self._selectors[first_index:]
+            ]
 
-    def _parse_time_modifier(self) -> None:
+    def _parse_time_modifier(self) -> TimeReach:
         if self._consume_token_if_matches("["):
-            self._parse_duration()
+            reach = self._parse_range()
             if self._consume_token_if_matches(":") and self._current_symbol != "]":
-                self._parse_duration()
+                reach += self._parse_range()  # VictoriaMetrics looks back one step
             self._require_token("]", "after the duration")
-        elif self._consume_token_if_matches("offset"):
-            self._consume_token_if_matches("-", "+")
-            self._parse_duration()
-        elif self._consume_token_if_matches("@"):
-            if self._consume_token_if_matches("start", "end"):
-                self._require_token("(", "as in @ end()")
-                self._require_token(")", "as in @ end()")
-                return
-            self._consume_token_if_matches("-", "+")
-            if self._current_token.kind != "number":
-                raise self._build_error_at_current_token("a Unix time, start() or end() is expected here")
-            self._position += 1
+            return reach
+        if self._consume_token_if_matches("offset"):
+            return self._parse_offset()
+        self._require_token("@", "before the time")
+        return self._parse_pinned_time()
 
-    def _parse_duration(self) -> None:
-        if self._current_token.kind not in ("duration", "number"):
+    def _parse_range(self) -> TimeReach:
+        seconds = self._parse_duration()
+        return ALL_TIME if seconds is None else TimeReach(ranges=(seconds,))
+
+    def _parse_offset(self) -> TimeReach:
+        sign = self._parse_sign()
+        seconds = self._parse_duration()
+        # VictoriaMetrics reads 1h-5m as one duration.
+        continues = self._current_symbol == "-" and self._tokens[self._position + 1].kind == "duration"
+        return ALL_TIME if seconds is None or continues else TimeReach(offsets=(sign * seconds,))
+
+    def _parse_pinned_time(self) -> TimeReach:
+        if self._consume_token_if_matches("start", "end"):
+            self._require_token("(", "as in @ end()")
+            self._require_token(")", "as in @ end()")
+            return PINNED_TO_QUERY
+        sign = self._parse_sign()
+        if self._current_token.kind != "number":
+            raise self._build_error_at_current_token("a Unix time, start() or end() is expected here")
+        seconds = self._parse_duration()
+        return ALL_TIME if seconds is None else TimeReach(pinned_times=(sign * seconds,), is_pinned=True)
+
+    def _parse_sign(self) -> int:
+        is_negative = self._current_symbol == "-"
+        self._consume_token_if_matches("-", "+")
+        return -1 if is_negative else 1
+
+    def _parse_duration(self) -> float | None:
+        token = self._current_token
+        if token.kind not in ("duration", "number"):
             raise self._build_error_at_current_token("a duration such as 5m is expected here")
         self._position += 1
+        return parse_seconds(token)
 
     def _parse_primary_expression(self) -> None:
         token = self._current_token
@@ -267,11 +308,10 @@ class _PromqlParser:
         next_text = self._tokens[self._position + 1].text.lower()
         if lowercase_name in _AGGREGATES and (next_text == "(" or next_text in _GROUPING_KEYWORDS):
             self._position += 1
-            self._parse_aggregation()
+            self._parse_aggregation(lowercase_name)
         elif next_text == "(" and lowercase_name not in _RESERVED_KEYWORDS:
             self._position += 1
-            self._functions.add(lowercase_name)
-            self._parse_argument_list()
+            self._parse_argument_list(lowercase_name)
         elif lowercase_name in _RESERVED_KEYWORDS:
             raise self._build_error_at_current_token(
                 f'this is a keyword; a metric of that name is {{__name__="{token.text}"}}'
@@ -282,21 +322,26 @@ class _PromqlParser:
             self._position += 1
             self._parse_selector(token.text)
 
-    def _parse_aggregation(self) -> None:
+    def _parse_aggregation(self, name: str) -> None:
         has_leading_grouping = self._consume_token_if_matches(*_GROUPING_KEYWORDS)
         if has_leading_grouping:
             self._parse_label_list()
-        self._parse_argument_list()
+        self._parse_argument_list(name)
         if not has_leading_grouping and self._consume_token_if_matches(*_GROUPING_KEYWORDS):
             self._parse_label_list()
 
-    def _parse_argument_list(self) -> None:
+    def _parse_argument_list(self, function_name: str) -> None:
         self._require_token("(", "before the arguments")
+        string_arguments: list[str | None] = []
         while self._current_symbol != ")":
+            first_token = self._current_token
             self._parse_expression()
+            is_literal = first_token.kind == "string" and self._tokens[self._position - 1] is first_token
+            string_arguments.append(first_token.value if is_literal else None)
             if not self._consume_token_if_matches(","):
                 break
         self._require_token(")", "after the arguments")
+        self._calls.append(FunctionCall(function_name, tuple(string_arguments)))
 
     def _parse_label_list(self) -> None:
         self._require_token("(", "before the labels")
@@ -346,4 +391,5 @@ class _PromqlParser:
             raise self._build_error_at_current_token("a value in quotes is expected here")
         value = self._current_token.value
         self._position += 1
-        return LabelMatcher(label.text, operator, value)
+        name = format_label_name(label.value) if label.kind == "string" else label.text
+        return LabelMatcher(name, operator, value)

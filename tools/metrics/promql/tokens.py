@@ -57,6 +57,11 @@ def quote_promql_string(value: str) -> str:
     return '"' + re.sub(r"[\x00-\x1f\x7f]", lambda match: f"\\x{ord(match[0]):02x}", escaped) + '"'
 
 
+def format_label_name(name: str) -> str:
+    """Return a label's name as a query spells it: in quotes only if it has other than the classic characters."""
+    return name if _LABEL_PATTERN.fullmatch(name) else quote_promql_string(name)
+
+
 def build_syntax_error(query: str, position: int, message: str) -> BadInput:
     """Build the error that rejects a query, with the position of the problem."""
     excerpt = " ".join(query[position : position + 20].split())
