@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from interlock.tools.platforms.name_matching import match_names
 from interlock.tools.platforms.report import (
     PlatformArgs,
     PlatformTool,
@@ -35,8 +34,8 @@ class PlatformClusters(PlatformTool[PlatformArgs]):
         listing = platforms.query_platforms_in_parallel(
             cluster_platforms, lambda platform: platform.list_compute_clusters(args.name)
         )
-        names = sorted(cluster.name for cluster in listing.items)
-        matching_names = set(match_names(args.name, names))
+        names = platforms.sort_names(cluster.name for cluster in listing.items)
+        matching_names = set(platforms.match_names(args.name, names))
         clusters = sorted(
             (
                 cluster
@@ -51,7 +50,9 @@ class PlatformClusters(PlatformTool[PlatformArgs]):
             limits.append(f"{len(clusters) - _MAX_CLUSTERS} more clusters are left out: ask by name")
         caption = f"clusters named {args.name}" if args.name else "clusters"
         locators = build_platform_locators(cluster_platforms, caption)
-        return build_platform_result(caption, {"clusters": clusters[:_MAX_CLUSTERS]}, names, limits, locators)
+        return build_platform_result(
+            caption, {"clusters": clusters[:_MAX_CLUSTERS]}, names, limits, locators, context=context
+        )
 
 
 TOOL = PlatformClusters()

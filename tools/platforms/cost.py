@@ -6,7 +6,6 @@ from datetime import timedelta
 
 from pydantic import Field
 
-from interlock.tools.platforms.name_matching import match_names
 from interlock.tools.platforms.platform import CostKey
 from interlock.tools.platforms.report import (
     PlatformArgs,
@@ -46,8 +45,8 @@ class PlatformCost(PlatformTool[CostArgs]):
         fetched_costs = platforms.query_platforms_in_parallel(
             cost_platforms, lambda platform: platform.fetch_costs(args.by, end - timedelta(args.days), end)
         )
-        names = sorted(cost.key for cost in fetched_costs.items)
-        matching_names = set(match_names(args.name, names))
+        names = platforms.sort_names(cost.key for cost in fetched_costs.items)
+        matching_names = set(platforms.match_names(args.name, names))
         costs = sorted(
             (cost for cost in fetched_costs.items if cost.key in matching_names),
             key=lambda cost: -cost.amount,
@@ -64,6 +63,7 @@ class PlatformCost(PlatformTool[CostArgs]):
             names,
             limits,
             build_platform_locators(cost_platforms, caption),
+            context=context,
         )
 
 

@@ -9,7 +9,6 @@ from pydantic import Field
 
 from interlock.core.evidence.model import Locator
 from interlock.tools.platforms.custom_resources import read_cluster_endpoints
-from interlock.tools.platforms.name_matching import match_names
 from interlock.tools.platforms.report import (
     PlatformArgs,
     PlatformTool,
@@ -52,8 +51,8 @@ class PlatformEndpoints(PlatformTool[EndpointsArgs]):
             if in_cluster
             else fetched_endpoints
         )
-        names = sorted(endpoint.name for endpoint in fetched_endpoints.items)
-        matching_names = set(match_names(args.name, names))
+        names = platforms.sort_names(endpoint.name for endpoint in fetched_endpoints.items)
+        matching_names = set(platforms.match_names(args.name, names))
         endpoints = sorted(
             (endpoint for endpoint in fetched_endpoints.items if endpoint.name in matching_names),
             key=lambda endpoint: endpoint.state == "ready",
@@ -71,7 +70,7 @@ class PlatformEndpoints(PlatformTool[EndpointsArgs]):
             *(in_cluster.locators if in_cluster else ()),
         )
         return build_platform_result(
-            caption, {"endpoints": endpoints[:_MAX_ENDPOINTS]}, names, limits, all_locators
+            caption, {"endpoints": endpoints[:_MAX_ENDPOINTS]}, names, limits, all_locators, context=context
         )
 
 

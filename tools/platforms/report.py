@@ -51,7 +51,7 @@ class PlatformTool(Tool[ArgsT]):
 
 def get_readable_platforms(context: Context) -> Platforms:
     """Return the platforms that the requester may read. The collection is empty if none is connected."""
-    return context.get_backend(Platforms) or Platforms(())
+    return context.get_backend(Platforms) or Platforms(()).apply_redaction(context.redaction)
 
 
 def build_no_platform_error(capability: str) -> NotServed:
@@ -68,6 +68,8 @@ def build_platform_result(
     names: Sequence[str],
     limits: Sequence[str],
     source_locators: Sequence[Locator],
+    *,
+    context: Context,
 ) -> Result:
     """Build the result of a platform tool. `names` lists all names that the user could ask for."""
     data: dict[str, JsonValue] = {
@@ -75,10 +77,13 @@ def build_platform_result(
         for key, typed_records in records.items()
     }
     unread_notes: list[JsonValue] = [*report_unread_notes(limits, has_records=any(records.values()))]
+    data |= {"names": [*dict.fromkeys(names)], "unread": unread_notes}
+    # Beside real values, a right guess in the description would be hidden as a copy of its secret.
+    redacted_data = view_json(context.redact_value(data)).raw
     return Result(
         kind="report",
         subject="",
-        data={"asked": query_description, **data, "names": [*dict.fromkeys(names)], "unread": unread_notes},
+        data={"asked": query_description, **redacted_data},
         locators=tuple(source_locators),
         limits=tuple(limits),
         summary=", ".join(

@@ -16,7 +16,7 @@ from interlock.core.evidence.model import Locator
 from interlock.tools.platforms.custom_resources import read_cluster_runs
 from interlock.tools.platforms.failure_log import extract_failure_excerpt
 from interlock.tools.platforms.long_runs import search_with_long_runs
-from interlock.tools.platforms.name_matching import match_names
+from interlock.tools.platforms.name_matching import mask_names, match_names
 from interlock.tools.platforms.platform import Platform
 from interlock.tools.platforms.report import (
     PlatformArgs,
@@ -50,6 +50,7 @@ class PlatformRuns(PlatformTool[RunsArgs]):
     name = "platform_runs"
     title = "Runs of CI, DAGs and training jobs"
     description = "The newest runs of CI pipelines, DAGs, training jobs, workflows and feature materializations. With a name also the step, error and log of its last failure."
+    argument_uses = (("branch", "text"),)
     args = RunsArgs
 
     def run(self, args: RunsArgs, context: Context) -> Result:
@@ -67,11 +68,10 @@ class PlatformRuns(PlatformTool[RunsArgs]):
             run_platforms,
             lambda platform: _fetch_matching_runs(platform, args.name, run_filter, names, notices),
         )
-        fetched_runs = (
-            merge_platform_results([fetched_runs, _filter_runs_by_query(in_cluster.listing, args.name)])
-            if in_cluster
-            else fetched_runs
-        )
+        if in_cluster:
+            with platforms.hide_values_in_names():
+                cluster_runs = _filter_runs_by_query(in_cluster.listing, args.name)
+            fetched_runs = merge_platform_results([fetched_runs, cluster_runs])
         runs = sort_runs_newest_first(
             [run for run in fetched_runs.items if args.id in ("", run.id) and run_filter.is_match(run)]
         )
@@ -110,7 +110,9 @@ class PlatformRuns(PlatformTool[RunsArgs]):
         records: dict[str, Sequence[BaseModel]] = {"runs": _select_runs_to_show(runs)}
         if notices:
             records["notices"] = notices
-        return build_platform_result(query_description, records, sorted(names), limits, source_locators)
+        return build_platform_result(
+            query_description, records, platforms.sort_names(names), limits, source_locators, context=context
+        )
 
 
 def sort_runs_newest_first(runs: Sequence[Run]) -> list[Run]:
@@ -173,9 +175,12 @@ def _filter_runs_by_query(all_runs: Found[Run], query: str) -> Found[Run]:
     """
     matched_names = set(match_names(query, (run.name for run in all_runs.items)))
     runs = tuple(run for run in all_runs.items if run.name in matched_names)
-    return Found(
-        runs or tuple(run for run in all_runs.items if query in (run.id, run.title)), all_runs.limits
-    )
+    if not runs:
+        titles = mask_names(query, [run.title for run in all_runs.items])
+        runs = tuple(
+            run for run, title in zip(all_runs.items, titles, strict=True) if query in (run.id, title)
+        )
+    return Found(runs, all_runs.limits)
 
 
 def _select_runs_to_show(runs: Sequence[Run]) -> list[Run]:

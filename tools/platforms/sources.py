@@ -7,22 +7,27 @@ others.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from typing import TypeVar
+from contextlib import AbstractContextManager
+from copy import copy
+from typing import Self, TypeVar
 
 from pydantic import BaseModel
 
 from interlock.core.cancellation import map_in_threads
+from interlock.core.context_variables import set_for_block
 from interlock.core.errors import BadInput, InterlockError, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.extensions.plugins import wrap_plugin_errors
 from interlock.core.source_outages import OutageTracker
 from interlock.tools.named_sources import NamedSources
+from interlock.tools.platforms.name_matching import NAME_REDACTION, mask_names, match_names
 from interlock.tools.platforms.partial_reads import wrap_parsing_errors
 from interlock.tools.platforms.platform import Platform, Shape
 from interlock.tools.platforms.settings import KINDS, PlatformsSettings
 from interlock.tools.platforms.shapes import AliasSeen, Found
 from interlock.tools.platforms.unread_notes import UnreadNote
+from interlock.tools.read_redaction import ReadRedaction
 
 T = TypeVar("T")
 SYSTEM, PLATFORM_SOURCE_PREFIX = "platforms", "platform:"
@@ -65,6 +70,29 @@ class Platforms(NamedSources[Platform]):
             name: OutageTracker(name, min_failure_seconds=0, retry_seconds=60) for name in self.configured
         }
         self.get_alias_observations = get_alias_observations
+        self._redaction: ReadRedaction | None = None
+
+    def apply_redaction(self, redaction: ReadRedaction) -> Self:
+        """Return a view that matches and orders names by their redacted form."""
+        view = copy(self)
+        view._redaction = redaction
+        return view
+
+    def hide_values_in_names(self) -> AbstractContextManager[None]:
+        """Let `name_matching` see only redacted names during a block."""
+        return set_for_block(NAME_REDACTION, self._redaction)
+
+    def match_names(self, query: str, names: Iterable[str]) -> list[str]:
+        """Return the names whose visible words match a query."""
+        with self.hide_values_in_names():
+            return match_names(query, names)
+
+    def sort_names(self, names: Iterable[str]) -> list[str]:
+        """Order names by what is visible of them."""
+        all_names = list(names)
+        with self.hide_values_in_names():
+            sort_keys = dict(zip(all_names, mask_names("", all_names), strict=True))
+        return sorted(all_names, key=sort_keys.__getitem__)
 
     def get_readers(self, name: str) -> Collection[str]:
         return self.configured[name].settings.readers
@@ -97,7 +125,8 @@ class Platforms(NamedSources[Platform]):
             with wrap_plugin_errors(platform.name):
                 return read(platform)
 
-        return self._outages[platform.name].read_unless_down(read_platform)
+        with self.hide_values_in_names():
+            return self._outages[platform.name].read_unless_down(read_platform)
 
     def query_platforms_in_parallel(
         self, platforms: Sequence[Platform], read: Callable[[Platform], Found[T]]

@@ -71,16 +71,18 @@ class PlatformTables(TypedTool[PlatformArgs, TablesReport]):
         listing = platforms.query_platforms_in_parallel(table_platforms, fetch_matching_tables)
         now = context.clock.now()
         report = TablesReport(
-            asked=f"tables named {args.name}" if args.name else "tables",
             tables=[
                 TableReport(
                     table=table, freshness=table.describe_freshness(now), is_overdue=table.is_overdue(now)
                 )
                 for table in listing.items
             ],
-            names=sorted(other_names),
+            names=platforms.sort_names(other_names),
             unread=report_unread_notes(listing.limits, has_records=bool(listing.items)),
         )
+        # Beside real values, a right guess in `asked` would be hidden as a copy of its secret.
+        report = TablesReport.model_validate(context.redact_value(report.model_dump(mode="json")))
+        report = report.model_copy(update={"asked": f"tables named {args.name}" if args.name else "tables"})
         return TypedResult(
             kind="report",
             subject="",

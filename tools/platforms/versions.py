@@ -54,9 +54,10 @@ class PlatformVersions(PlatformTool[PlatformArgs]):
         return build_platform_result(
             query_description,
             {"aliases": alias_observations, "versions": shown_versions},
-            sorted(names),
+            platforms.sort_names(names),
             limits,
             build_platform_locators(registries, query_description),
+            context=context,
         )
 
 
