@@ -48,6 +48,7 @@ class CloudResources(Tool[CloudResourcesArgs]):
     )
     systems = (CloudAccounts.section,)
     cost = "moderate"
+    runs_fixed_checks = True
     args = CloudResourcesArgs
 
     def run(self, args: CloudResourcesArgs, context: Context) -> Result:

@@ -97,6 +97,7 @@ class ServerStatusTool(TypedTool[ServerArgs, ServerReport]):
 
     set_type: type[ServerSet]
     cost = "moderate"
+    runs_fixed_checks = True
     args = ServerArgs
     data = ServerReport
 

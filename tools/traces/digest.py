@@ -54,6 +54,7 @@ class TraceDigest(TypedTool[TraceArgs, TraceDigestReport]):
     description = "From a sample of traces: which service and operation became slow and since when, where the time goes, where errors begin, who calls whom, and an example with its critical path. With trace_id, that trace."
     systems = (TraceSources.section,)
     cost = "moderate"
+    runs_fixed_checks = True
     args = TraceArgs
     data = TraceDigestReport
 
