@@ -472,6 +472,8 @@ class ToolRunner:
         *,
         redactor: Redactor,
     ) -> Evidence:
+        from interlock.core.redaction.markers import count_markers_by_kind
+
         redacted_data, redaction_counts = redactor.clean_value(result.data)
         redacted_data = self.hidden_values.conceal_value(redacted_data)
         text = tool.render_text(redacted_data)
@@ -489,7 +491,9 @@ class ToolRunner:
             principal=self._principal.id,
             locators=self._redact_locators(result.locators),
             data=redacted_data,
-            redactions=_merge_counts_by_max(redaction_counts, redacted.counts),
+            redactions=_merge_counts_by_max(
+                redaction_counts, redacted.counts, count_markers_by_kind(redacted.text)
+            ),
             omitted_lines=truncated.omitted_lines,
             omitted_bytes=truncated.omitted_bytes,
             limits=tuple(self._redact_text(limit) for limit in result.limits),
@@ -701,8 +705,7 @@ def validate_tool_arguments(tool_name: str, model: type[_ModelT], args: Mapping[
         raise BadInput(f"{tool_name}: {name}: {first_error['msg']}") from None
 
 
-def _merge_counts_by_max(first_counts: Mapping[str, int], second_counts: Mapping[str, int]) -> dict[str, int]:
-    return {
-        kind: max(first_counts.get(kind, 0), second_counts.get(kind, 0))
-        for kind in sorted({*first_counts, *second_counts})
-    }
+def _merge_counts_by_max(*all_counts: Mapping[str, int]) -> dict[str, int]:
+    """Merge the counts of several passes over one result. A reader may have redacted it before the first."""
+    kinds = sorted({kind for counts in all_counts for kind in counts})
+    return {kind: max(counts.get(kind, 0) for counts in all_counts) for kind in kinds}

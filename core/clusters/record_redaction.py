@@ -3,12 +3,14 @@
 Guarantee: each record gets what `Redactor.clean_value` gives for it alone, whichever records come with it.
 
 Mechanism: the pods of a workload differ in names, times and states. Kubernetes fixes the schema of these *text
-fields*, so no key or structure marks their values as secrets. Records that are equal in all the rest, their
-*template*, are redacted in one call with their texts. A field in which that call hides something joins the template.
+fields*, so no key or structure marks their values as secrets. The rest of a record is its *template*. One pass
+over all texts and one over all templates find what is suspect. Only that is redacted, one template at a time.
+A field with a suspect text belongs to the template.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
@@ -16,6 +18,7 @@ from typing import Any, TypeAlias
 from pydantic import JsonValue
 
 from interlock.core.formats.large_json import encode_compact_json
+from interlock.core.gc_pause import pause_garbage_collection
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 
@@ -23,6 +26,11 @@ Record: TypeAlias = Mapping[str, JsonValue]
 TextFields: TypeAlias = "Mapping[str, TextFields | Callable[[str, JsonValue], bool] | None]"
 """By key: None for a text field, the text fields of a mapping or of each list entry, or a test for a map's entries."""
 _Scalar: TypeAlias = str | int | float | None
+_GENERATED_VALUE_PATTERN = re.compile(
+    r"[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z|[0-9]{1,11}|(?:[0-9]{1,3}\.){3}[0-9]{1,3}"
+    r"|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|containerd://[0-9a-f]{64}"
+)
+"""Times, versions, IP addresses and ids. They are most of the texts, and none is a secret by its form."""
 
 
 def _is_text_tag(key: str, value: JsonValue) -> bool:
@@ -59,6 +67,7 @@ class _RecordGroup:
     """Records with one template. `fields` holds the values of their text fields."""
 
     template: Any
+    has_line_break: bool
     indexes: list[int] = field(default_factory=list)
     fields: list[JsonValue] = field(default_factory=list)
 
@@ -67,36 +76,34 @@ def get_text_fields(resource: str) -> TextFields:
     return {"metadata": _METADATA_FIELDS, **_FIELDS_BY_RESOURCE.get(resource, {})}
 
 
-def redact_records(
-    records: Sequence[Record],
-    text_fields: TextFields,
-    redactor: Redactor,
-    suspect_texts: frozenset[_Scalar] = frozenset(),
-) -> list[Record]:
-    """Return the redacted records, which share their unchanged parts with the given ones.
-
-    A field with one of `suspect_texts` is no text field.
-    """
-    redacted_records = list(records)
-    for group in _group_by_template(records, text_fields, suspect_texts):
-        members = [records[index] for index in group.indexes]
-        texts = _list_scalars(group.fields)
-        redacted_parts: Any = redactor.clean_value([group.template, [*texts]])[0]
-        redacted_template, redacted_texts = redacted_parts
-        if new_suspects := _select_suspect_texts(texts, redacted_texts):
-            members = redact_records(members, text_fields, redactor, suspect_texts | new_suspects)
-        elif redacted_template != group.template:
-            members = [_apply_changes(member, group.template, redacted_template) for member in members]
-        for index, member in zip(group.indexes, members, strict=True):
-            redacted_records[index] = member
-    return redacted_records
+def redact_records(records: Sequence[Record], text_fields: TextFields, redactor: Redactor) -> list[Record]:
+    """Return the redacted records, which share their unchanged parts with the given ones."""
+    with pause_garbage_collection():
+        groups = _group_by_template(records, text_fields, set())
+        scalars = _list_scalars([group.fields for group in groups])
+        texts = [scalar for scalar in scalars if not _GENERATED_VALUE_PATTERN.fullmatch(str(scalar))]
+        if suspect_texts := _find_suspect_texts(texts, redactor):
+            groups = _group_by_template(records, text_fields, suspect_texts)
+        redacted_records = list(records)
+        pending_groups = _find_suspect_groups(groups, redactor)
+        while pending_groups:
+            group = pending_groups.pop()
+            texts = _list_scalars(group.fields)
+            redacted_parts: Any = redactor.clean_value([group.template, [*texts]])[0]
+            redacted_template, redacted_texts = redacted_parts
+            if copies := _select_changed_texts(texts, redacted_texts):
+                suspect_texts |= copies
+                pending_groups += _group_by_template(records, text_fields, suspect_texts, group.indexes)
+                continue
+            for index in group.indexes:
+                redacted_records[index] = _apply_changes(records[index], group.template, redacted_template)
+        return redacted_records
 
 
 def redact_text_groups(text_groups: Sequence[Sequence[str]], redactor: Redactor) -> list[Sequence[str]]:
     """Redact each group of texts as `clean_value` does for it alone. It is fast if few groups hold a secret."""
     texts = list(dict.fromkeys(text for text_group in text_groups for text in text_group))
-    redacted_texts: Any = redactor.clean_value([*texts])[0]
-    suspect_texts = _select_suspect_texts(texts, redacted_texts)
+    suspect_texts = _find_suspect_texts(texts, redactor)
     suspect_groups = dict.fromkeys(
         tuple(group) for group in text_groups if not suspect_texts.isdisjoint(group)
     )
@@ -106,18 +113,34 @@ def redact_text_groups(text_groups: Sequence[Sequence[str]], redactor: Redactor)
     return [redacted_groups.get(tuple(group), group) for group in text_groups]
 
 
-def _select_suspect_texts(texts: Sequence[_Scalar], redacted_texts: Sequence[_Scalar]) -> set[_Scalar]:
-    """Return the texts that changed, and those of several lines, whose structure other texts could disturb."""
-    return {
-        text
-        for text, redacted_text in zip(texts, redacted_texts, strict=True)
-        if text != redacted_text or (isinstance(text, str) and "\n" in text)
-    }
+def _find_suspect_texts(texts: Sequence[_Scalar], redactor: Redactor) -> set[_Scalar]:
+    """Find the texts that one pass changes, and those of several lines, whose structure others could disturb."""
+    long_texts: set[_Scalar] = {text for text in texts if isinstance(text, str) and "\n" in text}
+    lines = [text for text in texts if text not in long_texts]
+    redacted_lines: Any = redactor.clean_value([*lines])[0]
+    return long_texts | _select_changed_texts(lines, redacted_lines)
+
+
+def _find_suspect_groups(groups: Sequence[_RecordGroup], redactor: Redactor) -> list[_RecordGroup]:
+    """Find the groups whose template one pass changes, or whose template has a text of several lines."""
+    plain_groups = [group for group in groups if not group.has_line_break]
+    templates: Any = redactor.clean_value([group.template for group in plain_groups])[0]
+    changed_groups = [
+        group for group, template in zip(plain_groups, templates, strict=True) if template != group.template
+    ]
+    return changed_groups + [group for group in groups if group.has_line_break]
+
+
+def _select_changed_texts(texts: Sequence[_Scalar], redacted_texts: Sequence[_Scalar]) -> set[_Scalar]:
+    return {text for text, redacted_text in zip(texts, redacted_texts, strict=True) if text != redacted_text}
 
 
 def _group_by_template(
-    records: Sequence[Record], text_fields: TextFields, suspect_texts: frozenset[_Scalar]
-) -> Iterable[_RecordGroup]:
+    records: Sequence[Record],
+    text_fields: TextFields,
+    suspect_texts: set[_Scalar],
+    indexes: Iterable[int] | None = None,
+) -> list[_RecordGroup]:
     groups: dict[bytes, _RecordGroup] = {}
     field_values: list[JsonValue] = []
 
@@ -127,13 +150,16 @@ def _group_by_template(
         field_values.append(value)
         return None
 
-    for index, record in enumerate(records):
-        template = _build_template(dict(record), text_fields, take_field)
-        group = groups.setdefault(encode_compact_json(template), _RecordGroup(template))
+    for index in range(len(records)) if indexes is None else indexes:
+        template = _build_template(dict(records[index]), text_fields, take_field)
+        template_json = encode_compact_json(template)
+        if template_json not in groups:
+            groups[template_json] = _RecordGroup(template, has_line_break=b"\\n" in template_json)
+        group = groups[template_json]
         group.indexes.append(index)
         group.fields += field_values
         field_values.clear()
-    return groups.values()
+    return list(groups.values())
 
 
 def _build_template(

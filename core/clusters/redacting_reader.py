@@ -19,7 +19,8 @@ from interlock.core.clusters.history_records import DEFAULT_RECORD_LIMIT, POD_LO
 from interlock.core.clusters.log_redaction import redact_limited_log, redact_log
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing, ListOptions, TableOptions
-from interlock.core.clusters.record_redaction import TextFields, get_text_fields, redact_records
+from interlock.core.clusters.record_redaction import Record, TextFields, get_text_fields, redact_records
+from interlock.core.clusters.sanitize import LAST_APPLIED_ANNOTATION
 from interlock.core.clusters.selector_plan import FieldTest, SelectorPlan, plan_selectors
 from interlock.core.clusters.tables import Table, TableRow
 from interlock.core.formats.json_view import JsonView, view_json
@@ -30,7 +31,11 @@ _SECOND_READ_FACTOR = 10
 
 
 class RedactingReader:
-    """Redacts what `reader` returns. With a selector, a cut list has no `remaining_count`, as on a server."""
+    """Redacts what `reader` returns.
+
+    With a selector, a cut list has no `remaining_count`, as on a server. Listed objects lack the manifest that
+    `kubectl apply` stores, and listed pods lack `managedFields`.
+    """
 
     def __init__(self, reader: ClusterReads, redactor: Redactor) -> None:
         self._reader = reader
@@ -40,7 +45,9 @@ class RedactingReader:
         self.prefetcher = getattr(reader, "prefetcher", None)
 
     def get(self, resource: str, name: str, namespace: str | None = None) -> KubeObject:
-        return self._redact_objects([self._reader.get(resource, name, namespace)])[0]
+        kube_object = self._reader.get(resource, name, namespace)
+        (document,) = redact_records([kube_object.raw], get_text_fields(kube_object.resource), self._redactor)
+        return KubeObject(document, kube_object.resource)
 
     def list_objects(
         self, resource: str, namespace: str | None = None, **options: Unpack[ListOptions]
@@ -173,7 +180,7 @@ class RedactingReader:
         if not objects:
             return []
         resource = objects[0].resource
-        documents = [kube_object.raw for kube_object in objects]
+        documents = [_omit_bulky_metadata(kube_object) for kube_object in objects]
         redacted_documents = redact_records(documents, get_text_fields(resource), self._redactor)
         return [KubeObject(document, resource) for document in redacted_documents]
 
@@ -204,6 +211,19 @@ class _RedactedRecord(HistoryRecord):
 
     def parse_body(self) -> JsonView:
         return self.read_body()
+
+
+def _omit_bulky_metadata(kube_object: KubeObject) -> Record:
+    """Leave out what no tool shows of a listed object, and what would cost most to redact."""
+    metadata = dict(kube_object.get_child("metadata").raw)
+    if kube_object.resource == "pods":
+        metadata.pop("managedFields", None)
+    annotations = metadata.get("annotations")
+    if isinstance(annotations, dict) and LAST_APPLIED_ANNOTATION in annotations:
+        metadata["annotations"] = {
+            key: value for key, value in annotations.items() if key != LAST_APPLIED_ANNOTATION
+        }
+    return {**kube_object.raw, "metadata": metadata}
 
 
 def _build_field_filter(

@@ -20,7 +20,7 @@ from interlock.core.clusters.discovery import ResourceType
 from interlock.core.formats.json_view import JsonView
 
 SECRET_PLACEHOLDER = "<secret>"  # noqa: S105 - what stands in its place
-_LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
+LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 _HPA_CONDITIONS_ANNOTATION = "autoscaling.alpha.kubernetes.io/conditions"
 RawObject = dict[str, JsonValue]
 
@@ -46,7 +46,7 @@ def _mask_secret_values(secret: RawObject) -> RawObject:
         safe_annotations = {
             annotation_name: annotation_value
             for annotation_name, annotation_value in annotations.items()
-            if annotation_name != _LAST_APPLIED_ANNOTATION
+            if annotation_name != LAST_APPLIED_ANNOTATION
         }
         cleaned["metadata"] = {**metadata, "annotations": safe_annotations}
     return cleaned

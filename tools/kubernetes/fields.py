@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from functools import cache
 
 from pydantic import Field, JsonValue
 
@@ -82,10 +83,11 @@ class KubernetesFields(Tool[FieldsArgs]):
             raise namespace_error
         field_lines = [_list_field_lines(kube_object, args.fields) for kube_object in objects]
         redacted_lines = redact_text_groups(field_lines, context.redaction.redactor)
+        matches_line = _build_line_test(include, exclude)
         matches = [
-            (kube_object, matching_lines)
+            (kube_object, [truncate_words_with_ellipsis(line, _MAX_LINE_LENGTH) for line in matching_lines])
             for kube_object, lines in zip(objects, redacted_lines, strict=True)
-            if (matching_lines := _select_matching_lines(lines, include, exclude))
+            if (matching_lines := list(filter(matches_line, lines)))
         ]
         body_lines = list(
             _count_objects_per_field_line(matches) if args.count else _format_lines_with_object_names(matches)
@@ -155,15 +157,14 @@ def _list_field_lines(kube_object: KubeObject, fields: Sequence[str]) -> list[st
     ]
 
 
-def _select_matching_lines(
-    lines: Sequence[str], include: LinearRegex | None, exclude: LinearRegex | None
-) -> list[str]:
-    return [
-        truncate_words_with_ellipsis(line, _MAX_LINE_LENGTH)
-        for line in lines
-        if (include is None or include.search(remove_unsought_numbers(line, include.pattern)))
-        and (exclude is None or not exclude.search(remove_unsought_numbers(line, exclude.pattern)))
-    ]
+def _build_line_test(include: LinearRegex | None, exclude: LinearRegex | None) -> Callable[[str], bool]:
+    @cache  # most lines repeat in many objects
+    def matches_line(line: str) -> bool:
+        if include and not include.search(remove_unsought_numbers(line, include.pattern)):
+            return False
+        return not (exclude and exclude.search(remove_unsought_numbers(line, exclude.pattern)))
+
+    return matches_line
 
 
 def _is_redundant_env_name_line(line: str) -> bool:
