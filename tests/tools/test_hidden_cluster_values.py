@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import random
 import re
-from contextlib import closing
+from contextlib import ExitStack, closing
 
 import pytest
 
@@ -19,7 +19,9 @@ from interlock.core.policy import LocalReadPolicy
 from interlock.core.redaction import Redactor
 from interlock.core.store.evidence import EvidenceStore
 from interlock.tools.registry import ToolDependencies, ToolRunner
+from tests.fakes.memory_kube import MemoryKube, open_runtime_with
 from tests.fakes.replays import NOW, Tree
+from tests.fakes.small_cluster import SmallCluster
 from tests.support.cluster.scenario import reader_of
 
 PASSWORDS = ("Xk3vPq9LmZ27", "Rb8wTn4JcD65")
@@ -184,6 +186,24 @@ def test_no_guess_tells_the_clusters_apart(readers, call_tool, tool, arguments, 
     first, second = (call_tool(reader, tool, **arguments) for reader in readers)
     assert first == second
     assert expected_text in first
+
+
+def test_a_comparison_of_clusters_shows_that_hidden_values_differ_and_no_digest(tmp_path):
+    with ExitStack() as stack:
+        clusters = {}
+        for name, password in zip(("east", "west"), PASSWORDS, strict=True):
+            variables = {"DB_PASSWORD": password, "OPTIONS": f"{'verbose ' * 12}password={password}"}
+            container = {"env": [{"name": key, "value": value} for key, value in variables.items()]}
+            server = MemoryKube(SmallCluster().workload("api", "shop", 1, container=container))
+            clusters[name] = {"url": stack.enter_context(server).url}
+        settings = {"clusters": {"named": clusters, "default": "east"}}
+        runtime = stack.enter_context(open_runtime_with(tmp_path, settings))
+        password_row, options_row = runtime.call_tool("fleet_diff", {"clusters": ["east", "west"]}).data[
+            "rows"
+        ]
+    assert all(cell.startswith("<secret:password#") for cell in password_row[2:])
+    assert password_row[2] != password_row[3]
+    assert [cell.rpartition(" ")[2] for cell in options_row[2:]] == ["#1", "#2"]
 
 
 def test_a_workload_finds_its_pods_by_a_hidden_label(readers):
