@@ -29,6 +29,7 @@ _MAX_EXCERPT_CHARS = 13_000
 _LARGE_FILE_BYTES = 250_000
 _MAX_LISTED_PATHS = 150
 _MAX_REMAINING_PATHS = 30
+_MARKER_NUMBER_PATTERN = re.compile(rb"(<(?:(?:secret|card):[a-z0-9-]+|email|iban)#)([0-9]+)")
 Glob = Annotated[str, Field(max_length=300)]
 
 
@@ -102,7 +103,7 @@ class IacGrep(TypedTool[IacGrepArgs, GrepReport]):
         selections = select_files(library, args.paths, args.exclude)
         limits = library.unread()
         if args.pattern:
-            report, locators = _search_files(selections, pattern, args)
+            report, locators = _search_files(selections, pattern, args, _join_spellings(args, context))
             limits += describe_unread_files(selections)
             if not report.matching_lines:
                 from interlock.tools.knowledge.deleted_matches import find_deleted_files
@@ -152,6 +153,10 @@ def _compile_pattern(args: IacGrepArgs, context: Context) -> LinePattern:
     return LinePattern("|".join(regexes), is_regex=True, ignore_case=args.ignore_case)
 
 
+def _join_spellings(args: IacGrepArgs, context: Context) -> str:
+    return " ".join(context.redaction.hidden_values.list_spellings(args.pattern, is_regex=args.regex))
+
+
 def _count_files_with_markers(selections: Sequence[SelectedFiles]) -> int:
     from interlock.core.redaction.engine import compile_re2_pattern
     from interlock.core.redaction.markers import MARKER_PATTERN
@@ -162,14 +167,24 @@ def _count_files_with_markers(selections: Sequence[SelectedFiles]) -> int:
     )
 
 
-def find_matches(selections: Sequence[SelectedFiles], pattern: LinePattern) -> list[FileMatches]:
-    """Return every matching line of the files."""
+def find_matches(
+    selections: Sequence[SelectedFiles], pattern: LinePattern, search_text: str = ""
+) -> list[FileMatches]:
+    """Return every matching line of the files. A marker's number matches only if `search_text` has that marker."""
+    encoded_search_text = search_text.encode(errors="replace")
     return [
         FileMatches(selection.source, path, text, numbers)
         for selection in selections
         for path, text in selection.texts.items()
-        if (numbers := pattern.find_line_numbers(text))
+        if (numbers := pattern.find_line_numbers(_blank_marker_numbers(text, encoded_search_text)))
     ]
+
+
+def _blank_marker_numbers(text: bytes, search_text: bytes) -> bytes:
+    def blank_number(marker: re.Match[bytes]) -> bytes:
+        return marker[0] if marker[0] + b">" in search_text else marker[1] + b"#" * len(marker[2])
+
+    return _MARKER_NUMBER_PATTERN.sub(blank_number, text) if b"<" in text else text
 
 
 def _list_files(selections: Sequence[SelectedFiles], max_rows: int) -> GrepReport:
@@ -205,10 +220,12 @@ def shorten_line(line: bytes, pattern: LinePattern) -> str:
 
 
 def _search_files(
-    selections: Sequence[SelectedFiles], pattern: LinePattern, args: IacGrepArgs
+    selections: Sequence[SelectedFiles], pattern: LinePattern, args: IacGrepArgs, search_text: str
 ) -> tuple[GrepReport, list[FileLocator]]:
     # Very large files are mostly generated, and must not take the room of what people wrote.
-    files = sorted(find_matches(selections, pattern), key=lambda file: len(file.text) > _LARGE_FILE_BYTES)
+    files = sorted(
+        find_matches(selections, pattern, search_text), key=lambda file: len(file.text) > _LARGE_FILE_BYTES
+    )
     remaining_counts = Counter({file.source.qualify_path(file.path): len(file.numbers) for file in files})
     report = GrepReport(
         pattern=args.pattern,

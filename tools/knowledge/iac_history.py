@@ -90,7 +90,7 @@ class IacHistory(Tool[IacHistoryArgs]):
         topic = " ".join(
             filter(None, (args.path, args.commit, args.message, args.query and f"with {args.query!r}"))
         )
-        if not log and (args.query or args.message):
+        if not log and (args.query or args.message or "@" in args.author):
             topic += f" (hidden text: {HIDDEN_TEXT_NOTE})"
         report = HistoryReport(about=topic or "all folders", commits=[])
         locators: list[FileLocator] = []
@@ -246,12 +246,18 @@ def _iter_commits(
         text=args.query,
         value_files=tuple(islice(_iter_value_files(library, location, args.query), _MAX_VALUE_FILES)),
         message=args.message,
-        author=args.author,
+        author=_enclose_address(args.author),
         since=args.since,
         until=args.until,
         deleted_only=args.deleted,
     )
     return _follow_renames(location, search, commit_filter)
+
+
+def _enclose_address(author: str) -> str:
+    """Git matches any part of the author's address, which is hidden. Its brackets leave only the whole one."""
+    address = next((word for word in author.split() if "@" in word), "")
+    return f"<{address.strip('<>')}>" if address else author
 
 
 def _follow_renames(
