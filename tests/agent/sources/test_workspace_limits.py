@@ -8,7 +8,8 @@ import re
 
 import pytest
 
-from interlock.agent.visibility.audience import can_see_answer
+from interlock.agent.visibility.audience import can_all_see_call_results
+from interlock.agent.visibility.call_records import read_call_records
 from interlock.core.errors import InterlockError
 from tests.agent.sources.conftest import ANA, BO, CY
 from tests.support.git_files import commit_files, run_git
@@ -126,8 +127,10 @@ def test_a_stored_review_is_shown_to_todays_readers_of_all_that_it_can_quote(
 ):
     call = ("terraform_review", {"workspace": "prod"})
     answer = open_infra(*before).ask_question(user=ANA, call=call).answer
+    calls = [record for record in read_call_records(answer) if record.tool == "terraform_review"]
     runtime = open_infra(*after).runtime
-    assert [user for user in (BO, CY) if can_see_answer(runtime, user, answer)] == readers
+    assert calls
+    assert [user for user in (BO, CY) if can_all_see_call_results(runtime, [user], calls)] == readers
 
 
 @pytest.mark.sandbox
