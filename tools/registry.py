@@ -57,9 +57,10 @@ from interlock.core.policy import AuthzDecision, AuthzRequest, Policy, authorize
 from interlock.core.text.truncation import truncate_middle_lines
 from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import truncate_words_with_ellipsis
+from interlock.tools.argument_uses import ArgumentUse
 from interlock.tools.read_redaction import ReadRedaction, RedactingBackend
 from interlock.tools.summaries import load_tool_summaries
-from interlock.tools.tool import Args, ArgumentUse, RestrictedBackend, Result, Tool, WorkspaceResolver
+from interlock.tools.tool import Args, RestrictedBackend, Result, Tool, WorkspaceResolver
 
 if TYPE_CHECKING:  # listing the tools does not need the database
     from sqlalchemy import Connection
@@ -313,9 +314,12 @@ class ToolRunner:
         provenance = self._redact_provenance(tool_context.reads.build_provenance())
         result = replace(result, limits=limits, locators=locators)
         result = _add_gaps_to_result(result, gap_log)
+        if tool.systems == ("kubernetes",) and not tool.runs_fixed_checks:
+            # The reader has numbered the cluster's secrets. A further one may be a guess that the result repeats.
+            redactor = redactor.copy_for_origin("typed")
         try:
             return self._build_and_store_evidence(
-                tool, redacted_args, result, is_audited, provenance, redactor=redactor
+                tool, redacted_args, result, is_audited, provenance, redactor=_build_last_redactor(redaction, resolved_args)
             )
         except NotServed as error:  # the redacted data does not fit the tool's model
             self.write_audit_event("tool.failed", tool, {"error": error.message})
@@ -393,10 +397,7 @@ class ToolRunner:
 
     def _resolve_workspace_argument(self, args: Args) -> str:
         requested_name = getattr(args, "workspace", None)
-        workspace_backend = next(
-            (backend for backend in self._dependencies.backends if isinstance(backend, WorkspaceResolver)),
-            None,
-        )
+        workspace_backend = self.get_backend(WorkspaceResolver) if isinstance(requested_name, str) else None  # type: ignore[type-abstract]
         return (
             workspace_backend.resolve_workspace_name(requested_name)
             if workspace_backend and isinstance(requested_name, str)
@@ -594,6 +595,15 @@ class ToolRunner:
 
     def _redact_text(self, text: str) -> str:
         return self.hidden_values.conceal_text(self._dependencies.redactor.clean_text(text))
+
+
+def _build_last_redactor(redaction: ReadRedaction, args: Args) -> Redactor:
+    """Return the redactor for a finished result, which can repeat a guess from the arguments.
+
+    The readers have numbered the secrets of their records, so a secret that is found only now gets no number.
+    """
+    redactor = redaction.redactor.copy_for_typed_text(args.model_dump_json())
+    return redactor if redaction.serves_fixed_checks else redactor.copy_for_origin("typed")
 
 
 def _run_tool(tool: Tool[Any], args: Args, context: _ToolCallContext) -> Result:

@@ -29,11 +29,7 @@ from interlock.core.redaction import Redactor
 from interlock.core.redaction.marker_numbers import PERSONAL_KINDS
 
 _NAME_FIELDS = ("metadata.name", "metadata.namespace")
-_ADDRESS_FIELDS_BY_RESOURCE = {
-    "pods": ("spec.nodeName", "status.podIP", "status.phase"),
-    "events": ("involvedObject.name",),
-    "events.events.k8s.io": ("regarding.name",),
-}
+_POD_ADDRESS_FIELDS = ("spec.nodeName", "status.podIP", "status.phase")
 """Fields that hold a name, an IP address or one of a few fixed words."""
 
 
@@ -93,7 +89,7 @@ def plan_selectors(resource: str, selectors: Selectors, redactor: Redactor) -> S
         for requirement in parse_label_selector(selectors.get("label_selector", ""))
     )
     field_requirements = parse_field_requirements(selectors.get("field_selector", ""))
-    address_fields = (*_NAME_FIELDS, *_ADDRESS_FIELDS_BY_RESOURCE.get(resource, ()))
+    address_fields = (*_NAME_FIELDS, *_POD_ADDRESS_FIELDS) if resource == "pods" else _NAME_FIELDS
     field_tests = tuple(
         FieldTest(requirement, _redact_field_value(requirement, redactor))
         for requirement in field_requirements

@@ -24,6 +24,7 @@ from tests.fakes.replays import NOW, Tree
 from tests.fakes.small_cluster import SmallCluster
 from tests.support.cluster.scenario import reader_of
 
+ANA = Principal("local:ana")
 PASSWORDS = ("Xk3vPq9LmZ27", "Rb8wTn4JcD65")
 CARDS = ("4111111111111111", "4012888888801111")
 IBAN = "DE89370400440532013000"
@@ -89,24 +90,26 @@ def readers(tmp_path, served, make_object):
     return cluster_readers
 
 
+def build_dependencies(reader, store):
+    clock = FixedClock(NOW)
+    return ToolDependencies(
+        policy=LocalReadPolicy(),
+        redactor=REDACTOR,
+        clock=clock,
+        clusters={reader.name: SnapshotReader(reader)},
+        default_cluster=reader.name,
+        backends=(),
+        evidence=EvidenceStore(store),
+        audit=AuditLog(store, clock),
+    )
+
+
 @pytest.fixture
 def call_tool(store):
     def call_tool(reader, tool, **arguments):
-        clock = FixedClock(NOW)
-        dependencies = ToolDependencies(
-            policy=LocalReadPolicy(),
-            redactor=REDACTOR,
-            clock=clock,
-            clusters={reader.name: SnapshotReader(reader)},
-            default_cluster=reader.name,
-            backends=(),
-            evidence=EvidenceStore(store),
-            audit=AuditLog(store, clock),
-        )
+        runner = ToolRunner(build_dependencies(reader, store), ANA, "conversation")
         try:
-            evidence = ToolRunner(dependencies, Principal("local:ana"), "conversation").call_tool(
-                tool, arguments
-            )
+            evidence = runner.call_tool(tool, arguments)
         except InterlockError as error:
             return f"refused: {error.message} {error.hint}"
         result = json.dumps([evidence.text, evidence.data, evidence.limits])
@@ -151,6 +154,7 @@ def test_no_label_selector_tells_the_clusters_apart(readers, call_tool, seed):
         ("kubernetes_list", {"kind": "pods", "labels": "card>4100000000000000"}, "were not compared"),
         ("kubernetes_list", {"kind": "pods", "labels": f"card={CARDS[0]}"}, "cannot be searched for"),
         ("kubernetes_list", {"kind": "pods", "labels": f"account={IBAN}"}, "pod-4"),
+        ("kubernetes_events", {"name": f"refund-{CARDS[0]}"}, "cannot be searched for"),
         ("kubernetes_events", {"name": f"pod-0,reason={PASSWORDS[0]}"}, "0 events"),
         ("kubernetes_fields", {"kinds": ["pods"], "regex": "value: (Xk3|.secret)"}, "2 of 5"),
         ("kubernetes_fields", {"kinds": ["pods"], "regex": "password#[1-5]"}, "are not searched"),
@@ -204,6 +208,16 @@ def test_a_comparison_of_clusters_shows_that_hidden_values_differ_and_no_digest(
     assert all(cell.startswith("<secret:password#") for cell in password_row[2:])
     assert password_row[2] != password_row[3]
     assert [cell.rpartition(" ")[2] for cell in options_row[2:]] == ["#1", "#2"]
+
+
+def test_a_guess_that_a_result_repeats_gets_no_number(readers, store):
+    dependencies = build_dependencies(readers[0], store)
+    condition = {"attribute": "password", "value": PASSWORDS[0]}
+    evidence = ToolRunner(dependencies, ANA, "conversation").call_tool(
+        "kubernetes_query", {"kind": "services", "where": [condition]}
+    )
+    assert "<secret:" in evidence.text
+    assert "#" not in evidence.text
 
 
 def test_a_workload_finds_its_pods_by_a_hidden_label(readers):
