@@ -21,7 +21,7 @@ _ANSI_ESCAPE_PATTERN = (
     "|\x1b[ -/]*[0-~]"
 )
 _SEPARATOR_CHARS = "\x0b\x0c\x1c-\x1f\x85\u2028\u2029"
-_HIDDEN_CHARS = (
+HIDDEN_CHARS = (
     "\x00-\x08\x0e-\x1b\x7f-\x84\x86-\x9f\xad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f\u200b-\u200f"
     "\u202a-\u202e\u2060-\u206f\u3164\ufe00-\ufe0d\ufeff\uffa0\ufff0-\ufffb\U0001d173-\U0001d17a"
     "\U000e0000-\U000e0fff"
@@ -34,7 +34,7 @@ _PLAIN_ASCII_BYTES = b"\t\n" + bytes(range(0x20, 0x7F))
 
 @cache
 def _compile_control_sequence_pattern() -> re.Pattern[str]:
-    removable_pattern = f"\r(?=\n)|{_ANSI_ESCAPE_PATTERN}|[{_HIDDEN_CHARS}]"
+    removable_pattern = f"\r(?=\n)|{_ANSI_ESCAPE_PATTERN}|[{HIDDEN_CHARS}]"
     return re.compile(
         f"((?:{removable_pattern})+[{_PRESENTATION_SELECTORS}]*|(?<=[\x00-\x7f])[{_PRESENTATION_SELECTORS}]+)|[{_SEPARATOR_CHARS}\r\ud800-\udfff][{_PRESENTATION_SELECTORS}]*"
     )
@@ -42,7 +42,7 @@ def _compile_control_sequence_pattern() -> re.Pattern[str]:
 
 @cache
 def _compile_any_control_char_pattern() -> re.Pattern[str]:
-    return re.compile(f"[{_HIDDEN_CHARS}{_SEPARATOR_CHARS}{_PRESENTATION_SELECTORS}\r\ud800-\udfff]")
+    return re.compile(f"[{HIDDEN_CHARS}{_SEPARATOR_CHARS}{_PRESENTATION_SELECTORS}\r\ud800-\udfff]")
 
 
 @dataclass(frozen=True, slots=True)

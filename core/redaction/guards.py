@@ -304,15 +304,11 @@ def is_random_looking(value: str) -> bool:
     longest_run = max(_ALPHANUMERIC_RUN_PATTERN.findall(value[:400]), key=len, default="")
     if len(longest_run) < 12:
         return False
-    digit_count, uppercase_count = (
-        sum(char.isdigit() for char in longest_run),
-        sum(char.isupper() for char in longest_run),
-    )
+    digit_count = sum(map(str.isdigit, longest_run))
+    uppercase_count = sum(map(str.isupper, longest_run))
     if digit_count == len(longest_run) or not digit_count:
         return False
-    if digit_count + sum(char in "abcdef" for char in longest_run.lower() if char.isalpha()) == len(
-        longest_run
-    ):
+    if digit_count + sum(map(longest_run.lower().count, "abcdef")) == len(longest_run):
         return len(longest_run) >= 32
     is_mixed_case = 0 < uppercase_count < len(longest_run) - digit_count
     return _count_character_class_changes(longest_run) * (5 if is_mixed_case else 4) >= len(longest_run) and (

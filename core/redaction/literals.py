@@ -17,4 +17,4 @@ def build_literals_pattern(values: Iterable[str | bytes]) -> bytes:
         {literal.encode() if isinstance(literal, str) else literal for literal in values if literal},
         key=lambda literal: (-len(literal), literal),
     )[:_MAX_LITERALS]
-    return b"|".join(b"".join(b"\\x%02x" % byte for byte in literal) for literal in longest_first)
+    return "|".join("\\x" + literal.hex(" ").replace(" ", "\\x") for literal in longest_first).encode()

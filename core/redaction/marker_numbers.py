@@ -98,6 +98,13 @@ def remove_marker_numbers(text: str) -> str:
     return _NUMBER_PATTERN.sub(_remove_number, text)
 
 
+def remove_unsought_numbers(text: str, search_text: str) -> str:
+    """Remove the numbers from the markers that a search does not name, so that its digits do not match them."""
+    return _NUMBER_PATTERN.sub(
+        lambda marker: marker[0] if f"#{marker[2]}" in search_text else _remove_number(marker), text
+    )
+
+
 def remove_counted_numbers(text: str) -> str:
     """Remove the short numbers from stored text, so that no reader takes two such markers for one value."""
     return _NUMBER_PATTERN.sub(

@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_right
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
@@ -37,6 +38,12 @@ _MAX_ADDRESS_HITS = 200  # more hits mean hostile text, and counting them would 
 def has_secret_marker(text: str) -> bool:
     """Return whether redacted text has the marker of a secret or of a card number."""
     return "<secret:" in text or "<card:" in text
+
+
+def count_markers_by_kind(text: str) -> Counter[str]:
+    """Count the markers in redacted text, by the kinds that the redactor reports."""
+    labels = (marker[1:-1].partition("#")[0] for marker in MARKER_TEXT_PATTERN.findall(text))
+    return Counter(label.removeprefix("secret:").partition(":")[0] for label in labels)
 
 
 def find_markers_and_imitations(

@@ -67,6 +67,8 @@ _MAX_PASSES = 6
 _MAX_COPY_VALUES = 500
 _PERSONAL_DATA_KINDS = ("card", "iban", "email")
 _MATCH_BYTES = 200
+MAX_COUNTED_TEXT_BYTES = 50_000
+_TEXT_SEPARATOR = "\n\x00\n"
 _SCAN_CACHE: ContentCache[tuple[SecretMatch, ...]] = ContentCache(max_bytes=8 << 20)
 """The positions and kinds of the secrets in recent texts, without their values."""
 _SHARED_MARKERS: ContextVar[KeyedMarkers | CountedMarkers | None] = ContextVar("shared_markers", default=None)
@@ -92,6 +94,7 @@ class Redactor:
             self._markers = KeyedMarkers(marker_key)
         self._own_secrets_pattern = own_credentials.build_secrets_pattern(own_secrets)
         self._hides_whole_connection_strings = True
+        self._typed_bytes = b""
         self._select_personal_kinds(pii)
 
     def _select_personal_kinds(self, pii: Collection[Pii]) -> None:
@@ -104,6 +107,12 @@ class Redactor:
         redactor = copy(self)
         if self._marker_key:
             redactor._markers = KeyedMarkers(self._marker_key, origin)
+        return redactor
+
+    def copy_for_typed_text(self, typed_text: str) -> Redactor:
+        """Return a redactor that takes no part of this text for the copy of a secret, which would confirm it."""
+        redactor = copy(self)
+        redactor._typed_bytes = typed_text.encode(errors="replace").lower()
         return redactor
 
     def share_markers(self) -> AbstractContextManager[None]:
@@ -168,6 +177,16 @@ class Redactor:
     def clean_text(self, text: str) -> CleanText:
         """Redact a plain external string and return only the redacted text."""
         return self.clean(Untrusted(text)).text
+
+    def clean_texts(self, texts: Sequence[str]) -> list[str]:
+        """Redact many external strings in one pass. No rule matches across two, but copies of a secret do."""
+        if not texts:
+            return []
+        joined_text = " ".join(texts)
+        if strip_control_characters(joined_text).text is not joined_text:
+            texts = [strip_control_characters(text).text for text in texts]
+        redacted_text, _ = self._redact_until_stable(_TEXT_SEPARATOR.join(texts), frozenset())
+        return redacted_text.split(_TEXT_SEPARATOR)
 
     def clean_value(self, value: JsonValue) -> tuple[JsonValue, Mapping[str, int]]:
         """Return a parsed JSON document with its secrets redacted, and the number of redactions per kind.
@@ -246,10 +265,10 @@ class Redactor:
         matches, structural_values = self._scan_text(raw)
         if not self._hides_whole_connection_strings:
             matches = narrow_connection_strings(raw, matches)
-        known_secret_patterns.append(
-            _build_secret_copies_pattern(raw, {*copy_values, *structural_values}, matches)
-        )
-        matches += _find_secret_copies(raw, known_secret_patterns[-1])
+        spellings = _list_secret_spellings(raw, {*copy_values, *structural_values}, matches)
+        known_secret_patterns.append(build_literals_pattern(spellings))
+        spellings = [spelling for spelling in spellings if spelling.lower() not in self._typed_bytes]
+        matches += _find_secret_copies(raw, _select_repeated_spellings(raw, spellings, matches))
         existing_marker_spans, imitations = markers.find_markers_and_imitations(raw, known_secret_patterns)
         inserted_marker_spans = frozenset(marked_text.marker_spans)
         matches += [match for match in imitations if (match.start, match.end) not in inserted_marker_spans]
@@ -293,10 +312,10 @@ def _iter_separator_spans(raw: bytes) -> Iterator[tuple[int, int]]:
         offset = raw.find(b"\n\x00\n", offset + 2)
 
 
-def _build_secret_copies_pattern(
+def _list_secret_spellings(
     raw: bytes, copy_values: Collection[str], matches: Iterable[SecretMatch]
-) -> bytes:
-    """Build a pattern that matches copies of known secrets, in the encodings in which they may appear.
+) -> list[bytes]:
+    """List the known secrets in the encodings in which their copies may appear.
 
     The secrets are `copy_values` and the distinctive values of `matches`, but not personal data or matches
     based only on appearance. Only the `_MAX_COPY_VALUES` longest are included.
@@ -313,15 +332,27 @@ def _build_secret_copies_pattern(
         *copy_values,
         *(value for value in texts if structure.should_redact_copies(value, strict=True)),
     }
-    return build_literals_pattern(
-        encoding
+    return [
+        encoding.encode()
         for secret in sorted(secrets, key=lambda secret: (-len(secret), secret))[:_MAX_COPY_VALUES]
         for encoding in structure.list_copy_encodings(secret)
-    )
+    ]
 
 
-def _find_secret_copies(raw: bytes, pattern: bytes) -> list[SecretMatch]:
+def _select_repeated_spellings(
+    raw: bytes, spellings: list[bytes], matches: Iterable[SecretMatch]
+) -> list[bytes]:
+    """Leave out the spellings that occur only as matches. In a short text, that costs less than a large pattern."""
+    if not spellings or len(raw) > MAX_COUNTED_TEXT_BYTES:
+        return spellings
+    spans = {(match.start, match.end) for match in matches if match.rank <= RANK_CONTEXT}
+    match_counts = Counter(raw[start:end] for start, end in spans)
+    return [spelling for spelling in spellings if raw.count(spelling) > match_counts[spelling]]
+
+
+def _find_secret_copies(raw: bytes, spellings: Iterable[bytes]) -> list[SecretMatch]:
     """Find copies of known secrets that appear without the name or structure that identified them."""
+    pattern = build_literals_pattern(spellings)
     return [
         match
         for match in own_credentials.find_pattern_matches(pattern, raw, "copy", RANK_CONTEXT)

@@ -9,23 +9,16 @@ import base64
 import binascii
 import re
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cache
 
-from interlock.core.redaction.engine import compile_re2_pattern
-from interlock.core.redaction.literals import build_literals_pattern
+from interlock.core.redaction.engine import compile_keyword_finder, compile_re2_pattern
 from interlock.core.redaction.model import RANK_APPEARANCE, RANK_CONTEXT, SecretMatch
 from interlock.core.redaction.references import exclude_references
 from interlock.core.redaction.rule import Rule
 from interlock.core.redaction.rules import load_all_redaction_rules
 
-_MIN_RARE_KEYWORD_LENGTH = (
-    3  # keywords of at least this length are searched for with one pattern; shorter ones one by one
-)
 _BASE64_BLOB_PATTERN = rb"[A-Za-z0-9+/_-]{24,}={0,2}"
-_BASE_MAX_KEYWORD_HITS = (
-    300  # plus one per 200 bytes; with more hits than that, testing each keyword separately is cheaper
-)
 _MAX_BASE64_DEPTH = 2  # a Secret's data may hold base64 of base64
 _ESCAPED_PUNCTUATION_PATTERN = re.compile(rb"\\{1,4}u00(2[267bB]|3[cdeCDE])")
 PERSONAL_RULE_IDS = frozenset(("email",))
@@ -40,7 +33,7 @@ def scan_for_secrets(
     """
     matches = [
         match
-        for rule in _iter_rules_triggered_by_keywords(raw)
+        for rule in list_triggered_rules(raw)
         if rule.id not in skipped_rule_ids
         for match in rule.find(raw)
     ]
@@ -74,59 +67,23 @@ def _find_secrets_behind_escapes(raw: bytes, skipped_rule_ids: frozenset[str]) -
 
 
 @cache
-def _index_rules_by_keyword() -> tuple[dict[bytes, tuple[Rule, ...]], tuple[Rule, ...], bytes]:
-    """Return the rules indexed by keyword, the remaining rules, and a pattern for the indexed keywords.
+def _index_rules_by_keyword() -> tuple[dict[bytes, list[int]], Callable[[bytes], list[bytes]]]:
+    """Return the positions of the rules by keyword, and a finder of keywords. `b""` has the rules without one."""
+    positions_by_keyword: dict[bytes, list[int]] = {b"": []}
+    for position, rule in enumerate(load_all_redaction_rules()):
+        for keyword in rule.keywords or (b"",):
+            positions_by_keyword.setdefault(keyword, []).append(position)
+    return positions_by_keyword, compile_keyword_finder([*filter(None, positions_by_keyword)])
 
-    A rule is indexed if it has keywords and all of them are at least `_MIN_RARE_KEYWORD_LENGTH` bytes long.
-    """
-    rare_keyword_rules = [
-        rule
-        for rule in load_all_redaction_rules()
-        if rule.keywords and all(len(keyword) >= _MIN_RARE_KEYWORD_LENGTH for keyword in rule.keywords)
-    ]
-    rare_keywords = sorted(
-        {keyword for rule in rare_keyword_rules for keyword in rule.keywords},
-        key=lambda keyword: (-len(keyword), keyword),
-    )
-    # Where a longer keyword starts with a shorter one, only the longer one matches. So it must trigger the
-    # rules of both.
-    rules_with_keywords = [(rule, tuple(rule.keywords)) for rule in rare_keyword_rules]
-    rules_by_keyword = {
-        rare_keyword: tuple(
-            rule for rule, rule_keywords in rules_with_keywords if rare_keyword.startswith(rule_keywords)
-        )
-        for rare_keyword in rare_keywords
+
+def list_triggered_rules(raw: bytes) -> list[Rule]:
+    """List the rules that have a keyword in the text or that need none, in the order of the table."""
+    positions_by_keyword, find_keywords = _index_rules_by_keyword()
+    positions = {
+        position for keyword in (b"", *find_keywords(raw)) for position in positions_by_keyword[keyword]
     }
-    indexed_ids = set(map(id, rare_keyword_rules))
-    return (
-        rules_by_keyword,
-        tuple(rule for rule in load_all_redaction_rules() if id(rule) not in indexed_ids),
-        build_literals_pattern(rare_keywords),
-    )
-
-
-def _iter_rules_triggered_by_keywords(raw: bytes) -> Iterator[Rule]:
-    """Yield, once each, the rules that have a keyword in the text or that need no keyword."""
-    rules_by_keyword, common_rules, pattern = _index_rules_by_keyword()
-    yield from (
-        rule for rule in common_rules if not rule.keywords or any(keyword in raw for keyword in rule.keywords)
-    )
-    triggered_rules: dict[int, Rule] = {}
-    keyword_match = compile_re2_pattern(pattern).search(raw)
-    for _ in range(_BASE_MAX_KEYWORD_HITS + len(raw) // 200):
-        if keyword_match is None:
-            break
-        triggered_rules.update((id(rule), rule) for rule in rules_by_keyword[keyword_match.group()])
-        keyword_match = compile_re2_pattern(pattern).search(raw, keyword_match.start() + 1)
-    else:
-        present_keywords = {keyword for keyword in rules_by_keyword if keyword in raw}
-        triggered_rules.update(
-            (id(rule), rule)
-            for rules in rules_by_keyword.values()
-            for rule in rules
-            if not present_keywords.isdisjoint(rule.keywords)
-        )
-    yield from triggered_rules.values()
+    rules = load_all_redaction_rules()
+    return [rules[position] for position in sorted(positions)]
 
 
 def _find_base64_encoded_secrets(raw: bytes, depth: int) -> Iterator[SecretMatch]:

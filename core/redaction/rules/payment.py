@@ -27,8 +27,7 @@ def identify_card_brand(number: str) -> str | None:
     """Return the card network whose issuer range and length match the number, or None."""
     issuer_prefix, length = int(number[:6]), len(number)
     for brand, lengths, low, high in _ISSUER_RANGES:
-        prefix_length = len(str(low))
-        if length in lengths and low <= issuer_prefix // 10 ** (6 - prefix_length) <= high:
+        if length in lengths and low <= issuer_prefix // 10 ** (6 - len(str(low))) <= high:
             return brand
     return None
 
